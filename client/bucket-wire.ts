@@ -1,4 +1,7 @@
-/** The requests and responses of `/v1/buckets` and `/v1/bucket-…`. A bucket is a top-level folder that S3 lists. */
+/**
+ * The requests and responses of `/v1/buckets`, `/v1/bucket-…`, `/v1/space` and `/v1/cleanups`. A bucket is a top-level
+ * folder that S3 lists.
+ */
 
 import { z } from "zod";
 import { bucketNameRule } from "./base/bucket-names.ts";
@@ -14,6 +17,7 @@ const bucketUsage = fileCount.extend({
   folderMarkers: count.meta({ description: "How many of the files are empty and have a folder's name" }),
   s3Versions: fileCount.meta({ description: "The noncurrent S3 versions. With `bytes` they count towards the quota" }),
   trash: fileCount,
+  uploadBytes: count.optional().meta({ description: "The parts of unfinished S3 uploads. Omitted by older nodes" }),
 });
 
 export const bucket = z
@@ -192,3 +196,77 @@ export const bucketSubscriptions = z
   })
   .meta({ id: "BucketSubscriptions" });
 export type BucketSubscriptions = z.infer<typeof bucketSubscriptions>;
+
+/** The query of `GET /v1/space`. */
+export const spaceQuery = z.strictObject({
+  after: z.string().max(1024).optional().meta({ description: "The `next` value of the previous page" }),
+  limit: pageLimit,
+});
+
+const folderSpace = z.object({
+  folder: z.string().meta({ description: "With its `/`. Empty for the files that are in no folder" }),
+  current: fileCount,
+  earlier: fileCount.meta({ description: "The trash and the noncurrent S3 versions" }),
+  uploads: fileCount.meta({ description: "The parts of unfinished S3 multipart uploads" }),
+});
+export type FolderSpace = z.infer<typeof folderSpace>;
+
+/** The response to `GET /v1/space`. */
+export const spacePage = z
+  .object({
+    folders: z.array(folderSpace).meta({
+      description: "The top-level folders that hold anything, also deleted buckets. Sizes count one replica",
+    }),
+    isCounted: z
+      .boolean()
+      .meta({ description: "False, with no folders, until an upgraded cluster has counted its files" }),
+    disks: z
+      .object({
+        otherClientsBytes: count,
+        furtherReplicaBytes: z.int().meta({
+          description: "All replicas on nodes, less one of each file. Files that are on no node can make it negative",
+        }),
+        resumableBytes: count.meta({ description: "Unfinished uploads of `/v1/uploads`" }),
+        setAsideBytes: count.meta({ description: "File data that a restored backup does not know" }),
+        reclaimableBytes: count.meta({ description: "Deleted small files, whose space is reused when it is needed" }),
+        metadataBytes: count,
+        reserveBytes: count.meta({ description: "Space that the nodes hold, and release when a disk is full" }),
+        unmeasuredNodes: z.array(z.string()).meta({ description: "Of these nodes, only the replicas are counted" }),
+      })
+      .optional()
+      .meta({ description: "What the disks hold besides the folders. Only for the root user and its administrators" }),
+    next: z.string().nullable(),
+    ...partialMark.shape,
+  })
+  .meta({ id: "SpacePage" });
+export type SpacePage = z.infer<typeof spacePage>;
+
+/** The body of `POST /v1/cleanups/versions` and `/v1/cleanups/uploads`. */
+export const cleanupRequest = z
+  .strictObject({
+    prefix: text(1024).meta({ description: "Only the names that start with this", example: "photos/" }),
+    skipSubfolders: z.boolean().optional().meta({ description: "Only the names without a `/` after the prefix" }),
+    asOf: z
+      .string()
+      .regex(/^\d{1,15}-\d{1,15}$/, "must be the `asOf` of an earlier response")
+      .optional()
+      .meta({
+        description: "The `asOf` of the dry run's first response. Whatever came or changed later stays. Default: now",
+      }),
+    after: text(2048).optional().meta({ description: "The `next` value of the previous response" }),
+  })
+  .meta({ id: "CleanupRequest" });
+export type CleanupRequest = z.infer<typeof cleanupRequest>;
+
+/** The response to a cleanup, which covers one step. */
+export const cleanupStep = z
+  .object({
+    count: count.meta({ description: "The versions or uploads that were deleted or, with `dryRun`, would be" }),
+    bytes: count,
+    locked: count.meta({ description: "Those that stay because they are locked, or were at `asOf`" }),
+    newer: count.meta({ description: "Those that stay because they came or changed after `asOf`" }),
+    asOf: z.string(),
+    next: z.string().nullable().meta({ description: "Pass as `after` in the next request; null at the end" }),
+  })
+  .meta({ id: "CleanupStep" });
+export type CleanupStep = z.infer<typeof cleanupStep>;

@@ -41,6 +41,7 @@ import { Policies } from "./operations/policies.ts";
 import { registerClient } from "./operations/register-client.ts";
 import { Rules } from "./operations/rules.ts";
 import { createLink, endLinks } from "./operations/share-link.ts";
+import { Space } from "./operations/space.ts";
 import { sumUsagePages, type Usage } from "./operations/usage.ts";
 import { Versions } from "./operations/versions.ts";
 import type { PublicFolderJson, Publishing } from "./publish-wire.ts";
@@ -114,6 +115,7 @@ export class DepositoClient extends ClusterView {
   readonly policies: Policies;
   readonly bucketConfig: BucketConfig;
   readonly versions: Versions;
+  readonly space: Space;
 
   constructor(options: ClientOptions) {
     super(new Connection(options, basic(options.clientId, options.secret)));
@@ -121,6 +123,7 @@ export class DepositoClient extends ClusterView {
     this.policies = new Policies(this.connection);
     this.rules = new Rules(this.connection);
     this.bucketConfig = new BucketConfig(this.connection);
+    this.space = new Space(this.connection);
     this.versions = new Versions(this.connection);
   }
 

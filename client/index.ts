@@ -34,6 +34,7 @@ export type {
   BucketLifecycle,
   BucketSubscriptions,
   BucketVersioning,
+  FolderSpace,
   LifecycleRuleJson,
   NewBucket,
   SubscriptionJson,
@@ -69,6 +70,14 @@ export type {
   RemoveRemoteOptions,
 } from "./operations/remotes.ts";
 export type { Rules, RulesMoved, RulesStayReason } from "./operations/rules.ts";
+export type {
+  CleanupOptions,
+  CleanupPlan,
+  CleanupSums,
+  CleanupTarget,
+  Space,
+  SpaceReport,
+} from "./operations/space.ts";
 export type { Usage } from "./operations/usage.ts";
 export type {
   FolderRevertOptions,

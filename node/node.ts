@@ -74,6 +74,7 @@ import { findCopiedDirectory } from "./storage/copied-directory.ts";
 import { openDataDirectory } from "./storage/data-directory.ts";
 import { Ballast } from "./storage/disk/ballast.ts";
 import { isCausedByCorruption } from "./storage/disk/disk-errors.ts";
+import { FolderSizes } from "./storage/disk/folder-sizes.ts";
 import { layoutOf } from "./storage/disk/layout.ts";
 import { openErasureFile } from "./storage/erasure-file.ts";
 import { Repairs } from "./storage/repairs.ts";
@@ -407,7 +408,9 @@ async function openLocalDisk(context: NodeContext, directory: DataDirectory, pee
   const layout = layoutOf(path);
   const ballast = await Ballast.open({ layout, disk, random, logger, minFreeBytes });
   resources.defer(() => ballast.close());
+  const sizes = new FolderSizes({ layout, disk, clock, logger });
   const onMeasured = (bytes: number) => {
+    void sizes.refreshIfDue();
     void ballast.adjust();
     const targetBytes = reclaimTargetBytes({ freeBytes: bytes, usedBytes: usedBytes() }, config.limits);
     if (bytes < targetBytes) blobs.reclaimSpace(targetBytes);
@@ -461,6 +464,8 @@ async function openLocalDisk(context: NodeContext, directory: DataDirectory, pee
     measuredReplicaBytes: () => space.measuredReplicaBytes(),
     reclaimableBytes,
     totalBytes,
+    overhead: () =>
+      sizes.latest && { ...sizes.latest, ballastBytes: ballast.heldBytes, deadBytes: blobs.reclaimableBytes() },
     scrubFile,
     setAside,
     erasureFile,

@@ -1,6 +1,12 @@
 /** The texts about buckets, in both languages. */
 
+import { spaceLabels } from "../../client/display/space.ts";
+
 export const englishBuckets = {
+  space: spaceLabels.en,
+  sizes: (current: string, earlier: string, uploads: string | undefined) =>
+    `${current} in current files, ${earlier} in earlier versions${uploads ? `, ${uploads} in unfinished uploads` : ""}`,
+  allNeedsBucket: "--all has figures only for a whole bucket, or for all files",
   withTrash: (time: string) => `keeps deleted and replaced files for ${time}`,
   noTrash: "no trash",
   besidesVersions: (trash: string, versions: string) => `${trash} (S3 versions: ${versions})`,
@@ -10,7 +16,7 @@ export const englishBuckets = {
   invalidName: (name: string) =>
     `${name} cannot be a bucket's name, which has 3 to 63 lower-case letters, digits, dots and hyphens`,
   notEmptyHint: (folder: string) => `deposito rm --recursive --forever ${folder} deletes its files with their versions`,
-  labels: { trash: "trash", keys: "keys", idleUploads: "idle uploads", quota: "quota" },
+  labels: { trash: "trash", keys: "keys", idleUploads: "idle uploads", quota: "quota", size: "size" },
   minioKeys: "minio: leading slashes are dropped",
   s3Keys: "s3: leading slashes are kept",
   abortedAfter: (time: string) => `aborted after ${time} without a part`,
@@ -26,6 +32,10 @@ export const englishBuckets = {
 };
 
 export const portugueseBuckets: typeof englishBuckets = {
+  space: spaceLabels.pt,
+  sizes: (current, earlier, uploads) =>
+    `${current} em arquivos atuais, ${earlier} em versões anteriores${uploads ? `, ${uploads} em envios inacabados` : ""}`,
+  allNeedsBucket: "--all só tem números para um bucket inteiro, ou para todos os arquivos",
   withTrash: (time) => `guarda arquivos apagados e substituídos por ${time}`,
   noTrash: "sem lixeira",
   besidesVersions: (trash, versions) => `${trash} (versões do S3: ${versions})`,
@@ -34,7 +44,7 @@ export const portugueseBuckets: typeof englishBuckets = {
   invalidName: (name) =>
     `${name} não pode ser o nome de um bucket, que tem de 3 a 63 letras minúsculas, dígitos, pontos e hifens`,
   notEmptyHint: (folder) => `deposito rm --recursive --forever ${folder} apaga seus arquivos com as versões`,
-  labels: { trash: "lixeira", keys: "chaves", idleUploads: "envios parados", quota: "cota" },
+  labels: { trash: "lixeira", keys: "chaves", idleUploads: "envios parados", quota: "cota", size: "tamanho" },
   minioKeys: "minio: as barras iniciais são descartadas",
   s3Keys: "s3: as barras iniciais são mantidas",
   abortedAfter: (time) => `cancelados após ${time} sem uma parte`,

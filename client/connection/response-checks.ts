@@ -6,7 +6,7 @@
 
 import type { AccessAnswer } from "../access-check-wire.ts";
 import { parseDigestHeader } from "../base/sha256.ts";
-import type { Bucket, BucketPage } from "../bucket-wire.ts";
+import type { Bucket, BucketPage, CleanupStep, SpacePage } from "../bucket-wire.ts";
 import { unexpectedResponse } from "../errors.ts";
 import type { PublicFolderJson, PublicFolders } from "../publish-wire.ts";
 import type { AllRules, FolderRulesJson, RulesMovedJson, RulesPlanJson } from "../rules-wire.ts";
@@ -70,6 +70,8 @@ export const rulesPlan: Shape<RulesPlanJson> = { files: "number" };
 export const versionPage: Shape<VersionPage> = { versions: "list" };
 export const pastPage: Shape<PastPage> = { files: "list", prefixes: "list" };
 export const folderReverted: Shape<FolderReverted> = { reverted: "number" };
+export const spacePage: Shape<SpacePage> = { folders: "list" };
+export const cleanupStep: Shape<CleanupStep> = { count: "number", asOf: "string" };
 export const purged: Shape<Purged> = { versions: "number" };
 export const traffic: Shape<ClusterTrafficJson> = { samples: "list" };
 export const unsafeFilePage: Shape<UnsafeFilePage> = { files: "list" };

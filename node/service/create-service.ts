@@ -88,6 +88,7 @@ import { readRecord } from "./request/read-record.ts";
 import { SharedBarrier } from "./request/shared-barrier.ts";
 import { ClusterRequests } from "./request-log/cluster-requests.ts";
 import type { RunningService } from "./service.ts";
+import { spaceOperations } from "./space/operations.ts";
 import type { RemoveRequest } from "./types.ts";
 import { LocalUploads, type LocalUploadsOptions } from "./uploads/local-uploads.ts";
 import { UploadRouter } from "./uploads/upload-router.ts";
@@ -188,6 +189,7 @@ export function createService(node: ServiceOptions): RunningService {
     policies: policyOperations({ ...options, ticks }),
     publications: publicationOperations(folders, barrier),
     buckets: bucketOperations(folders, barrier),
+    space: spaceOperations(options),
     bucketTotals: (grant, bucket) => bucketTotalsFor(replication.catalog, grant, bucket),
     allBucketUsage: (request) => allBucketUsage(replication.catalog, request),
     multipart: multipartOperations({ ...folders, follower }),

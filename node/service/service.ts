@@ -47,6 +47,7 @@ import type { DepositRequest, EditRequest, FileOperations } from "./request/file
 import type { Grant, Proof } from "./request/grant.ts";
 import type { MembershipContext } from "./request/propose-once.ts";
 import type { ClusterRequests } from "./request-log/cluster-requests.ts";
+import type { SpaceOperations } from "./space/operations.ts";
 import type {
   ClusterEvent,
   ClusterStatus,
@@ -122,6 +123,7 @@ export interface Service extends FileOperations, KeyOperations, BatchOperations 
   readonly uploads: Pick<UploadRouter, keyof UploadRouter>;
   readonly buckets: BucketOperations;
   readonly multipart: MultipartOperations;
+  readonly space: SpaceOperations;
   /** The stored totals of a bucket, or undefined: see `bucketTotalsFor`. */
   bucketTotals(grant: Grant, bucket: string): BucketTotals | undefined;
   /** The buckets of one client or of all, whatever the caller's rights. Undefined while their totals are unknown. */

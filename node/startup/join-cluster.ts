@@ -301,6 +301,7 @@ function buildLocalStatus(
     reclaimableBytes: disk.reclaimableBytes(),
     ...((totals?.pendingDeletion ?? 0) > 0 && { isDeleting: true }),
     totalBytes: disk.totalBytes(),
+    overhead: disk.overhead(),
     takesBytes: freeBytes >= config.limits.minFreeBytes && !replicated.isInstalling,
     checkpoint: replicated.checkpoints.latest,
     scrub: late.scrub?.(),

@@ -20,6 +20,7 @@ import type { Hello } from "../peers/calls/hello.ts";
 import type { MemberIntroduction } from "../peers/invitations/inquiry.ts";
 import type { PeerPortOptions } from "../peers/peer-port.ts";
 import type { NodeAlert } from "../peers/streams/node-alert.ts";
+import type { NodeStatus } from "../peers/streams/node-status.ts";
 import type { ClusterSecrets } from "../peers/transport/encryption.ts";
 import type { Remotes } from "../remote/remotes.ts";
 import type { Invitations } from "../service/cluster/invitations.ts";
@@ -181,6 +182,7 @@ export interface LocalDisk {
   readonly measuredReplicaBytes: () => number | undefined;
   readonly reclaimableBytes: () => number;
   readonly totalBytes: () => number;
+  readonly overhead: () => NodeStatus["overhead"];
   readonly scrubFile: ScanProgressStore;
   readonly setAside: SetAside;
   readonly erasureFile: ErasureFile;

@@ -107,6 +107,9 @@ function printBucket({ output }: Session, bucket: BucketDetails): void {
   const { minioKeys, idleUploadsDays, quotaBytes, trashDays, usage } = bucket;
   const used = usage && texts.usedOfQuota(sizeText(usage.bytes + usage.s3Versions.bytes, locale));
   const { labels } = texts;
+  const size = (bytes: number) => sizeText(bytes, locale);
+  const uploads = usage?.uploadBytes ? size(usage.uploadBytes) : undefined;
+  const sizes = usage && texts.sizes(size(usage.bytes), size(usage.s3Versions.bytes + usage.trash.bytes), uploads);
   const rows = [
     [labels.trash, trashDays > 0 ? texts.withTrash(ageText(trashDays * 86_400)) : texts.noTrash],
     [labels.keys, minioKeys ? texts.minioKeys : texts.s3Keys],
@@ -115,6 +118,7 @@ function printBucket({ output }: Session, bucket: BucketDetails): void {
       idleUploadsDays > 0 ? texts.abortedAfter(ageText(idleUploadsDays * 86_400)) : texts.neverAborted,
     ],
     [labels.quota, quotaBytes === null ? texts.noQuota : `${sizeText(quotaBytes, locale)}${used ?? ""}`],
+    ...(sizes === undefined ? [] : [[labels.size, sizes] as const]),
   ] as const;
   const width = Math.max(...rows.map(([label]) => label.length));
   const lines = rows.map(([label, value]) => `  ${output.styled("dim", label.padEnd(width))}  ${value}`);

@@ -55,6 +55,7 @@ import { removeRoute } from "./routes/files/remove.ts";
 import { retrieveRoutes } from "./routes/files/retrieve.ts";
 import { retrieveArchiveRoutes } from "./routes/files/retrieve-archive.ts";
 import { rulesRoutes } from "./routes/files/rules.ts";
+import { spaceRoutes } from "./routes/files/space.ts";
 import { uploadRoutes } from "./routes/files/uploads.ts";
 import { usageRoute } from "./routes/files/usage.ts";
 import { versionRoutes } from "./routes/files/versions.ts";
@@ -87,6 +88,7 @@ export function apiRoutes(
     copyRoute(options),
     listRoute(options),
     usageRoute(options),
+    ...spaceRoutes(options),
     ...uploadRoutes(options),
     depositArchiveRoute(options),
     ...retrieveArchiveRoutes(options),

@@ -184,6 +184,15 @@ const status = z.object({
   evictionCausedAt: lenient(nonNegativeInt).optional(),
   /** `freeBytes` plus what is used on that file system. Older nodes omit it. */
   totalBytes: lenient(nonNegativeInt).optional(),
+  /** What the data directory holds besides replicas. Omitted until it is measured, and by older nodes. */
+  overhead: lenient(
+    z.object({
+      metadataBytes: nonNegativeInt,
+      resumableBytes: nonNegativeInt,
+      ballastBytes: nonNegativeInt,
+      deadBytes: nonNegativeInt,
+    }),
+  ).optional(),
   /** Whether the node accepts new blobs: false below `minFreeBytes`, and while it installs a catalog snapshot. */
   takesBytes: z.boolean(),
   /** The catalog digest at a checkpoint, to be compared at equal indexes; hexadecimal. */

@@ -5,10 +5,11 @@
 
 import { retrievalOf } from "../read/retrieve.ts";
 import type { Grant } from "../request/grant.ts";
+import type { CleanupScope } from "../space/cleanup.ts";
 import { listPast, type PastRequest } from "./list-past.ts";
 import { listVersions, readVersion, type VersionRef, type VersionsRequest } from "./list-versions.ts";
 import { historySourceOf } from "./options.ts";
-import { type PurgeFolderRequest, type PurgeNameRequest, purgeFolder, purgeName } from "./purge.ts";
+import { cleanUpVersions, type PurgeFolderRequest, type PurgeNameRequest, purgeFolder, purgeName } from "./purge.ts";
 import type { RestoreOptions } from "./restore.ts";
 import { type RevertRequest, revert } from "./revert.ts";
 import { type RevertFolderRequest, revertFolder } from "./revert-folder.ts";
@@ -29,6 +30,7 @@ export function versionOperations(options: RestoreOptions) {
     /** Permanently removes noncurrent entries of one name. */
     remove: (request: PurgeNameRequest) => purgeName(options, request),
     purgeFolder: (request: PurgeFolderRequest) => purgeFolder(options, request),
+    cleanUp: (request: PurgeFolderRequest & CleanupScope) => cleanUpVersions(options, request),
     /** Operations on the same entries, addressed by S3 version id. */
     s3: s3VersionOperations(options),
   };

@@ -19,6 +19,7 @@ import { requireAction, requireThroughout } from "../request/permissions.ts";
 import { proposeAllAs } from "../request/propose.ts";
 import { fileNotFound } from "../request/read-record.ts";
 import { scanScope } from "../request/scan-scope.ts";
+import { type CleanupResult, type CleanupScope, requireOnWhole } from "../space/cleanup.ts";
 import type { RequestContext } from "../types.ts";
 import { HistoryReader, type HistoryScope, refOf } from "./history-reader.ts";
 import { migrateName } from "./legacy-versions.ts";
@@ -101,12 +102,28 @@ export async function purgeFolder(options: VersionOptions, request: PurgeFolderR
   return { ...purger.removed, locked: purger.locked.count, next };
 }
 
+/** Takes one step of a cleanup. @throws as `purgeFolder` */
+export async function cleanUpVersions(
+  options: VersionOptions,
+  request: PurgeFolderRequest & CleanupScope,
+): Promise<CleanupResult<FileName>> {
+  const { grant, prefix, after } = request;
+  requireOnWhole(grant, "list", prefix, "s3:ListBucketVersions");
+  requireOnWhole(grant, "delete", prefix, "s3:DeleteObjectVersion");
+  const purger = new Purger(options, request);
+  const next = await purger.run({ of: { prefix }, after: after && { name: after } }, entriesPerPage);
+  const { removed, locked, newer } = purger;
+  return { count: removed.versions, bytes: removed.bytes, locked: locked.count, newer, next };
+}
+
 class Purger {
   readonly locked: LockedFiles;
   readonly removed = { versions: 0, bytes: 0 };
   found = 0;
+  /** The versions that are kept because the caller cannot have seen them as they are. */
+  newer = 0;
   readonly #options: VersionOptions;
-  readonly #request: PurgeRequest;
+  readonly #request: PurgeRequest & Partial<CleanupScope>;
   readonly #proposer: BatchProposer;
   /** On a retry, the log index of the first attempt. Entries that became noncurrent after it are kept. */
   readonly #since: number | undefined;
@@ -114,10 +131,10 @@ class Purger {
   /** Names for which at least one version is kept. */
   readonly #kept = new Set<FileName>();
 
-  constructor(options: VersionOptions, request: PurgeRequest) {
+  constructor(options: VersionOptions, request: PurgeRequest & Partial<CleanupScope>) {
     this.#options = options;
     this.#request = request;
-    this.locked = new LockedFiles(options.clock.wallMs());
+    this.locked = new LockedFiles(Math.min(options.clock.wallMs(), request.asOf?.at ?? Number.POSITIVE_INFINITY));
     this.#proposer = new BatchProposer(options.replication, request.idempotency);
     this.#since = request.idempotency?.previousAttempt(options.replication.catalog)?.since;
   }
@@ -137,7 +154,7 @@ class Purger {
     maxEntries: number,
     catalog: CatalogReader = this.#options.replication.catalog,
   ): Promise<FileName | undefined> {
-    const { grant, upTo } = this.#request;
+    const { grant, upTo, asOf, isDryRun } = this.#request;
     const { clientId } = grant;
     const reader = new HistoryReader(
       { ...historySourceOf(this.#options), catalog },
@@ -148,24 +165,30 @@ class Purger {
         tables: "noncurrent",
       },
     );
-    // An S3 delete marker hides the older versions, so it is removed only after all of them. With `upTo`, any marker
+    // An S3 delete marker hides the older versions, so it is removed only after all of them. With a bound, any marker
     // or move may belong to a version that stays.
     const goesLast = (entry: HistoryEntry) =>
-      entry.type !== "version" && (upTo !== undefined || (entry.type === "marker" && isS3Version(entry)));
+      entry.type !== "version" && ((upTo ?? asOf) !== undefined || (entry.type === "marker" && isS3Version(entry)));
     const markers: HistoryEntry[] = [];
     let last: FileName | undefined;
     let newer = 0;
     let entry = await reader.next();
-    for (; entry !== undefined && (this.found < maxEntries || entry.name === last); entry = await reader.next()) {
+    for (let read = 0; entry !== undefined && (read < maxEntries || entry.name === last); entry = await reader.next()) {
+      read += 1;
+      const skipped = this.#skippedFolderOf(entry.name);
+      if (skipped !== undefined) {
+        reader.skipPrefix(skipped);
+        last = entry.name;
+        continue;
+      }
       if (entry.name !== last) {
-        await migrateName(this.#options, { clientId, name: entry.name });
+        if (isDryRun !== true) await migrateName(this.#options, { clientId, name: entry.name });
         newer = readFile(this.#options.replication.catalog, clientId, entry.name)?.version ?? 0;
       }
-      // A version became noncurrent at the position of the next newer entry.
-      const endedBy = Math.max(entry.position, entry.type === "marker" ? 0 : newer);
+      const isUnseen = this.#isUnseen(entry, newer);
       [last, newer] = [entry.name, entry.position];
-      const isUnseen = entry.type === "version" && entry.position > (upTo ?? Number.POSITIVE_INFINITY);
-      if (isUnseen || endedBy > (this.#since ?? Number.POSITIVE_INFINITY)) this.#kept.add(entry.name);
+      if (isUnseen && entry.type === "version") this.newer += 1;
+      if (isUnseen) this.#kept.add(entry.name);
       else if (goesLast(entry)) markers.push(entry);
       else this.#add(entry);
       if (this.#pending.length === commandsPerBatch) await this.#flush();
@@ -179,6 +202,23 @@ class Purger {
     return entry === undefined ? undefined : last;
   }
 
+  #skippedFolderOf(name: FileName): string | undefined {
+    const { skipsSubfolders, prefix = "" } = this.#request;
+    const slash = skipsSubfolders === true ? name.indexOf("/", prefix.length) : -1;
+    return slash === -1 ? undefined : name.slice(0, slash + 1);
+  }
+
+  /** `newer` is the position of the name's next newer entry, which stands in for an end that is not stored. */
+  #isUnseen(entry: HistoryEntry, newer: number): boolean {
+    const { upTo = Number.POSITIVE_INFINITY, asOf } = this.#request;
+    const lastSeen = Math.min(this.#since ?? Number.POSITIVE_INFINITY, asOf?.index ?? Number.POSITIVE_INFINITY);
+    if (entry.type !== "version") return Math.max(entry.position, entry.type === "marker" ? 0 : newer) > lastSeen;
+    const { position, record } = entry;
+    // An edit may have lifted a lock for which the dry run left the version out.
+    const isEdited = asOf !== undefined && record.version > asOf.index;
+    return isEdited || position > upTo || Math.max(position, record.endedBy ?? newer) > lastSeen;
+  }
+
   #add(entry: HistoryEntry): void {
     this.found += 1;
     if (entry.type === "version" && this.locked.addIfLocked(entry.record)) this.#kept.add(entry.name);
@@ -188,12 +228,12 @@ class Purger {
   }
 
   async #flush(): Promise<void> {
-    const { grant, isAborted } = this.#request;
+    const { grant, isAborted, isDryRun } = this.#request;
     const entries = this.#pending;
     this.#pending = [];
     if (entries.length === 0) return;
     const proposals = entries.map((entry) => ({ ...this.#commandFor(entry), requester: { isAborted } }));
-    const outcomes = await proposeAllAs(grant, this.#proposer, proposals);
+    const outcomes = isDryRun === true ? [] : await proposeAllAs(grant, this.#proposer, proposals);
     for (const [at, entry] of entries.entries()) {
       const outcome = outcomes[at];
       // Another request may have removed it.

@@ -74,13 +74,17 @@ export class Ballast {
     return ballast;
   }
 
+  get heldBytes(): number {
+    return this.#heldCount * ballastPieceBytes;
+  }
+
   /**
    * Like `StorageDisk.space`, but the ballast counts as free, because it is a part of `minFreeBytes`: taking it must not
    * refuse a deposit or evict a version. It counts for no more than is really free, so that a full disk reports 0.
    */
   async space(path: string): Promise<DiskSpace> {
     const space = await this.#options.disk.space(path);
-    const heldBytes = space.device === this.#device ? this.#heldCount * ballastPieceBytes : 0;
+    const heldBytes = space.device === this.#device ? this.heldBytes : 0;
     return { ...space, freeBytes: space.freeBytes + Math.min(heldBytes, space.freeBytes) };
   }
 

@@ -54,6 +54,8 @@ export interface StorageDisk {
   unlink(path: string): Promise<boolean>;
   /** Returns the free and total space of the file system that contains `path`. */
   space(path: string): Promise<DiskSpace>;
+  /** The size of the files directly in a folder, for reports. A simulated disk omits it. */
+  folderBytes?(path: string): Promise<number>;
   /** What a copy of `path` does not share with it. Omitted by a disk that has no such facts. */
   placeOf?(path: string): Promise<{ readonly inode: string; readonly bornAt: string }>;
 

@@ -29,6 +29,7 @@ export const systemDisk: StorageDisk = {
   },
   createLevelDb: createDatabase,
   forgetVerifiedTables,
+  folderBytes,
   levelDbBytes: folderBytes,
   repairLevelDb: repairWal,
   openLevelDb,

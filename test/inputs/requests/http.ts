@@ -428,6 +428,15 @@ const settings = [
       after: optional(`${account.bucket}/a`),
     });
   }),
+  route("GET /v1/space", () => ({ query: { after: optional("a/"), limit: optional("10") } })),
+  ...(["versions", "uploads"] as const).map((kind) =>
+    route(`POST /v1/cleanups/${kind}`, ({ bucket }) =>
+      withJson(
+        { prefix: `${bucket}/`, skipSubfolders: optional(true), asOf: optional("1-1"), after: optional(`${bucket}/a`) },
+        { query: { dryRun: optional("false") } },
+      ),
+    ),
+  ),
   route("POST /v1/purges", async (account) => {
     await replaceFile(account);
     const upTo = optional(Number(account.version));

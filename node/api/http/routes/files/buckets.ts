@@ -234,6 +234,7 @@ function bucketJson(service: Service, grant: Grant, { name, createdAt }: ListedB
     folderMarkers: totals.folderMarkers,
     s3Versions: totals.versions,
     trash: totals.trash,
+    uploadBytes: totals.uploads.bytes,
   };
   return {
     name,

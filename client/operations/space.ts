@@ -1,0 +1,87 @@
+/** The calls behind `DepositoClient.space`. */
+
+import type { Abortable } from "../base/abortable.ts";
+import type { CleanupStep, SpacePage } from "../bucket-wire.ts";
+import type { Connection } from "../connection/connection.ts";
+import { collect, markOf, pagesOf } from "../connection/paging.ts";
+import { cleanupStep, spacePage } from "../connection/response-checks.ts";
+import { onNewerNode } from "./newer-routes.ts";
+
+export type SpaceReport = Omit<SpacePage, "next">;
+export type CleanupSums = Omit<CleanupStep, "next" | "asOf">;
+
+export interface CleanupTarget {
+  /** Earlier versions, including the trash, or unfinished S3 multipart uploads. */
+  readonly kind: "versions" | "uploads";
+  readonly prefix: string;
+  readonly skipSubfolders?: boolean | undefined;
+}
+
+export interface CleanupPlan extends CleanupTarget, CleanupSums {
+  readonly asOf: string;
+}
+
+export interface CleanupOptions extends Abortable {
+  /** Called with the running totals after each request. */
+  readonly onProgress?: ((sums: CleanupSums) => void) | undefined;
+}
+
+const ability = "show or free the space of buckets";
+
+/** What uses the space, and how to free it. Older nodes refuse these calls. */
+export class Space {
+  readonly #connection: Connection;
+
+  /** @internal */
+  constructor(connection: Connection) {
+    this.#connection = connection;
+  }
+
+  /** The totals of every top-level folder and, for an operator, what else the disks hold. */
+  async read({ signal }: Abortable = {}): Promise<SpaceReport> {
+    const request = { method: "GET", path: "/v1/space", signal };
+    const pages = await onNewerNode(ability, collect(this.#connection.pages(request, { limit: 1000 }, spacePage)));
+    const disks = pages.at(-1)?.disks;
+    return {
+      folders: pages.flatMap(({ folders }) => folders),
+      isCounted: pages.every(({ isCounted }) => isCounted),
+      ...(disks && { disks }),
+      ...markOf(pages.find(({ isPartial }) => isPartial) ?? {}),
+    };
+  }
+
+  /** Counts what `free` would delete, and changes nothing. */
+  plan(target: CleanupTarget, options: CleanupOptions = {}): Promise<CleanupPlan> {
+    return this.#run(target, undefined, options);
+  }
+
+  /** Permanently deletes what the plan has counted, and nothing else. Repeat an interrupted call to continue. */
+  async free(plan: CleanupPlan, options: CleanupOptions = {}): Promise<CleanupSums> {
+    if (typeof plan.asOf !== "string") throw new TypeError("space.free needs the result of space.plan");
+    const { count, bytes, locked, newer } = await this.#run(plan, plan.asOf, options);
+    return { count, bytes, locked, newer };
+  }
+
+  /** Without `plannedAsOf`, this is a dry run. */
+  async #run(
+    { kind, prefix, skipSubfolders }: CleanupTarget,
+    plannedAsOf: string | undefined,
+    { signal, onProgress }: CleanupOptions,
+  ): Promise<CleanupPlan> {
+    const isChange = plannedAsOf !== undefined;
+    const request = { method: "POST", path: `/v1/cleanups/${kind}?dryRun=${!isChange}`, isChange, signal };
+    const sums = { count: 0, bytes: 0, locked: 0, newer: 0 };
+    let asOf = plannedAsOf;
+    const read = (after: string | undefined) =>
+      onNewerNode(
+        ability,
+        this.#connection.requestJson({ ...request, json: { prefix, skipSubfolders, asOf, after } }, cleanupStep),
+      );
+    for await (const step of pagesOf(read)) {
+      asOf ??= step.asOf;
+      for (const figure of ["count", "bytes", "locked", "newer"] as const) sums[figure] += step[figure];
+      onProgress?.({ ...sums });
+    }
+    return { kind, prefix, skipSubfolders, asOf: asOf ?? "", ...sums };
+  }
+}
