@@ -14,6 +14,7 @@ import "./style/grid.css";
 import "./style/access.css";
 import "./style/activity.css";
 import "./style/rules.css";
+import "./style/buckets.css";
 import "./style/actions.css";
 import { render } from "preact";
 import { App } from "./layout/app.tsx";

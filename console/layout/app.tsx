@@ -7,6 +7,7 @@ import { AccessView } from "../access/access-view.tsx";
 import { NoRights } from "../access/rights-note.tsx";
 import { ActivityView } from "../activity/activity-view.tsx";
 import { SetUpBackupDialog } from "../backup/set-up-dialog.tsx";
+import { BucketsView } from "../buckets/buckets-view.tsx";
 import { ClusterView } from "../cluster/cluster-view.tsx";
 import { ProblemBanner } from "../cluster/problems.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
@@ -17,7 +18,6 @@ import { SelectionTray } from "../files/actions/selection-tray.tsx";
 import { FilesView } from "../files/files-view.tsx";
 import { ZipTray } from "../files/zip-tray.tsx";
 import { PastView } from "../past/past-view.tsx";
-import { RulesView } from "../rules/rules-view.tsx";
 import { hasNoRights } from "../state/access/own-key.ts";
 import { cluster, connection, connectionProblem, localNode, originOf } from "../state/cluster.ts";
 import { landingLink } from "../state/pages.ts";
@@ -75,9 +75,9 @@ export function App() {
             <FilesView />
           </ClientOnly>
         )}
-        {view === "rules" && (
-          <ClientOnly title={nav.rules}>
-            <RulesView />
+        {view === "buckets" && (
+          <ClientOnly title={nav.buckets}>
+            <BucketsView />
           </ClientOnly>
         )}
         {view === "trash" && (

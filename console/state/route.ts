@@ -6,7 +6,7 @@
  *     #/files/photos/?search=cat&file=a%2Fb     a search in a folder, with one of its results open
  *     #/trash/photos/                           what was deleted from a folder
  *     #/past/2026-05-01T09:30:00.000Z/photos/   a folder as it was at that time
- *     #/rules  #/access  #/activity  #/cluster
+ *     #/buckets  #/access  #/activity  #/cluster
  */
 
 import { computed, signal } from "@preact/signals";
@@ -19,14 +19,14 @@ interface Path {
 
 export type Route =
   /** `home` is any fragment that names no page. Where it leads depends on who is signed in. */
-  | { readonly view: "home" | "rules" | "access" | "activity" | "cluster" }
+  | { readonly view: "home" | "buckets" | "access" | "activity" | "cluster" }
   /** During a search, `file` may lie in a subfolder of `folder`. */
   | ({ readonly view: "files"; readonly search?: string } & Path)
   | ({ readonly view: "trash" } & Path)
   | ({ readonly view: "past"; readonly timeMs: number } & Path);
 
 export const homeLink = "#/";
-export const rulesLink = "#/rules";
+export const bucketsLink = "#/buckets";
 export const accessLink = "#/access";
 export const activityLink = "#/activity";
 export const clusterLink = "#/cluster";
@@ -46,7 +46,9 @@ export function parseRoute(hash: string): Route {
   const [, path, query] = /^#\/files\/(.*?)\?(search=.*)$/.exec(hash) ?? [];
   if (path !== undefined) return parseSearch(path, new URLSearchParams(query));
   const [, view, ...segments] = hash.split("/").map(decode);
-  if (view === "rules" || view === "access" || view === "activity" || view === "cluster") return { view };
+  // Earlier releases had a Buckets page.
+  if (view === "rules") return { view: "buckets" };
+  if (view === "buckets" || view === "access" || view === "activity" || view === "cluster") return { view };
   if (view === "files" || view === "trash") return { view, ...parsePath(segments) };
   if (view === "past") {
     const [time = "", ...path] = segments;

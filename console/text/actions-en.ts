@@ -57,7 +57,7 @@ export const actionsEn = {
     stopsBeingPublic: "These files will stop being public, so their public links will no longer work.",
     mayStopBeingPublic: "Some of these files may stop being public, and their public links will no longer work.",
     publicationStays:
-      "A publication does not move with its folder. It stays with the old name, and applies to any files stored there later. The Rules page lists it.",
+      "A publication does not move with its folder. It stays with the old name, and applies to any files stored there later. The Buckets page lists it.",
   },
   denialStays:
     "A policy denies somebody access to these files by their old name. First add the same Deny for the new name.",

@@ -60,7 +60,7 @@ export const actionsPt: ActionsText = {
     mayStopBeingPublic:
       "Alguns destes arquivos podem deixar de ser públicos, e seus links públicos não funcionarão mais.",
     publicationStays:
-      "Uma publicação não acompanha a pasta. Ela fica com o nome antigo e vale para os arquivos guardados ali depois. A página Regras a lista.",
+      "Uma publicação não acompanha a pasta. Ela fica com o nome antigo e vale para os arquivos guardados ali depois. A página Buckets a lista.",
   },
   denialStays:
     "Uma política nega a alguém o acesso a estes arquivos pelo nome antigo. Adicione primeiro o mesmo Deny para o novo nome.",

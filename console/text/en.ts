@@ -7,6 +7,7 @@ import { stateLabels } from "../../client/display/state-labels.ts";
 import { accessEn } from "./access-en.ts";
 import { actionsEn } from "./actions-en.ts";
 import { setUpBackupEn } from "./backup/set-up-en.ts";
+import { bucketsEn } from "./buckets/buckets-en.ts";
 import { activityEn } from "./cluster/activity-en.ts";
 import { clusterEn } from "./cluster/cluster-en.ts";
 import { filesEn } from "./files-en.ts";
@@ -33,6 +34,7 @@ export const en = {
   activity: activityEn,
   setUpBackup: setUpBackupEn,
   rules: rulesEn,
+  bucketsPage: bucketsEn,
   actions: actionsEn,
   connection: {
     connecting: "Connecting",

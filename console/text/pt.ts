@@ -4,6 +4,7 @@ import { stateLabels } from "../../client/display/state-labels.ts";
 import { accessPt } from "./access-pt.ts";
 import { actionsPt } from "./actions-pt.ts";
 import { setUpBackupPt } from "./backup/set-up-pt.ts";
+import { bucketsPt } from "./buckets/buckets-pt.ts";
 import { activityPt } from "./cluster/activity-pt.ts";
 import { clusterPt } from "./cluster/cluster-pt.ts";
 import type { Text } from "./en.ts";
@@ -31,6 +32,7 @@ export const pt: Text = {
   activity: activityPt,
   setUpBackup: setUpBackupPt,
   rules: rulesPt,
+  bucketsPage: bucketsPt,
   actions: actionsPt,
   connection: {
     connecting: "Conectando",

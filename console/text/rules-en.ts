@@ -1,4 +1,4 @@
-/** English UI strings for a folder's settings and the Rules page. Part of `en.ts`. */
+/** English UI strings for a folder's settings. Part of `en.ts`. */
 
 import { bytes, count } from "../format.ts";
 import { bucketConfigEn } from "./bucket-config-en.ts";
@@ -7,9 +7,6 @@ const counted = (amount: number, noun: string) => `${count(amount)} ${noun}${amo
 const copies = (amount: number) => (amount === 1 ? "1 file or version" : `${count(amount)} files and versions`);
 
 export const rulesEn = {
-  title: "Rules",
-  intro: "The settings of all your folders. A folder inherits each setting from its parent, unless it has its own.",
-  folder: "Folder",
   allFiles: "All files",
   settings: "Settings",
   openSettings: "Open settings",

@@ -1,4 +1,4 @@
-/** Portuguese UI strings for a folder's settings and the Rules page. Part of `pt.ts`. */
+/** Portuguese UI strings for a folder's settings. Part of `pt.ts`. */
 
 import { bytes, count } from "../format.ts";
 import { bucketConfigPt } from "./bucket-config-pt.ts";
@@ -9,9 +9,6 @@ const copies = (amount: number) => counted(amount, "arquivo ou versão", "arquiv
 const versions = (amount: number) => counted(amount, "versão anterior", "versões anteriores");
 
 export const rulesPt: RulesText = {
-  title: "Regras",
-  intro: "As configurações de todas as suas pastas. Uma pasta herda cada uma da pasta acima, a menos que tenha a sua.",
-  folder: "Pasta",
   allFiles: "Todos os arquivos",
   settings: "Configurações",
   openSettings: "Abrir configurações",

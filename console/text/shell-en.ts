@@ -5,7 +5,7 @@ export const shellEn = {
     label: "Main",
     files: "Files",
     trash: "Trash",
-    rules: "Rules",
+    buckets: "Buckets",
     access: "Access",
     activity: "Activity",
     cluster: "Cluster",

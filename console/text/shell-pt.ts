@@ -7,7 +7,7 @@ export const shellPt: typeof shellEn = {
     label: "Principal",
     files: "Arquivos",
     trash: "Lixeira",
-    rules: "Regras",
+    buckets: "Buckets",
     access: "Acesso",
     activity: "Atividade",
     cluster: "Cluster",

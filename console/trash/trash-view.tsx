@@ -4,6 +4,7 @@ import { useMemo, useState } from "preact/hooks";
 import type { Action } from "../../client/base/rights.ts";
 import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
 import type { FileVersion } from "../../client/index.ts";
+import { EarlierNote } from "../buckets/earlier-note.tsx";
 import { useQuery } from "../components/async-hooks.ts";
 import { Breadcrumbs } from "../components/breadcrumbs.tsx";
 import { Button } from "../components/button.tsx";
@@ -66,6 +67,7 @@ function TrashFolder({ folder, file }: { readonly folder: string; readonly file:
         <SearchField label={strings.search} value={search} onInput={setSearch} />
       </div>
       <RetentionNote folder={folder} onChange={() => setRuleChanges(ruleChanges + 1)} />
+      <EarlierNote folder={folder} />
       <JobReport />
       <ErrorMessage error={error} />
       {data?.isPartial === true && <p class="dim">{files.partial(folder)}</p>}

@@ -1,4 +1,4 @@
-/** Browser tests of a folder's settings panel and the Rules page. */
+/** Browser tests of a folder's settings panel and the Buckets page. */
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -80,7 +80,7 @@ test("Console: a folder's settings show what is inherited, and each change shows
   user.assertNoErrors();
 });
 
-test("Console: the Rules page lists all settings, and a restricted key sees its own without changing them", async (t) => {
+test("Console: the Buckets page leads to all settings, and a restricted key sees its own without changing them", async (t) => {
   const { browser, api, credentials, client } = await startSingleNode(t);
   await client.rules.set({ folder: "logs/", deleteAfterDays: 30 });
   await client.rules.set({ folder: "logs/<b>web/", keepVersionsDays: 0.5 });
@@ -90,10 +90,10 @@ test("Console: the Rules page lists all settings, and a restricted key sees its 
   const user = await ConsoleUser.open(browser, api);
   const { page } = user;
   await user.signInAsClient(credentials);
-  await user.goTo("Rules");
-  const row = page.getByRole("row", { name: "logs/<b>web/" });
-  await shows(row, "12 hours");
-  await shows(row, /Deleted after 30 days\s*Inherited from logs\//);
+  await user.goTo("Buckets");
+  await page.getByRole("button", { name: "Settings of logs/<b>web/" }).click();
+  await shows(setting(page, "Expiry"), /Deleted after 30 days\s*Inherited from logs\//);
+  await page.keyboard.press("Escape");
   await user.assertAccessible();
 
   await page.getByRole("button", { name: "Choose a folder" }).press("Enter");
@@ -106,7 +106,6 @@ test("Console: the Rules page lists all settings, and a restricted key sees its 
   await later.getByRole("button", { name: "Apply" }).click();
   await shows(later, "1 replica after 30 years");
   await page.keyboard.press("Escape");
-  await shows(page.getByRole("row", { name: "photos/" }), "1 replica after 30 years");
   user.assertNoErrors();
 
   const { keyId, secret } = await client.addKey({ can: "write", folder: "logs/" });
@@ -123,7 +122,7 @@ test("Console: the Rules page lists all settings, and a restricted key sees its 
   await guest.assertAccessible();
 });
 
-test("Console: the Rules page, a folder's settings and its trash tell of lifecycle rules that filter", async (t) => {
+test("Console: a folder's settings and its trash tell of lifecycle rules that filter", async (t) => {
   const { browser, api, s3Port = 0, credentials, client } = await startSingleNode(t, { withS3: true });
   const s3 = new S3Port(s3Port);
   const action =
@@ -141,12 +140,8 @@ test("Console: the Rules page, a folder's settings and its trash tell of lifecyc
   await client.remove("box/a.txt");
   const user = await ConsoleUser.open(browser, api);
   const { page } = user;
-  const rule = "box/: deletes noncurrent versions except the newest 2 of each name (few)";
   await user.signInAsClient(credentials);
-  await user.goTo("Rules");
-  await page.getByText(rule).waitFor();
-  await user.assertAccessible();
-  await user.screenshot("filtered-rules");
+  await user.goTo("Buckets");
   await page.getByRole("button", { name: /Settings.*box/ }).click();
   await shows(setting(page, "Earlier versions"), /^The newest 2$/);
   await user.screenshot("filtered-settings");

@@ -37,7 +37,7 @@ test("Console: a user's session", async (t) => {
     await signInAs("nobody");
     assert.deepEqual(views(), ["files", "access"]);
     await signInAs("everything", [{ prefix: "", actions: presetActions.full }]);
-    assert.deepEqual(views(), ["files", "trash", "rules", "access"]);
+    assert.deepEqual(views(), ["files", "trash", "buckets", "access"]);
     assert.equal(hasFullAccess.value, false);
   });
 

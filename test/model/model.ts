@@ -328,6 +328,13 @@ export class Model extends Store {
         for (const name of names) if (name.startsWith(step.folder) && canAccess(by, name)) this.#purge(name, upTo);
         return;
       }
+      case "purgeVersions":
+        for (const name of names) if (name.startsWith(step.folder)) this.#purge(name, Number.POSITIVE_INFINITY);
+        return;
+      case "abortUploads":
+        for (const upload of this.unfinishedUploads())
+          if (upload.name.startsWith(step.folder)) upload.outcome = "aborted";
+        return;
       case "publish":
         refuseIf(
           this.isBlocked(step.folder, "BlockPublicPolicy") || this.isBlocked(step.folder, "RestrictPublicBuckets"),

@@ -269,6 +269,10 @@ export function requestFor(
         prefix: step.folder,
         upTo: step.upTo && numberOf(step.upTo.name, step.upTo.version),
       });
+    case "purgeVersions":
+      return http("POST", "cleanups/versions", { prefix: step.folder });
+    case "abortUploads":
+      return http("POST", "cleanups/uploads", { prefix: step.folder });
     case "publish":
       return http("PUT", `public-folders/${step.folder}`, { name: publicNames[step.folder], list: step.list });
     case "unpublish":

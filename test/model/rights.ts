@@ -37,7 +37,8 @@ export function authorize(store: Store, step: Step, by: Actor): void {
       keyFolders[by]?.every((folder) => !folder.startsWith(step.folder)),
       "rights",
     );
-  const isFileOperation = "name" in step || step.operation === "revertFolder" || step.operation === "purgeFolder";
+  refuseIf(step.operation === "purgeVersions" && !canAccess(by, step.folder), "rights");
+  const isFileOperation = "name" in step || ["revertFolder", "purgeFolder", "purgeVersions"].includes(step.operation);
   refuseIf(by === "anonymous" || !isFileOperation, "rights");
   // A request about a folder that is wholly outside the key's is not answered as done.
   if ("folder" in step)

@@ -7,6 +7,7 @@
  * - Something becomes public only in a step that asks for it.
  * - A dry run has named everything that then disappears.
  */
+import type { CleanupStep } from "../../client/bucket-wire.ts";
 import type { AllRules, RulesPlanJson } from "../../client/rules-wire.ts";
 import type { FolderReverted, VersionPage } from "../../client/versions-wire.ts";
 import type { ClientAccount, RecordPage } from "../../client/wire.ts";
@@ -72,7 +73,9 @@ export class SideEffects {
 
   /** Call this before a step. The returned function checks the step, once the leader has applied all rules. */
   async before(step: Step, request: Request | undefined): Promise<(isAccepted: boolean) => Promise<void>> {
-    const hasDryRun = request !== undefined && ["rule", "revertFile", "revertFolder"].includes(step.operation);
+    const hasDryRun =
+      request !== undefined &&
+      ["rule", "revertFile", "revertFolder", "purgeVersions", "abortUploads"].includes(step.operation);
     const dryRun = hasDryRun ? await this.#server.send({ ...request, path: `${request.path}?dryRun=true` }) : undefined;
     const readRules = async () => (await this.#json<AllRules>("rules")).folders;
     const ruled = step.operation === "wait" ? await readRules() : [];
@@ -291,7 +294,9 @@ function replaces({ asked, before }: Change, { kind, name, size }: Stored): bool
 function names(change: Change, item: Stored): boolean {
   const { asked } = change;
   const { kind, name } = item;
-  if (asked.operation === "purgeFolder") return kind === "version" && name.startsWith(asked.folder);
+  if (asked.operation === "abortUploads") return kind === "upload" && name.startsWith(asked.folder);
+  if (asked.operation === "purgeFolder" || asked.operation === "purgeVersions")
+    return kind === "version" && name.startsWith(asked.folder);
   if (asked.operation === "deleteBucket") return kind === "upload" && name.startsWith(`${asked.bucket}/`);
   if (asked.operation === "purgeFile") return kind === "version" && name === asked.name;
   if (asked.operation === "s3Delete" && "version" in asked) return kind !== "upload" && name === asked.name;
@@ -333,6 +338,8 @@ function checkDryRun(change: Change, dryRun: Response): void {
   const of = (kind: Stored["kind"]) => gone.filter((each) => each.kind === kind);
   const problem = "destroys what its dry run did not name";
   const plan: unknown = dryRun.status === 200 ? JSON.parse(dryRun.text) : {};
+  if (step.operation === "purgeVersions" || step.operation === "abortUploads")
+    return requireNone(problem, step, gone.slice((plan as Partial<CleanupStep>).count));
   if (step.operation !== "rule") {
     const { revertedNames = [], deletedNames = [] } = plan as Partial<FolderReverted>;
     const unnamed = of("file").filter(({ name }) => ![...revertedNames, ...deletedNames].includes(name));

@@ -164,6 +164,9 @@ interface Operations {
   /** With `isBound`, the version is the newest to purge, instead of the only one. */
   purgeFile: Target & { isBound?: true };
   purgeFolder: { folder: Folder; upTo?: Required<Target> };
+  /** The two cleanups of *Free space*. */
+  purgeVersions: { folder: Folder };
+  abortUploads: { folder: Folder };
   publish: { folder: PublicFolder; list?: true };
   unpublish: { folder: PublicFolder };
   /** `accept` allows the rule of an enclosing folder to take over and delete earlier. */
@@ -342,6 +345,8 @@ function kinds(has: (topic: Topic) => boolean, hasRemote = false): Record<Operat
     revertFolder: [5, "history", { folder, back }],
     purgeFile: [2, "history", { ...target, isBound: flag(2) }],
     purgeFolder: [2, "buckets", { folder, upTo: sometimes(2, fc.record({ name, version })) }],
+    purgeVersions: [1, "history", { folder }],
+    abortUploads: [1, "uploads", { folder }],
     publish: [1, "public", { folder: publicFolder, list: flag(2) }],
     unpublish: [2, "public", { folder: publicFolder }],
     rule: [hasRemote ? 8 : 6, hasRemote ? "files" : "rules", { folder, rules, accept: flag(3) }],

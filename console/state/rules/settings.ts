@@ -4,7 +4,6 @@ import { noRemote } from "../../../client/base/remote-address.ts";
 import { type RemovableKind, removableKinds, ruleFor } from "../../../client/display/folder-rules.ts";
 import type { FolderRulesJson, RulesEdit } from "../../../client/index.ts";
 
-/** In the order in which the Rules page shows them. */
 export const settingKinds = [
   "keepVersionsDays",
   "deleteAfterDays",

@@ -45,7 +45,7 @@ async function folderTotals(
   const folders: FolderTotals[] = [];
   const isShown = ({ folder }: FolderTotals) => grant.mayAlso("list", folder, { isPrefix: true });
   for (const prefix of prefixes) {
-    const whole = prefixRange(bucketTotalsKey(grant.clientId, prefix));
+    const whole = prefixRange(Buffer.from(bucketTotalsKey(grant.clientId, prefix)));
     const range = after === undefined ? whole : rangeFrom(whole, keyAfter(bucketTotalsKey(grant.clientId, after)));
     for await (const rows of rangePages({ catalog }, range)) {
       const read = rows.map(({ key, value }) => ({ folder: parseBucketKey(key).bucket, ...decodeBucketTotals(value) }));

@@ -86,7 +86,7 @@ export class ConsoleUser {
   }
 
   /** Follows a link of the header. */
-  async goTo(name: "Files" | "Trash" | "Rules" | "Access" | "Activity" | "Cluster"): Promise<void> {
+  async goTo(name: "Files" | "Trash" | "Buckets" | "Access" | "Activity" | "Cluster"): Promise<void> {
     await this.page.getByRole("navigation", { name: "Main" }).getByRole("link", { name, exact: true }).click();
   }
 

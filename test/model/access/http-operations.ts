@@ -207,6 +207,15 @@ const history = {
     rule: onName("delete"),
   },
   purgeFile: { request: ({ name }) => http("DELETE", `versions/${name}`), rule: onName("delete") },
+  space: get(() => "space", open),
+  cleanUpVersions: {
+    request: ({ folder }) => http("POST", "cleanups/versions", { prefix: folder }),
+    rule: onFolder("list", "delete"),
+  },
+  cleanUpUploads: {
+    request: ({ folder }) => http("POST", "cleanups/uploads", { prefix: folder }),
+    rule: all(onFolder("add"), open),
+  },
   purgeFolder: {
     request: ({ folder }) => http("POST", "purges", { prefix: folder }),
     rule: enough(onFolder("list", "delete")),

@@ -97,7 +97,7 @@ test("Bucket usage: mc gets each bucket's size and counts, and a key for a part 
     const { keyId: clientId, secret } = await client.addKey({ can: "read", folder });
     return (await new DepositoClient({ endpoints, clientId, secret }).buckets()).map(({ usage }) => usage);
   };
-  const noncurrent = { s3Versions: { files: 1, bytes: 7 }, trash: { files: 1, bytes: 5 } };
+  const noncurrent = { s3Versions: { files: 1, bytes: 7 }, trash: { files: 1, bytes: 5 }, uploadBytes: 0 };
   assert.deepEqual(await usageFor("counted/"), [
     { files: 2, bytes: 3, replicaBytes: 3, folderMarkers: 1, ...noncurrent },
   ]);

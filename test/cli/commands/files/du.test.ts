@@ -51,3 +51,17 @@ test("Command line: du and client ls count noncurrent S3 versions towards the qu
   const ofKey = new DepositoClient({ endpoints: [`http://127.0.0.1:${api.port}`], clientId: keyId, secret });
   assert.equal((await ofKey.account()).versionBytes, undefined, "a key for a folder learns nothing of other folders");
 });
+
+test("Command line: du --all and bucket show add earlier versions, also of a folder without files", async () => {
+  const { client, run } = await startCliUser();
+  await client.rules.set({ folder: "", keepVersionsDays: 7 });
+  for (const name of ["dumps/a", "gone/a"]) for (const size of [4096, 1024]) await client.put(name, "x".repeat(size));
+  await client.remove("gone/a");
+  assert.match(
+    (await run(["du", "--all"])).stdout,
+    /5\.0 KiB +0 B +gone\/\n.*9\.0 KiB +Earlier versions.*10\.0 KiB +In all/s,
+  );
+  assert.match((await run(["du", "--all", "gone"])).stdout, /5\.0 KiB +Earlier versions/);
+  assert.equal((await run(["du", "--all", "dumps/sub"])).code, 2);
+  assert.match((await run(["bucket", "show", "dumps"])).stdout, /4\.0 KiB in earlier versions/);
+});

@@ -1,0 +1,42 @@
+/** Portuguese UI strings for the Buckets page and *Free space*. Part of `pt.ts`. */
+
+import { spaceLabels } from "../../../client/display/space.ts";
+import { bytes, count } from "../../format.ts";
+import type { bucketsEn } from "./buckets-en.ts";
+
+const counted = (amount: number, one: string, many: string) => `${count(amount)} ${amount === 1 ? one : many}`;
+
+export const bucketsPt: typeof bucketsEn = {
+  space: spaceLabels.pt,
+  columns: { bucket: "Bucket", space: "Espaço", backup: "Backup" },
+  none: "Ainda não há buckets.",
+  outside: "Arquivos fora de buckets",
+  deleted: "Apagado",
+  notInS3: "Fora do S3",
+  showMore: (amount) => `Mostrar mais (faltam ${count(amount)})`,
+  folderRules: "Regras de outras pastas",
+  earlierTake: (size) => `As versões anteriores de arquivos apagados e substituídos ocupam ${bytes(size)}.`,
+  free: {
+    action: "Liberar espaço",
+    title: (folder) => `Liberar espaço em ${folder}`,
+    counting: "Contando o que seria apagado",
+    amount: {
+      versions: (amount, size) => `${counted(amount, "versão anterior", "versões anteriores")} (${bytes(size)})`,
+      uploads: (amount, size) => `${counted(amount, "envio inacabado", "envios inacabados")} (${bytes(size)})`,
+    },
+    effect: {
+      versions: "Isso inclui a lixeira. Arquivos apagados e substituídos não poderão mais ser restaurados.",
+      uploads: "Um programa que ainda está enviando pode ter de recomeçar.",
+    },
+    choose: "Escolha o que apagar. Os arquivos atuais ficam.",
+    nothing: "Não há nada a apagar.",
+    confirm: "Apagar definitivamente",
+    stop: "Parar",
+    deleted: (amount) => `Apagado: ${amount}.`,
+    locked: (amount) => `${counted(amount, "versão bloqueada fica", "versões bloqueadas ficam")}.`,
+    newer: (amount) =>
+      `${counted(amount, "chegou ou mudou depois da prévia, e ficou", "chegaram ou mudaram depois da prévia, e ficaram")}.`,
+    interrupted:
+      "Isto não terminou, e pode ter apagado mais do que o mostrado. Abra Liberar espaço de novo para ver o que resta.",
+  },
+};
