@@ -43,7 +43,13 @@ test("Pins: a node's status, with each role", () => {
     const status: Required<
       Omit<
         NodeStatus,
-        keyof FeatureReport | "alerts" | "measuredReplicaBytes" | "reclaimableBytes" | "isDeleting" | "coverage"
+        | keyof FeatureReport
+        | "alerts"
+        | "measuredReplicaBytes"
+        | "reclaimableBytes"
+        | "isDeleting"
+        | "coverage"
+        | "overhead"
       >
     > = {
       node: n1,
