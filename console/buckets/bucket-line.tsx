@@ -40,7 +40,9 @@ export function BucketLine({ row, largestBytes, onOpen, onFree }: LineProps) {
         )}
       </td>
       <td>{folder !== "" && describePublic(folder)}</td>
-      <td>{bucket?.backup !== undefined && <BackupState backup={bucket.backup} />}</td>
+      <td>
+        <BackupState backup={bucket?.backup} />
+      </td>
       <td class="act">
         {space !== undefined && freeableKinds(space).length > 0 && (
           <Button class="quiet" aria-label={strings.free.title(name)} onClick={() => onFree(space)}>
