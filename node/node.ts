@@ -408,7 +408,7 @@ async function openLocalDisk(context: NodeContext, directory: DataDirectory, pee
   const layout = layoutOf(path);
   const ballast = await Ballast.open({ layout, disk, random, logger, minFreeBytes });
   resources.defer(() => ballast.close());
-  const sizes = new FolderSizes({ layout, disk, clock, logger });
+  const sizes = new FolderSizes({ layout, blobs, disk, clock, logger });
   const onMeasured = (bytes: number) => {
     void sizes.refreshIfDue();
     void ballast.adjust();

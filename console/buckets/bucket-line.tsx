@@ -40,9 +40,7 @@ export function BucketLine({ row, largestBytes, onOpen, onFree }: LineProps) {
         )}
       </td>
       <td>{folder !== "" && describePublic(folder)}</td>
-      <td>
-        <BackupState backup={bucket?.backup} />
-      </td>
+      <td>{bucket !== undefined && <BackupState backup={bucket.backup} />}</td>
       <td class="act">
         {space !== undefined && freeableKinds(space).length > 0 && (
           <Button class="quiet" aria-label={strings.free.title(name)} onClick={() => onFree(space)}>

@@ -303,6 +303,8 @@ export interface BlobStore {
   collect(blobIds: readonly BlobId[], maxWriteSequence: WriteSequence): Promise<CollectResult>;
   /** Compacts segments in the background, more aggressively than usual, until `freeBytes` of the disk are free. */
   reclaimSpace(freeBytes: number): void;
+  /** The part of `usage` that lies in segments. */
+  packedBytes(): number;
   /** An estimate of the space that `reclaimSpace` can free. */
   reclaimableBytes(): number;
   /**

@@ -33,21 +33,6 @@ test("Console: Buckets shows what uses the space, and Free space deletes what it
   await user.assertAccessible();
   await user.screenshot("buckets");
 
-  const phone = await ConsoleUser.open(
-    browser,
-    api,
-    {
-      viewport: { width: 390, height: 1100 },
-      colorScheme: "dark",
-      locale: "pt-BR",
-      storageState: await page.context().storageState(),
-    },
-    "/console#/buckets",
-  );
-  await phone.page.getByRole("button", { name: "Liberar espaço em dumps/" }).waitFor();
-  await phone.assertAccessible();
-  await phone.screenshot("buckets-phone");
-
   const dialog = page.getByRole("dialog");
   await page.getByRole("button", { name: "Free space in Files outside buckets" }).click();
   await dialog.getByLabel("2 earlier versions").waitFor();
@@ -68,4 +53,12 @@ test("Console: Buckets shows what uses the space, and Free space deletes what it
     [2, 1, 3],
   );
   user.assertNoErrors();
+
+  await page.setViewportSize({ width: 390, height: 1100 });
+  await page.emulateMedia({ colorScheme: "dark" });
+  await page.evaluate(() => localStorage.setItem("deposito.language", "pt"));
+  await page.reload();
+  await page.getByRole("button", { name: "Liberar espaço em dumps/" }).waitFor();
+  await user.screenshot("buckets-phone");
+  await user.assertAccessible();
 });

@@ -325,6 +325,10 @@ export class BlobStoreOnDisk implements BlobStore {
     });
   }
 
+  packedBytes(): number {
+    return this.#parts.segments.usage().bytes;
+  }
+
   reclaimableBytes(): number {
     return this.#parts.segments.reclaimableBytes();
   }
