@@ -1,8 +1,7 @@
 /** The calls behind `DepositoClient.space`. */
 
-import type { Abortable } from "../base/abortable.ts";
 import type { CleanupStep, SpacePage } from "../bucket-wire.ts";
-import type { Connection } from "../connection/connection.ts";
+import type { Abortable, Connection } from "../connection/connection.ts";
 import { collect, markOf, pagesOf } from "../connection/paging.ts";
 import { cleanupStep, spacePage } from "../connection/response-checks.ts";
 import { onNewerNode } from "./newer-routes.ts";

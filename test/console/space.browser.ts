@@ -26,7 +26,9 @@ test("Console: Buckets shows what uses the space, and Free space deletes what it
   await user.signInAsClient(as);
   await user.goTo("Buckets");
   const row = (name: RegExp) => page.getByRole("row", { name }).waitFor();
-  await row(/dumps.*Current files 1.0.MiB.*Earlier versions 2.0.MiB.*Unfinished uploads 1.0.MiB.*Private/);
+  await row(
+    /dumps.*Current files 1.0.MiB.*Earlier versions 2.0.MiB.*Unfinished uploads 1.0.MiB.*Private.*Not backed up/,
+  );
   await row(/gone.*Deleted.*Earlier versions 3.0.MiB/);
   await row(/empty/);
   await page.getByText("Metadata", { exact: true }).waitFor();

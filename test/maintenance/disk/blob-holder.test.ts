@@ -433,6 +433,7 @@ function storeWith(calls: Partial<BlobStore>): BlobStore {
       return store.lastWriteSequence;
     },
     collect: (blobIds, upTo) => store.collect(blobIds, upTo),
+    packedBytes: () => store.packedBytes(),
     reclaimableBytes: () => store.reclaimableBytes(),
     eraseRemoved: () => store.eraseRemoved(),
     eraseIndex: (signal) => store.eraseIndex(signal),

@@ -214,6 +214,7 @@ const history = {
   },
   cleanUpUploads: {
     request: ({ folder }) => http("POST", "cleanups/uploads", { prefix: folder }),
+    // Only a policy reaches the uploads of other keys.
     rule: all(onFolder("add"), open),
   },
   purgeFolder: {

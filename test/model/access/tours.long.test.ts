@@ -30,8 +30,9 @@ test("Access: a user with every action can use every operation that is not the o
     ...emptyBucket.map((operation) => ({ operation, by: "ann", name: "cherries/giraffe" }) as const),
   ];
   await assertPasses("the tour", steps, coverage);
-  // No bucket has this setting.
-  const expected = [...operations].filter(([name, { isForOwner }]) => !isForOwner && name !== "get replication");
+  // No bucket has that setting, and no right on a folder reaches the uploads of other keys.
+  const impossible = ["get replication", "cleanUpUploads"];
+  const expected = [...operations].filter(([name, { isForOwner }]) => !isForOwner && !impossible.includes(name));
   assert.deepEqual(
     expected.map(([name]) => name).filter((name) => !coverage.outcomes.has(`${name}: accepted`)),
     [],
