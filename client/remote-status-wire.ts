@@ -66,11 +66,16 @@ export const backupStatus = z
           "`unreachable` and `overdue` only warn: the last backup still counts, but no newer one is being made",
       }),
     files: count.meta({ description: "The files that a restore brings back, without folder markers" }),
+    needsEncryptionKey: z.boolean().optional().meta({
+      description: "True if a restore also needs the cluster's encryption key, which no backup has. Omitted otherwise",
+    }),
     missing: z
       .object({
         excluded: count.meta({ description: "Files that had no remote" }),
         waiting: count.meta({ description: "Files that were still to be uploaded" }),
-        unavailable: count.meta({ description: "Files that are damaged there, or on a remote that does not count" }),
+        unavailable: count.meta({
+          description: "Files that are damaged there, under a lost key, or on a remote that does not count",
+        }),
         versions: count.meta({
           description: "Noncurrent versions, for any of these reasons. They leave `state` alone",
         }),

@@ -21,6 +21,7 @@ const en = {
     unreachable: (remote: string) => `${remote} has not answered.`,
     overdue: (remote: string) => `The next backup to ${remote} is overdue.`,
   },
+  needsKey: "A restore needs the encryption key, which no backup contains.",
   noFiles: (remote: string) => `The last backup to ${remote} has none of the files.`,
   missing: {
     excluded: counted("en", "# file had no remote at the last backup.", "# files had no remote at the last backup."),
@@ -47,6 +48,7 @@ const pt: Labels = {
     unreachable: (remote) => `${remote} não respondeu.`,
     overdue: (remote) => `O próximo backup em ${remote} está atrasado.`,
   },
+  needsKey: "A restauração precisa da chave de criptografia, que nenhum backup contém.",
   noFiles: (remote) => `O último backup em ${remote} não tem nenhum dos arquivos.`,
   missing: {
     excluded: counted(
@@ -73,6 +75,10 @@ interface BackupText {
   readonly needsAttention: boolean;
 }
 
+export function backupNeedsAttention({ state, reason }: BackupStatusJson): boolean {
+  return state === "none" || state === "partial" || reason !== undefined;
+}
+
 export function backupText(backup: BackupStatusJson, labels: Labels, timeText: (iso: string) => string): BackupText {
   const { state, until, reason, remote = "", missing } = backup;
   const details = (["excluded", "waiting", "unavailable", "versions"] as const)
@@ -80,6 +86,7 @@ export function backupText(backup: BackupStatusJson, labels: Labels, timeText: (
     .map((kind) => labels.missing[kind](missing[kind]));
   if (reason !== undefined && reason !== "no-remote") details.unshift(labels.reasons[reason](remote));
   if (state === "none" && reason === undefined && details.length === 0) details.push(labels.noFiles(remote));
+  if (backup.needsEncryptionKey === true) details.push(labels.needsKey);
   const headlines = {
     none: reason === "damaged" ? labels.damaged : labels.none,
     empty: labels.empty,
@@ -89,6 +96,6 @@ export function backupText(backup: BackupStatusJson, labels: Labels, timeText: (
   return {
     headline: headlines[state],
     details: details.join(" "),
-    needsAttention: state === "none" || state === "partial" || reason !== undefined,
+    needsAttention: backupNeedsAttention(backup),
   };
 }

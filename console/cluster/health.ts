@@ -1,5 +1,6 @@
 /** Turns the cluster's status into the sentences at the top of the Cluster page. */
 
+import { backupNeedsAttention } from "../../client/display/backup-status.ts";
 import { failureCostText } from "../../client/display/failure-cost.ts";
 import { shownFileCount } from "../../client/display/file-count.ts";
 import { needsAttention, problemsOf, type ShownProblem } from "../../client/display/problem-list.ts";
@@ -21,10 +22,7 @@ export function healthOf(status: ClusterStatusJson, text: Text): Health {
   const up = nodes.filter(({ state }) => state === "up").length;
   return {
     severity: problems[0]?.severity,
-    headline:
-      problems.length === 0
-        ? allIsWell(status, text)
-        : text.health.needAttention(problems.filter(needsAttention).length),
+    headline: problems.length === 0 ? allIsWell(status, text) : attentionText(status, text),
     details: [
       ...(failureCost === undefined || replicas.wanted === 0
         ? []
@@ -32,6 +30,13 @@ export function healthOf(status: ClusterStatusJson, text: Text): Health {
       ...(nodes.length > 1 ? [text.health.nodesUp(up, nodes.length)] : []),
     ],
   };
+}
+
+/** A lacking backup is not among the problems, because it must not change the exit code of `deposito status`. */
+function attentionText(status: ClusterStatusJson, { health }: Text): string {
+  const { length } = problemsOf(status).filter(needsAttention);
+  const isOnlyBackup = length === 0 && status.backup !== undefined && backupNeedsAttention(status.backup);
+  return isOnlyBackup ? health.backupNeedsAttention : health.needAttention(length);
 }
 
 /** With one replica of each file, "fully replicated" would promise a spare copy that does not exist. */

@@ -3,6 +3,7 @@
 import type { ComponentChildren } from "preact";
 import { acceptedEdit } from "../../client/display/folder-rules.ts";
 import type { FolderRulesJson, RulesEdit, RulesPlanJson } from "../../client/index.ts";
+import { backupName } from "../backup/set-up-backup.tsx";
 import { changeRules, rules } from "../state/rules/rules.ts";
 import { cautionsOf, isIrreversible } from "../state/rules/settings.ts";
 import { client } from "../state/session.ts";
@@ -33,7 +34,11 @@ export function reviewChange(
   edit: RulesEdit,
   plan: RulesPlanJson | undefined,
 ): readonly ReviewLine[] {
-  const cautions = cautionsOf(folders, edit, rules.value?.defaultEncryption !== undefined).map(
+  const store = {
+    encryptsAll: rules.value?.defaultEncryption !== undefined,
+    hasBackup: backupName.value !== undefined,
+  };
+  const cautions = cautionsOf(folders, edit, store).map(
     (caution): ReviewLine => ({
       line: describeCaution(caution),
       tone: isIrreversible(caution) ? "grave" : "caution",

@@ -71,3 +71,16 @@ test("Console: the replicas of unfinished uploads do not pass for spare copies o
   } as unknown as ClusterStatusJson;
   assert.equal(healthOf(status, text.value).headline, text.value.health.storedOnce(2));
 });
+
+test("Console: the headline does not say that nothing needs attention while files lack a backup", async () => {
+  await FakePage.open();
+  const { healthOf } = await import("../../console/cluster/health.ts");
+  const { text } = await import("../../console/text/text.ts");
+  const headline = (severity: string, state: string) =>
+    healthOf({ problems: [{ severity }], nodes: [], backup: { state } } as unknown as ClusterStatusJson, text.value)
+      .headline;
+  assert.deepEqual(
+    [headline("info", "partial"), headline("info", "complete"), headline("warning", "partial")],
+    ["The backup needs attention.", "Nothing needs attention.", "1 problem needs attention."],
+  );
+});

@@ -64,6 +64,12 @@ test("Console: a change warns of what it means for later files, also if it only 
   assert.deepEqual(typesOf({ folder: "vault/", lock: {} }), []);
 });
 
+test("Console: with a backup, one replica is a risk only in a folder that opts out", () => {
+  const cautions = (edit: RulesEdit) => cautionsOf(folders, edit, { hasBackup: true });
+  assert.deepEqual(cautions({ folder: "logs/", remote: null }), []);
+  assert.deepEqual(cautions({ folder: "logs/", remote: "none" }), [{ type: "one-replica" }]);
+});
+
 test("Console: a number of earlier versions enables S3 versioning, and a period does not", () => {
   const draft = versionsDraftOf({ days: 7 }, { isVersioned: false, inherits: false });
   assert.deepEqual(versionsEditOf("a/", draft, false), { folder: "a/", keepVersionsDays: 7 });

@@ -78,7 +78,7 @@ export type Caution =
 export function cautionsOf(
   folders: readonly FolderRulesJson[],
   edit: RulesEdit,
-  encryptsAll = false,
+  { encryptsAll = false, hasBackup = false }: { readonly encryptsAll?: boolean; readonly hasBackup?: boolean } = {},
 ): readonly Caution[] {
   const before = effectiveRules(folders, edit.folder);
   const after = effectiveRules(withEdit(folders, edit), edit.folder);
@@ -89,7 +89,8 @@ export function cautionsOf(
   if (isChanged("keepVersionsDays") && restorableDays === 0) cautions.push({ type: "no-history" });
   // With a remote, the dry run reports where the only replica would be.
   const isRecounted = isChanged("replicas") || isChanged("later") || isChanged("remote");
-  if (isRecounted && (replicas === 1 || later?.replicas === 1) && isOff(remote)) cautions.push({ type: "one-replica" });
+  const isOnlyOnNodes = remote === undefined ? !hasBackup : isOff(remote);
+  if (isRecounted && (replicas === 1 || later?.replicas === 1) && isOnlyOnNodes) cautions.push({ type: "one-replica" });
   if (!encryptsAll && isOff(before.encryption) !== isOff(after.encryption))
     cautions.push({ type: isOff(after.encryption) ? "no-encryption" : "encryption" });
   if (lock !== undefined && before.lock === undefined) cautions.push({ type: "lock-stays" });

@@ -13,6 +13,7 @@ export const clusterEn = {
       problems > 1
         ? `${count(problems)} problems need attention.`
         : `${problems === 0 ? "Nothing" : "1 problem"} needs attention.`,
+    backupNeedsAttention: "The backup needs attention.",
     seeProblems: (problems: number) => (problems === 1 ? "See what to do" : `See the ${count(problems)} problems`),
     empty: "No files stored yet.",
     fullyReplicated: (files: number) =>

@@ -14,6 +14,7 @@ export const clusterPt: typeof clusterEn = {
       problems > 1
         ? `${count(problems)} problemas exigem atenção.`
         : `${problems === 0 ? "Nada" : "1 problema"} exige atenção.`,
+    backupNeedsAttention: "O backup exige atenção.",
     seeProblems: (problems) => (problems === 1 ? "Ver o que fazer" : `Ver os ${count(problems)} problemas`),
     empty: "Nenhum arquivo armazenado ainda.",
     fullyReplicated: (files) =>
