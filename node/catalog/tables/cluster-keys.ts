@@ -62,6 +62,13 @@ export function readClusterKeys(view: CatalogView): ClusterKeysRow {
   );
 }
 
+/** The ids of the earlier keys that none of the operator's present keys opens. */
+export function lostKeyIds({ keys }: ClusterKeysRow): ReadonlySet<string> {
+  const present = new Set(keys.at(-1)?.wraps.map(({ fingerprint }) => fingerprint));
+  const lost = keys.filter(({ wraps }) => !wraps.some(({ fingerprint }) => present.has(fingerprint)));
+  return new Set(lost.map(({ id }) => id));
+}
+
 export function encodeClusterKeys(keys: ClusterKeysRow): Uint8Array {
   return encodeFields([row.write(keys)]);
 }

@@ -16,6 +16,7 @@ import { hasFeature } from "../../catalog/model/level.ts";
 import type { RemoteBackup, RemoteId, RemoteRecord } from "../../catalog/model/remote-types.ts";
 import type { BackupContents } from "../../catalog/remotes/backup-contents.ts";
 import { isDrained, overtakenBackups, readRemote, readRemotes } from "../../catalog/remotes/read-remotes.ts";
+import { lostKeyIds, readClusterKeys } from "../../catalog/tables/cluster-keys.ts";
 import { readMeta } from "../../catalog/tables/meta.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
 import type { ProposalRequest } from "../../consensus/types.ts";
@@ -122,7 +123,8 @@ async function writeAndVerify(job: Job, begun: RemoteBackup): Promise<WrittenBac
     const record = readRemote(view, job.remoteId);
     const mark = sequenceOf(record?.mark?.name);
     const previousAt = record?.backups.findLast(isFinished)?.at ?? at;
-    counter = new ContentsCounter({ backupId: id, previousAt }, readRemotes(view).length);
+    const lostKeys = lostKeyIds(readClusterKeys(view));
+    counter = new ContentsCounter({ backupId: id, previousAt }, readRemotes(view).length, lostKeys);
     const drainedRemotes = readRemotes(view).flatMap((each) => (isDrained(view, each) ? each.id : []));
     // Read after the snapshot, so that they open whatever it holds.
     const keys = { sealingKeys, encryptedRemoteKeys: encode(remotes.encryptionKeys()) };

@@ -1,8 +1,8 @@
 /** Counts, while a backup is read back, which of its files a restore would bring back. */
 
-import { isHidden, originalName } from "../../catalog/model/names.ts";
+import { isFolderMarker, isHidden, originalName } from "../../catalog/model/names.ts";
 import { modifiedAtOf } from "../../catalog/model/record-updates.ts";
-import { sizeOf } from "../../catalog/model/seal.ts";
+import { clusterKeyIdOf, sizeOf } from "../../catalog/model/seal.ts";
 import type { FileRecord, Mutable } from "../../catalog/model/types.ts";
 import { intactLocation, isDamagedOnRemote } from "../../catalog/placement/remote-replica.ts";
 import {
@@ -29,12 +29,14 @@ type Subject = Pick<BackupContents, "backupId" | "previousAt">;
 export class ContentsCounter {
   readonly #subject: Subject;
   readonly #room: number;
+  readonly #lostKeyIds: ReadonlySet<string | undefined>;
   readonly #scopes = new Map<string, Sums>();
   #isTruncated = false;
 
-  constructor(subject: Subject, remoteCount: number) {
+  constructor(subject: Subject, remoteCount: number, lostKeyIds: ReadonlySet<string>) {
     this.#subject = subject;
     this.#room = maxScopes / remoteCount;
+    this.#lostKeyIds = lostKeyIds;
   }
 
   add(rows: readonly Row[]): void {
@@ -59,22 +61,22 @@ export class ContentsCounter {
     if (sums === undefined && this.#scopes.size < room)
       this.#scopes.set(scope, (sums = { ...emptyScope(scope), saved: [] }));
     if (sums === undefined) this.#isTruncated = true;
-    else addFile(sums, file);
+    else addFile(sums, file, this.#lostKeyIds.has(clusterKeyIdOf(file.blob)));
   }
 }
 
 /** False for the parts of uploads, other internal files, and folder markers. */
 function isUsersFile(file: FileRecord): boolean {
   const name = originalName(file.name) ?? file.name;
-  return !isHidden(name) && !(name.endsWith("/") && sizeOf(file) === 0);
+  return !isHidden(name) && !isFolderMarker(name, sizeOf(file));
 }
 
-function addFile(sums: Sums, file: FileRecord): void {
+function addFile(sums: Sums, file: FileRecord, isKeyLost: boolean): void {
   const { remote } = file;
-  const isSaved = intactLocation(file) !== undefined;
+  const isSaved = !isKeyLost && intactLocation(file) !== undefined;
   if (isHidden(file.name)) sums.missingVersions += Number(!isSaved);
   else if (remote === undefined) sums.excluded += 1;
-  else if (isDamagedOnRemote(remote)) sums.damaged += 1;
+  else if (isKeyLost || isDamagedOnRemote(remote)) sums.damaged += 1;
   else if (isSaved) {
     const saved = sums.saved.find(({ remoteId }) => remoteId === remote.id);
     if (saved === undefined) sums.saved.push({ remoteId: remote.id, files: 1 });

@@ -13,6 +13,7 @@ import {
   readCountedBackup,
   scopeOf,
 } from "../../catalog/remotes/backup-contents.ts";
+import { readClusterKeys } from "../../catalog/tables/cluster-keys.ts";
 import { readClient, readLevel } from "../../catalog/tables/read-rows.ts";
 import { currentFileTotals } from "../../catalog/tables/totals.ts";
 import { currentRemotes, type RemoteView } from "../../maintenance/health/remote-state.ts";
@@ -27,9 +28,12 @@ type Options = Pick<ServiceOptions, "replication" | "gossip" | "clock">;
 type Reason = BackupStatus["reason"];
 type Source = CountedBackup & { readonly remote: RemoteStatus };
 
+/** Whether there are files now. `perhaps`: the records have no bytes, so they may all be folder markers. */
+type HasFiles = boolean | "perhaps";
+
 interface Subject {
   readonly scope: string;
-  readonly hasFiles: boolean;
+  readonly hasFiles: HasFiles;
 }
 
 const nothing = { state: "none", files: 0, missing: { excluded: 0, waiting: 0, unavailable: 0, versions: 0 } } as const;
@@ -41,22 +45,27 @@ const nothing = { state: "none", files: 0, missing: { excluded: 0, waiting: 0, u
 export function backupStatus(options: Options, grant?: Grant, bucket?: string): BackupStatus | undefined {
   const { replication, gossip, clock } = options;
   const { catalog } = replication;
-  const files = countFiles(options, grant, bucket);
-  if (files === undefined) return undefined;
+  const hasFiles = hasFilesNow(options, grant, bucket);
+  if (hasFiles === undefined) return undefined;
   const remotes = currentRemotes(replication, gossip).map((each) => remoteStatus(catalog, each, clock.wallMs()));
   if (remotes.length === 0) return { ...nothing, reason: "no-remote" };
   if (!hasFeature(readLevel(catalog), "backupContents")) return undefined;
   const source = newestSource(catalog, remotes);
   if (!("backup" in source)) return source;
-  return judge({ scope: scopeOf(grant?.clientId, bucket), hasFiles: files > 0 }, source, remotes);
+  const status = judge({ scope: scopeOf(grant?.clientId, bucket), hasFiles }, source, remotes);
+  // Also for plain files, because that key seals the remote's own secrets.
+  const needsKey = status !== undefined && status.files > 0 && readClusterKeys(catalog).keys.length > 0;
+  return needsKey ? { ...status, needsEncryptionKey: true } : status;
 }
 
-function countFiles({ replication }: Options, grant?: Grant, bucket?: string): number | undefined {
+function hasFilesNow({ replication }: Options, grant?: Grant, bucket?: string): HasFiles | undefined {
   const { catalog } = replication;
-  if (grant === undefined) return currentFileTotals(replication.totals()).files;
-  if (bucket === undefined) return listsWhole(grant, "") ? readClient(catalog, grant.clientId)?.files : undefined;
+  const bySums = (sums: { readonly files: number; readonly bytes: number } | undefined): HasFiles | undefined =>
+    sums && sums.files > 0 && (sums.bytes > 0 || "perhaps");
+  if (grant === undefined) return bySums(currentFileTotals(replication.totals()));
+  if (bucket === undefined) return listsWhole(grant, "") ? bySums(readClient(catalog, grant.clientId)) : undefined;
   const totals = bucketTotalsFor(catalog, grant, bucket);
-  return totals && totals.current.files - totals.folderMarkers;
+  return totals && totals.current.files > totals.folderMarkers;
 }
 
 /** If no remote has a backup that counts, returns the answer that says why the last one has none. */
@@ -112,7 +121,8 @@ function judge(
     files,
     missing: { excluded, waiting, unavailable, versions: missingVersions },
   };
-  if (files === 0) return hasFiles ? { ...facts, state: "none" } : { ...facts, ...nothing, state: "empty" };
+  const needsBackup = hasFiles === "perhaps" ? excluded + waiting + unavailable > 0 : hasFiles;
+  if (files === 0) return needsBackup ? { ...facts, state: "none" } : { ...facts, ...nothing, state: "empty" };
   // A busy server always has a few recent files in flight. They only move the time back.
   const hasBacklog = waitingSince !== undefined && (waitingSince < contents.previousAt || waiting > files);
   if (hasBacklog || excluded + unavailable > 0) return { ...facts, state: "partial" };

@@ -126,5 +126,6 @@ export interface BackupStatus {
     | "overdue"
     | undefined;
   readonly files: number;
+  readonly needsEncryptionKey?: true;
   readonly missing: Readonly<Record<"excluded" | "waiting" | "unavailable" | "versions", number>>;
 }

@@ -105,6 +105,42 @@ test("Backup status: files without a remote are missing, but parts and folder ma
   assert.equal(said("near/")?.state, "empty");
 });
 
+test("Backup status: a store with only empty folders has nothing to back up, but an empty file counts", async (t) => {
+  const { cluster, service, said, put, save } = await start(t);
+  const states = () => [said()?.state, service.backupStatus(cluster.grant)?.state, said("near/")?.state];
+  await put("near/", 0);
+  await save();
+  assert.deepEqual(states(), ["empty", "empty", "empty"]);
+
+  await put("near/a", 0);
+  await save();
+  assert.deepEqual(states(), ["none", "none", "none"]);
+});
+
+test("Backup status: an encrypted file needs the key, and does not count while that key is lost", async (t) => {
+  const { cluster, service, replication, said, save } = await start(t);
+  const keyOf = (id: string, digit: string) => ({
+    id,
+    wraps: [{ name: "key", fingerprint: digit.repeat(16), sealed: Buffer.alloc(1) }],
+  });
+  const setKeys = async (revision: number, ...keys: readonly ReturnType<typeof keyOf>[]) => {
+    assert.equal((await replication.propose({ type: "set-cluster-keys", revision, keys })).type, "done");
+    await save();
+  };
+  const [first, second] = [service.clusterKeys.current().id, "f".repeat(16)];
+  await save("far/plain");
+  assert.equal(said()?.needsEncryptionKey, undefined);
+  await setKeys(1, keyOf(first, "1"));
+  await service.rules.set(cluster.grant, "far/", { encryption: "s3" });
+  await save("far/secret");
+
+  await setKeys(2, keyOf(first, "1"), keyOf(second, "2"));
+  assert.partialDeepStrictEqual(said(), { state: "partial", files: 1, missing: { unavailable: 1 } });
+
+  await setKeys(3, keyOf(first, "2"), keyOf(second, "2"));
+  assert.partialDeepStrictEqual(said(), { state: "complete", files: 2, needsEncryptionKey: true });
+});
+
 test("Backup status: a file in flight moves the time back, and is missing once two backups lack it", async (t) => {
   const { cluster, said, lead, put, save, backUp, restore } = await start(t);
   await save("far/a", "far/b");
@@ -216,7 +252,7 @@ test("Backup status: there is none below level 8, and an idle store gets one aft
 
 test("Backup status: with any number of buckets, the counts fit in a command and the store's are whole", async (t) => {
   const file = await (await start(t)).put("far/a", 10);
-  const counter = new ContentsCounter({ backupId: systemRandom.uuid(), previousAt: 0 }, 1);
+  const counter = new ContentsCounter({ backupId: systemRandom.uuid(), previousAt: 0 }, 1, new Set());
   const names = Array.from({ length: 10_000 }, (_, at) => parseFileName(`${String(at).padStart(63, "0")}/a`));
 
   counter.add(names.map((name) => ({ key: fileKey(file.clientId, name), value: encodeFile({ ...file, name }) })));
