@@ -140,15 +140,13 @@ function stepsOf(rules: readonly FolderRules[], { bucket, status, limit }: Versi
   if (status === "suspended" && s3Versions === undefined) return [];
   if (limit === undefined) return [{ type: "status", change: { s3Versions: status } }];
   const { periodMs, withoutRules, withCountRule } = limit;
-  const remaining = withoutRules(rules);
-  const configuredMs = configuredPeriodMs(remaining, bucket);
-  // An own period would take that action out of the lifecycle rule.
-  if (configuredMs !== undefined && withCountRule === undefined)
-    throw new DepositoError(
-      "precondition-failed",
-      `a lifecycle rule that also does other things deletes these versions after ${configuredMs / dayMs} days: change that rule instead`,
-    );
-  const lift: BucketRulesChange = (rows) => withoutOwnPeriod(withoutRules(rows), bucket);
+  const withoutLimits: BucketRulesChange = (rows) => {
+    const others = withoutRules(rows);
+    requireNoOtherLimit(others, bucket);
+    return others;
+  };
+  const remaining = withoutLimits(rules);
+  const lift: BucketRulesChange = (rows) => withoutOwnPeriod(withoutLimits(rows), bucket);
   // A period replaces another one in a single command.
   const needsLift = !isDeepStrictEqual(periodMs === undefined ? lift(rules) : remaining, rules);
   const steps: Step[] = needsLift ? [{ type: "lift", change: lift }] : [];
@@ -156,15 +154,22 @@ function stepsOf(rules: readonly FolderRules[], { bucket, status, limit }: Versi
   return withCountRule === undefined ? steps : [...steps, { type: "count", change: withCountRule }];
 }
 
-function configuredPeriodMs(rules: readonly FolderRules[], bucket: string): number | undefined {
-  return configuredActions(rules, bucket).get(bucket)?.s3VersionsMs;
+/** A lifecycle rule that stays and limits all versions would go on deleting what the request asks to keep. */
+function requireNoOtherLimit(remaining: readonly FolderRules[], bucket: string): void {
+  const periodMs = configuredActions(remaining, bucket).get(bucket)?.s3VersionsMs;
+  const { keepsNewest } = historyLimitsOf({ ...rulesFor(remaining, bucket), s3Versions: "enabled" });
+  if (periodMs === undefined && keepsNewest === undefined) return;
+  const limit = periodMs === undefined ? `except for the newest ${keepsNewest}` : `after ${periodMs / dayMs} days`;
+  throw new DepositoError(
+    "precondition-failed",
+    `a lifecycle rule that also does other things deletes these versions ${limit}: change that rule instead`,
+  );
 }
 
 /** The trash keeps its period, also if it shared that with the S3 versions. */
 function withoutOwnPeriod(rules: readonly FolderRules[], bucket: string): readonly FolderRules[] {
   const row = rules.find(({ folder }) => folder === bucket);
   if (row?.s3Versions === undefined || ownS3VersionsMs(row) === undefined) return rules;
-  if (configuredPeriodMs(rules, bucket) !== undefined) return rules;
   const trashMs = trashPeriodMs(row) ?? null;
   return patchRules(rules, bucket, { ...withOwnRules(row, { s3VersionsMs: null }, row), trashMs });
 }

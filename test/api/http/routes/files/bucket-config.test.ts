@@ -281,13 +281,16 @@ test("Bucket configuration: a limit on versions leaves every rule that does more
   for (const keep of [{ newest: 3 }, { days: 9 }]) await config.setVersioning("mixed", "enabled", { keep });
   assert.deepEqual((await config.lifecycle("mixed")).rules, others);
 
-  const tidy = { id: "tidy", enabled: true, deleteVersionsAfterDays: 7, deleteLoneMarkers: true };
-  const before = await config.setLifecycle(
-    "mixed",
-    await editOf("mixed", tidy, { id: "few", enabled: true, keepsNewest: 2 }),
-  );
-  await assert.rejects(config.setVersioning("mixed", "enabled", { keep: { days: 9 } }), /change that rule/);
-  assert.deepEqual(await config.lifecycle("mixed"), before);
+  for (const limit of [{ keepsNewest: 1 }, { deleteVersionsAfterDays: 7 }]) {
+    const tidy = { id: "tidy", enabled: true, ...limit, deleteLoneMarkers: true };
+    const few = { id: "few", enabled: true, keepsNewest: 2 };
+    const before = await config.setLifecycle("mixed", await editOf("mixed", tidy, few));
+    for (const keep of [{}, { days: 9 }, { newest: 3 }]) {
+      await assert.rejects(config.setVersioning("mixed", "enabled", { keep }), /change that rule/);
+      await assert.rejects(config.planVersioning("mixed", { status: "enabled", keep }), /change that rule/);
+    }
+    assert.deepEqual(await config.lifecycle("mixed"), before);
+  }
 });
 
 test("Bucket configuration: a late retry of a limit on versions undoes no later change", async () => {
