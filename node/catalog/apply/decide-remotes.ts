@@ -180,8 +180,12 @@ function setRemote(draft: Draft, index: LogIndex, before: RemoteRecord, change: 
   if (before.state === "lost") return refuseLostRemote(before.name);
   const { type: _, remoteId: __, seen: ___, storesResponse: ____, settings: _____, caCertificate, ...fields } = change;
   const { state = before.state } = change;
+  const patched = applyPatch(before, fields) ?? before;
+  // A copy may lack objects or the newest backup, even if no loss was accepted: the comparison before it is partial.
+  const isInDoubt = !isSamePlace(before, patched) && hasFeature(draft.cluster.level, "backupContents");
   const outcome = putUnlessShared(draft, {
-    ...(applyPatch(before, fields) ?? before),
+    ...patched,
+    ...(isInDoubt && { doubtedAt: index }),
     caCertificate: (caCertificate ?? before.caCertificate) || undefined,
     settings: applyPatch(before.settings, change.settings ?? {}) ?? before.settings,
     changedBy: index,
@@ -191,12 +195,13 @@ function setRemote(draft: Draft, index: LogIndex, before: RemoteRecord, change: 
   return outcome;
 }
 
+function isSamePlace(one: RemoteRecord, other: RemoteRecord): boolean {
+  return one.url === other.url && one.bucket === other.bucket && one.prefix === other.prefix;
+}
+
 /** Two remotes cannot both own one place, or both be the backup. */
 function putUnlessShared(draft: Draft, remote: RemoteRecord): Outcome {
-  const other = readRemotes(draft).find(
-    ({ id, url, bucket, prefix }) =>
-      id !== remote.id && url === remote.url && bucket === remote.bucket && prefix === remote.prefix,
-  );
+  const other = readRemotes(draft).find((each) => each.id !== remote.id && isSamePlace(each, remote));
   if (other !== undefined) return refuseTakenRemotePrefix(other.name);
   const backup = remote.isBackup && remote.state === "active" ? readBackupRemote(draft) : undefined;
   if (backup !== undefined && backup.id !== remote.id)

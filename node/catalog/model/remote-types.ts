@@ -122,7 +122,10 @@ export interface RemoteEvidence {
   readonly isReadOnly?: true | undefined;
   /** The last check found another owner. The remote is then not claimed even if that one empties it. */
   readonly isForeign?: true | undefined;
-  /** The last log entry that found `owner` or the mark gone, or took any remote over. It calls for an inventory. */
+  /**
+   * The last log entry that found `owner` or the mark gone, took any remote over or, from level 8 on, changed the
+   * address. It calls for an inventory.
+   */
   readonly doubtedAt?: LogIndex | undefined;
   /** The last log entry that reported a replica lost, from level 8 on. Earlier backups may refer to that replica. */
   readonly damagedAt?: LogIndex | undefined;

@@ -16,6 +16,7 @@ import { encodeFile } from "../../../node/catalog/tables/row-codec.ts";
 import { ContentsCounter } from "../../../node/maintenance/remote-backup/count-contents.ts";
 import { planRestore } from "../../../node/maintenance/remote-backup/plan-restore.ts";
 import { newestKey } from "../../../node/remote/format/keyring.ts";
+import { MemoryRemote } from "../../remote/support/memory-remote.ts";
 import { createTestRemotes } from "../../remote/support/test-remotes.ts";
 import { collect } from "../../support/in-process-cluster.ts";
 import { offsite, signal, startWithRemote } from "../remote/support/remote-cluster.ts";
@@ -199,6 +200,27 @@ test("Backup status: a damaged or lost metadata backup ends the claim", async (t
 
     assert.deepEqual([said()?.state, said()?.reason, await restore()], ["none", "damaged", []]);
   }
+});
+
+test("Backup status: a new address ends the claim until a backup is written there", async (t) => {
+  const [first, copy] = [new MemoryRemote(), new MemoryRemote()];
+  const { cluster, service, said, save } = await start(t, {
+    store: first,
+    remoteStore: ({ bucket }) => (bucket === "copy" ? copy : first),
+    settings: { backupEveryMs: 30_000 },
+  });
+  await cluster.until(() => said()?.state === "empty", "the first backup is written");
+  await save("far/a");
+  await service.remotes.set(offsite.name, { credentials: offsite.credentials });
+  assert.equal(said()?.state, "complete");
+  for (const [key, object] of first.objects) if (!key.startsWith("data/")) copy.objects.set(key, object);
+  const address = { url: offsite.url, bucket: "copy", prefix: "" };
+
+  await service.remotes.set(offsite.name, { address, acceptLoss: true });
+
+  assert.partialDeepStrictEqual(said(), { state: "none", reason: "pending" });
+  await cluster.until(() => said()?.state === "complete", "the next backup is written");
+  assert.ok(copy.objects.keys().some((key) => key.startsWith("data/")));
 });
 
 test("Backup status: a foreign, refusing, draining or removed remote does not count, and a silent one warns", async (t) => {
