@@ -15,7 +15,6 @@ import {
   levelOf,
   levels,
   type RightRow,
-  rightsOf,
   withNewRow,
 } from "../state/access/rights-draft.ts";
 import { readSubfolders } from "../state/files/folders.ts";

@@ -1,11 +1,13 @@
 /** Sets up a backup in the console, destroys the server, and restores it with what the console said to keep. */
 
 import assert from "node:assert/strict";
+import { execFile } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { rmSync } from "node:fs";
 import { test } from "node:test";
+import { promisify } from "node:util";
 import { DepositoClient } from "../../client/index.ts";
-import { runDeposito } from "../support/run-deposito.ts";
+import { bundled } from "../support/node-bundle.ts";
 import { temporaryFolder } from "../support/serve.ts";
 import { ServerProcess } from "../support/server-process.ts";
 import { ConsoleUser, openBrowser } from "./support/console-user.ts";
@@ -63,12 +65,14 @@ test("Console: the backup that it sets up, even in a second attempt, brings back
   await page.close();
   await server.stop("SIGKILL");
   rmSync(directory, { recursive: true });
-  const restored = await runDeposito(["restore", directory, ...flags, "--take-over"], {
-    AWS_ACCESS_KEY_ID: root.id,
-    AWS_SECRET_ACCESS_KEY: root.secret,
-    DEPOSITO_RECOVERY_KEY: recoveryKey,
+  await promisify(execFile)(process.execPath, [bundled("main"), "restore", directory, ...flags, "--take-over"], {
+    env: {
+      ...process.env,
+      AWS_ACCESS_KEY_ID: root.id,
+      AWS_SECRET_ACCESS_KEY: root.secret,
+      DEPOSITO_RECOVERY_KEY: recoveryKey,
+    },
   });
-  assert.equal(restored.code, 0, restored.stderr);
   await server.start([directory], { variables });
   for (const [name, bytes] of files)
     assert.ok(bytes.equals(await new Response((await client().get(name)).stream).bytes()), name);
