@@ -616,6 +616,7 @@ async function openApis(
     erasureFile: disk.erasureFile,
     repairs: context.repairs,
     repeatedSettings: context.repeatedSettings,
+    stopAnnouncement: service.stopAnnouncement,
   };
   late.featureReport = () => featureReport(reporters);
   const apiOptions = {

@@ -13,8 +13,10 @@ import { parseJson } from "../base/json.ts";
 import { localAddress } from "../config/port-settings.ts";
 import { environmentWith } from "../config/settings-file.ts";
 import { findLastStart, readServerDirectory, serverLayout } from "./directory/server-directory.ts";
+import type { OperatorAccess } from "./operator-connection.ts";
 import { refusal } from "./refusal.ts";
 import { findRunningNodes, type RunningNode } from "./running-nodes.ts";
+import type { StopAnnouncer } from "./stop-announcer.ts";
 
 /** Half the timeout of the image's HEALTHCHECK, so that the engine records the reason. */
 const defaultTimeoutMs = 5000;
@@ -28,6 +30,7 @@ interface Target {
   readonly s3Url: string | undefined;
   /** The nodes that may answer there: one for each disk. */
   readonly nodeIds: readonly string[];
+  readonly access: OperatorAccess;
 }
 
 /**
@@ -64,7 +67,11 @@ export async function waitUntilStoppable(
     (node) => node.type === "file" || findLastStart(serverLayout(node.directory)) !== undefined,
   );
   if (nodes.length === 0) return ["not waiting: no server has started"];
-  const targets = await targetsOf(nodes);
+  const announcing = await import("./stop-announcer.ts");
+  const targets = (await targetsOf(nodes)).map((target) => ({
+    ...target,
+    announcer: new announcing.StopAnnouncer(target.apiUrl, { ...target.access, isOnThisMachine: true }),
+  }));
   for (;;) {
     const deadline = { signal: AbortSignal.timeout(timeoutMs), timeoutMs };
     const answers = await Promise.all(targets.map((target) => askToStop(target, deadline)));
@@ -85,24 +92,26 @@ async function targetsOf(nodes: readonly RunningNode[]): Promise<readonly Target
   const results = await Promise.allSettled(nodes.map(targetOf));
   const found = results.flatMap((result) => (result.status === "fulfilled" ? [result.value] : []));
   if (found.length === 0) throw results.find((result) => result.status === "rejected")?.reason;
-  return [...Map.groupBy(found, ({ apiUrl }) => apiUrl)].map(([apiUrl, disks]) => ({
-    apiUrl,
-    s3Url: disks[0]?.s3Url,
+  return [...Map.groupBy(found, ({ apiUrl }) => apiUrl).values()].map((disks) => ({
+    ...(disks[0] as Target),
     nodeIds: disks.flatMap(({ nodeIds }) => nodeIds),
   }));
 }
 
 async function targetOf(running: RunningNode): Promise<Target> {
   if (running.type === "directory") {
-    const { apiUrl, s3Url, manifest } = readServerDirectory(running.directory);
-    return { apiUrl, s3Url, nodeIds: [manifest, ...manifest.disks].map(({ nodeId }) => nodeId) };
+    const { apiUrl, s3Url, manifest, secrets, lastStart } = readServerDirectory(running.directory);
+    const adminToken = process.env["DEPOSITO_ADMIN_TOKEN"] || (secrets["DEPOSITO_ADMIN_TOKEN"] ?? "");
+    const access = { adminToken, certificate: lastStart.certificate };
+    return { apiUrl, s3Url, nodeIds: [manifest, ...manifest.disks].map(({ nodeId }) => nodeId), access };
   }
   const { loadConfig } = await import("../config/config.ts");
-  const { nodes, tls } = loadConfig(running.config, environmentWith(running.secrets));
+  const { nodes, tls, adminToken } = loadConfig(running.config, environmentWith(running.secrets));
   const self = nodes.find(({ id }) => id === running.node);
   if (self === undefined) throw refusal(`${running.config} has no node ${running.node}, which is running`);
   const urlOf = (port: typeof self.api) => baseUrlOf(localAddress(port), { isSecure: tls !== undefined });
-  return { apiUrl: urlOf(self.api), s3Url: self.s3 && urlOf(self.s3), nodeIds: [self.id] };
+  const access = { adminToken, certificate: tls?.certificate };
+  return { apiUrl: urlOf(self.api), s3Url: self.s3 && urlOf(self.s3), nodeIds: [self.id], access };
 }
 
 interface Deadline {
@@ -115,7 +124,7 @@ const readiness = z.object({ reasons: z.array(z.string()) });
 const stoppability = z.object({ stoppable: z.boolean(), reasons: z.array(z.string()), waitingMayHelp: z.boolean() });
 
 async function askToStop(
-  target: Target,
+  target: Target & { readonly announcer: StopAnnouncer },
   deadline: Deadline,
 ): Promise<{ readonly shouldWait: boolean; readonly text: string }> {
   const { apiUrl } = target;
@@ -126,9 +135,10 @@ async function askToStop(
     if (answer === undefined) return { shouldWait: true, text: `${apiUrl}/stopz answers with status ${status}` };
     if (answer.stoppable) return { shouldWait: false, text: `stoppable: ${apiUrl}` };
     const reasons = answer.reasons.join("; ");
-    return answer.waitingMayHelp
-      ? { shouldWait: true, text: `${reasons}. See deposito status` }
-      : { shouldWait: false, text: `waiting cannot help: ${reasons}` };
+    if (!answer.waitingMayHelp) return { shouldWait: false, text: `waiting cannot help: ${reasons}` };
+    const failure = await target.announcer.renew(deadline.signal);
+    const note = failure === undefined ? "" : `. The other servers were not told of this wait: ${failure}`;
+    return { shouldWait: true, text: `${reasons}. See deposito status${note}` };
   } catch (error) {
     const { message } = asExpectedError(error);
     // A server that is slow to answer may still be needed.

@@ -62,7 +62,7 @@ import { currentHealthView, currentNodes, healthOf } from "./health/file-health.
 import { forecast } from "./health/forecast.ts";
 import { currentQuorums, gatherFacts } from "./health/gather-facts.ts";
 import { ProblemTracker, watchProblems } from "./health/problem-tracker.ts";
-import { forecastStop } from "./health/server-stop.ts";
+import { forecastStop, StopAnnouncement } from "./health/server-stop.ts";
 import { heldFiles, unsafeFiles } from "./health/unsafe-files.ts";
 import { verify } from "./health/verify.ts";
 import { whatIf } from "./health/what-if.ts";
@@ -226,6 +226,7 @@ export function createService(node: ServiceOptions): RunningService {
       await riskCounter.waitUntilExact();
       return await forecastStop(options, status(), riskCounter);
     },
+    stopAnnouncement: new StopAnnouncement(node.clock),
     heldFiles: (request) => heldFiles({ ...options, throttle: urgentThrottle }, request),
     clusterEvents: (listener) => events.listen(listener),
     replicaEvents: (grant, listener, onLost) => replicaEvents(listening, grant, listener, onLost),

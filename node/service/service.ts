@@ -37,7 +37,7 @@ import type { BucketOperations } from "./folders/buckets.ts";
 import type { PublicationOperations } from "./folders/publications.ts";
 import type { RuleOperations } from "./folders/rules.ts";
 import type { Forecast } from "./health/forecast.ts";
-import type { StopForecast } from "./health/server-stop.ts";
+import type { StopAnnouncement, StopForecast } from "./health/server-stop.ts";
 import type { FileHealth, HealthView } from "./health/types.ts";
 import type { WhatIf, WhatIfRequest } from "./health/what-if.ts";
 import type { MultipartOperations } from "./multipart/operations.ts";
@@ -176,6 +176,7 @@ export interface Service extends FileOperations, KeyOperations, BatchOperations 
   forecast(gone: readonly NodeId[]): Forecast;
   /** See `health/server-stop.ts`. */
   forecastStop(): Promise<StopForecast>;
+  readonly stopAnnouncement: StopAnnouncement;
   /**
    * Lists the files that block the draining of a node until an operator acts.
    * @throws as `list`, and `node-not-found`

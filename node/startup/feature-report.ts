@@ -22,6 +22,7 @@ export type FeatureReport = Pick<
   | "erased"
   | "waitingForSpace"
   | "evictionCausedAt"
+  | "isWaitingToStop"
 >;
 
 interface Sources {
@@ -35,6 +36,7 @@ interface Sources {
   readonly jobs: Jobs;
   readonly repeatedSettings?: NodeStatus["repeatedSettings"];
   readonly repairs?: { readonly recent: NodeStatus["repairs"] };
+  readonly stopAnnouncement?: { readonly isActive: boolean };
   readonly erasureFile: Pick<NodeStatus, "erased">;
 }
 
@@ -61,6 +63,7 @@ export function featureReport(sources: Sources): FeatureReport {
     ...(repairs.length > 0 && { repairs }),
     ...(waitingForSpace.length > 0 && { waitingForSpace }),
     ...(evictionCausedAt > 0 && { evictionCausedAt }),
+    ...(sources.stopAnnouncement?.isActive === true && { isWaitingToStop: true }),
   };
 }
 

@@ -101,6 +101,22 @@ test("healthcheck: waits until the server is stoppable", async (t) => {
   assert.equal(asked, 2);
 });
 
+for (const [status, ending] of [
+  [204, /See deposito status$/],
+  [404, /were not told of this wait: \S+ answers with status 404$/],
+] as const)
+  test(`healthcheck: announces its wait with the admin token, and still waits after status ${status}`, async (t) => {
+    const sent: string[] = [];
+    const { directory } = await serverDirectory(t, (request, response) => {
+      const { method, url, headers } = request;
+      if (headers.authorization !== undefined) sent.push(`${method} ${url} ${headers.authorization}`);
+      answering({ ...needed(true), "/v1/cluster/planned-stop": [status, ""] })(request, response);
+    });
+    writeFileSync(serverLayout(directory).secrets, "DEPOSITO_ADMIN_TOKEN=token\n");
+    await assert.rejects(waitUntilStoppable(directory, 0, hangTimeoutMs), ending);
+    assert.deepEqual(sent, ["POST /v1/cluster/planned-stop Bearer token"]);
+  });
+
 test("healthcheck: does not wait for a stop if that cannot help", async (t) => {
   const outcome = async (directory: string) => (await waitUntilStoppable(directory, 0, hangTimeoutMs)).join();
   const { directory, server } = await serverDirectory(t, answering(needed(false)));

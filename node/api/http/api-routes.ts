@@ -65,7 +65,7 @@ import { policyPreviewRoute } from "./routes/policies/preview.ts";
 import { apiDocsRoutes } from "./routes/system/api-docs.ts";
 import { consoleRoutes } from "./routes/system/console.ts";
 import { metricsRoute } from "./routes/system/metrics.ts";
-import { livezRoute, readyzRoute, stopzRoute } from "./routes/system/probes.ts";
+import { announceStopRoute, livezRoute, readyzRoute, stopzRoute } from "./routes/system/probes.ts";
 import { problemPageRoutes } from "./routes/system/problem-pages.ts";
 import { withUnmodifiedSince } from "./unmodified-since.ts";
 
@@ -144,6 +144,7 @@ export function apiRoutes(
     livezRoute(options),
     readyzRoute(options),
     stopzRoute(options),
+    announceStopRoute(options),
     metricsRoute(options, authenticator),
     ...problemPageRoutes,
     ...consoleRoutes(options),

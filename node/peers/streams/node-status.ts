@@ -137,6 +137,8 @@ const status = z.object({
   repeatedSettings: lenient(z.array(repeatedSetting).readonly()).optional(),
   /** See `Repairs.recent`. Omitted if there are none, and by older nodes. */
   repairs: lenient(z.array(z.object({ path: z.string(), at: nonNegativeInt })).readonly()).optional(),
+  /** See `StopAnnouncement`. Omitted unless it is true, and by older nodes. */
+  isWaitingToStop: lenient(z.boolean()).optional(),
   /** The sender's wall clock. Older nodes omit it. */
   wallMs: lenient(nonNegativeInt).optional(),
   term: nonNegativeInt.transform(term),

@@ -5,7 +5,7 @@
 
 import { mkdir } from "node:fs/promises";
 import { dirname } from "node:path";
-import { Agent, request } from "undici";
+import { request } from "undici";
 import { isTlsError, networkError } from "../../../client/connection/classify-error.ts";
 import { type BackupHeader } from "../../backup/format.ts";
 import { withLogTail } from "../../backup/log-tail.ts";
@@ -18,7 +18,6 @@ import type { Logger } from "../../base/telemetry/logger.ts";
 import { readMeta } from "../../catalog/apply/apply.ts";
 import type { CatalogView } from "../../catalog/model/types.ts";
 import type { NodeConfig } from "../../config/config.ts";
-import { readPemFile } from "../../config/settings-file.ts";
 import { openBackupCoverage } from "../../storage/backup-coverage.ts";
 import { migrateCatalogFormat } from "../../storage/catalog/format-migration.ts";
 import { openDataDirectory } from "../../storage/data-directory.ts";
@@ -26,18 +25,12 @@ import type { Outdated } from "../../storage/log/hard-state-slot.ts";
 import { replaceFile } from "../../storage/system/atomic-file.ts";
 import { chownToDirectoryOwner } from "../../storage/system/directory-owner.ts";
 import { systemDisk } from "../../storage/system/system-disk.ts";
+import { type OperatorAccess, operatorConnection } from "../operator-connection.ts";
 import { describeNeededKey } from "./needed-key.ts";
 
 /** The node to back up, and how to call it. */
-export interface BackupSource {
+export interface BackupSource extends OperatorAccess {
   readonly self: Pick<NodeConfig, "id" | "api" | "dataDir">;
-  readonly adminToken: string;
-  /** The path of the node's certificate, if the node uses TLS. */
-  readonly certificate?: string | undefined;
-  /** PEM certificates to trust instead of `certificate`, which may differ from node to node. */
-  readonly ca?: string | undefined;
-  /** Whether `self.api` is a local address of the node, which its certificate need not name. */
-  readonly isOnThisMachine?: boolean;
 }
 
 export interface BackupOptions extends BackupSource {
@@ -96,16 +89,9 @@ export async function writeBackupFile(
 }
 
 /** The caller must destroy the dispatcher. */
-function connectionTo({ self, adminToken, certificate, ca, isOnThisMachine }: BackupSource) {
-  const url = `${baseUrlOf(self.api, { isSecure: certificate !== undefined })}/v1/cluster/backup`;
-  // Trust the node's certificate directly, because this machine may not know its issuer.
-  const connect = certificate && {
-    ca: ca ?? readPemFile(certificate),
-    allowPartialTrustChain: true,
-    ...(isOnThisMachine === true && { checkServerIdentity: () => undefined }),
-  };
-  const dispatcher = new Agent(connect ? { connect } : {});
-  return { url, dispatcher, headers: { authorization: `Bearer ${adminToken}` } };
+function connectionTo(source: BackupSource) {
+  const url = `${baseUrlOf(source.self.api, { isSecure: source.certificate !== undefined })}/v1/cluster/backup`;
+  return { url, ...operatorConnection(source) };
 }
 
 /** A failure is only logged, because the backup itself is good. */

@@ -1,6 +1,7 @@
 /** Decides whether this server, with all its disks, can stop now without harm, and if not, whether waiting may help. */
 
 import { formatAddress } from "../../base/addresses.ts";
+import type { Clock } from "../../base/clock.ts";
 import type { NodeId } from "../../base/ids.ts";
 import { machineOf } from "../../catalog/placement/machines.ts";
 import { nodesInTransition } from "../../catalog/placement/members.ts";
@@ -18,6 +19,27 @@ type StopOptions = Pick<ServiceOptions, "self" | "replication" | "gossip">;
 
 /** Anybody may ask for the forecast, so it reads only this many of a node's tasks, and assumes the worst of the rest. */
 const maxCheckedTasks = 200;
+
+/** An announcement expires, because the command that repeats it may be interrupted, and the server then keeps running. */
+const announcementMs = 10_000;
+
+/** Whether an operator is waiting to stop this node. Asking for the forecast does not say so, because monitors ask too. */
+export class StopAnnouncement {
+  readonly #clock: Clock;
+  #expiresAtMs = Number.NEGATIVE_INFINITY;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  renew(): void {
+    this.#expiresAtMs = this.#clock.monotonicMs() + announcementMs;
+  }
+
+  get isActive(): boolean {
+    return this.#clock.monotonicMs() < this.#expiresAtMs;
+  }
+}
 
 export interface StopForecast {
   /** What stopping now would cost; empty if nothing. Anybody may read it, so it has no figures about files. */
@@ -49,6 +71,8 @@ export async function forecastStop(
   const harm = harmOfStop(status, stopped, { areReadable: keepsReads });
   if (harm === undefined) return { reasons: [], waitingMayHelp: false, keepsReads };
   const cost = harmText(harm, status);
+  if (isClusterStopping(status))
+    return { reasons: [cost, "every running server is waiting to stop"], waitingMayHelp: false, keepsReads };
   const others = status.nodes.filter(({ member }) => !stopped.has(member.id));
   const isOneOfSeveral = stopped.size > 0 && others.length > 0;
   const awaited = isOneOfSeveral && isMajorityUp(status) ? awaitedChange(status) : undefined;
@@ -57,6 +81,13 @@ export async function forecastStop(
     waitingMayHelp: awaited !== undefined,
     keepsReads,
   };
+}
+
+/** Several servers run, and all are waiting to stop. An announcement reaches only one of a server's disks. */
+function isClusterStopping({ nodes }: ClusterStatus): boolean {
+  const running = nodes.filter(({ state }) => state === "up");
+  const waiting = new Set(running.filter(({ status }) => status?.isWaitingToStop === true).map(serverOf));
+  return waiting.size > 1 && running.every((node) => waiting.has(serverOf(node)));
 }
 
 function harmText(harm: Harm, { failureCost }: ClusterStatus): string {

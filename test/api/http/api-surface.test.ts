@@ -133,6 +133,7 @@ const contract: readonly (readonly [string, string, Route["auth"]])[] = [
   ["put", "/v1/cluster/plain-files/job", "operator"],
   ["post", "/v1/cluster/leader", "operator"],
   ["post", "/v1/cluster/level", "operator"],
+  ["post", "/v1/cluster/planned-stop", "operator"],
   ["patch", "/v1/cluster/settings", "operator"],
   ["get", "/v1/cluster/encryption-keys", "operator"],
   ["post", "/v1/cluster/encryption-keys/rotate", "operator"],

@@ -605,6 +605,7 @@ const cluster = [
   route("POST /v1/cluster/encryption-keys/rotate", undefined, operator),
   route("POST /v1/cluster/encryption-keys/start-over", undefined, { ...operator, refusal: "the key is not lost" }),
   route("POST /v1/cluster/level", undefined, operator),
+  route("POST /v1/cluster/planned-stop", undefined, operator),
   route("GET /v1/cluster/backup", undefined, operator),
   route("POST /v1/cluster/backup/confirm", () => withJson({ index: 0 }), operator),
 ];

@@ -77,3 +77,36 @@ test("Server stop: a replica that is pending deletion counts while it is the onl
     ["", false],
   );
 });
+
+test("Server stop: no wait helps once every running server is waiting to stop, on any of its disks", async (t) => {
+  const cluster = await InProcessCluster.start({ nodes: 4, hosts: ["a", "b", "b", "c"] }, t);
+  const forecastWith = async (...waiting: readonly number[]) => {
+    for (const [at, id] of cluster.ids.entries())
+      cluster.statusOverrides.set(id, { api: { host: "0.0.0.0", port: 9001 }, isWaitingToStop: waiting.includes(at) });
+    return await forecast(cluster, 1);
+  };
+  cluster.takeDown(3);
+  for (const waiting of [[0], [1], [1, 2], [1, 3]])
+    assert.deepEqual(await forecastWith(...waiting), [`${noMajority}; down: n4`, true]);
+  assert.deepEqual(await forecastWith(0, 2), [`${noMajority}; every running server is waiting to stop`, false]);
+});
+
+test("Server stop: two servers keep waiting beside a third that is not stopping", async (t) => {
+  const cluster = await InProcessCluster.start({ nodes: 5 }, t);
+  for (const at of [3, 4]) cluster.takeDown(at);
+  for (const id of cluster.ids.slice(0, 2)) cluster.statusOverrides.set(id, { isWaitingToStop: true });
+  assert.deepEqual(await forecast(cluster), [`${noMajority}; down: n4, n5`, true]);
+});
+
+test("Server stop: a forecast announces no stop, and an announcement expires", async (t) => {
+  const cluster = await InProcessCluster.start({ nodes: 1 }, t);
+  const { stopAnnouncement } = cluster.node(0).service;
+  await forecast(cluster);
+  const states = [stopAnnouncement.isActive];
+  stopAnnouncement.renew();
+  for (const durationMs of [9000, 1000]) {
+    await cluster.pass(durationMs, 1000);
+    states.push(stopAnnouncement.isActive);
+  }
+  assert.deepEqual(states, [false, true, false]);
+});

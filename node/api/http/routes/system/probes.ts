@@ -1,4 +1,4 @@
-/** The probes for load balancers and orchestrators. They need no credentials. */
+/** The probes for load balancers and orchestrators. Only the announcement of a stop needs credentials. */
 
 import {
   type Liveness,
@@ -10,7 +10,7 @@ import {
 } from "../../../../../client/wire.ts";
 import type { ApiOptions } from "../../../options.ts";
 import { sendJson } from "../../../response.ts";
-import { openRoute } from "../../declare-route.ts";
+import { openRoute, operatorRoute } from "../../declare-route.ts";
 import { jsonResponse } from "../../openapi/common-schemas.ts";
 import type { Route } from "../../route.ts";
 
@@ -56,4 +56,10 @@ export function stopzRoute({ service }: Pick<ApiOptions, "service">): Route {
         sendJson(exchange, json.stoppable ? 200 : 412, json);
       },
     );
+}
+
+export function announceStopRoute({ service }: Pick<ApiOptions, "service">): Route {
+  return operatorRoute("announceStop", "post", "/v1/cluster/planned-stop")
+    .describe("Announce that this server is waiting to stop. Once all running servers do, /stopz advises no wait")
+    .empty("The announcement lasts 10 seconds. It stops nothing", () => service.stopAnnouncement.renew());
 }
