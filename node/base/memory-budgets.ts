@@ -6,7 +6,7 @@
 
 const mebibyte = 1 << 20;
 /** From this limit on, every budget has its full size. */
-const ampleBytes = 1024 * mebibyte;
+export const ampleBytes = 1024 * mebibyte;
 /** What no budget covers: code, the heap's live objects, a hash thread, and what the allocator keeps. */
 const fixedBytes = 160 * mebibyte;
 /** The least in which a node withstands an overload. It then has no memory to spare for speed. */

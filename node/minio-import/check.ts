@@ -9,6 +9,7 @@ import { hasCode } from "../base/errors.ts";
 import { minioStamp } from "../server/directory/minio-state.ts";
 import { serverLayout } from "../server/directory/server-directory.ts";
 import { refusal } from "../server/refusal.ts";
+import { memoryForDisks } from "../server/settings/memory-limit.ts";
 import type { Job } from "./job.ts";
 import { totalsText } from "./progress.ts";
 import { Report } from "./report.ts";
@@ -40,6 +41,7 @@ export async function checkMinio(job: Job, { maxListed = Infinity, verify = fals
   const advice = report.conclude();
   // What a resumed import has stored is known only to its nodes, which refuse writes when their disks are full.
   if (job.stored.length === 0) await checkSpace(job, scan);
+  if (job.sources.length > 1) job.print([memoryText(job.sources.length)]);
   const more = maxListed === Infinity ? manual : `deposito import ${paths} --dry-run lists every problem`;
   if (advice !== undefined) throw refusal(`${advice}. ${more}`);
   return { ...scan, stamps };
@@ -87,6 +89,12 @@ function summaryOf({ settings: { buckets, users, serviceAccounts, policies }, to
   const counts = { buckets, users, "service accounts": serviceAccounts, policies };
   const texts = Object.entries(counts).map(([name, { length }]) => `${name}: ${length}`);
   return `Found ${totalsText(totals)}; ${texts.join(", ")}`;
+}
+
+/** MinIO serves all its disks from one process, so a container's limit that suited it may be too low. */
+function memoryText(disks: number): string {
+  const { leastMebibytes, ampleMebibytes } = memoryForDisks(disks);
+  return `Memory needed for ${disks} disks: at least ${leastMebibytes} MiB, and ${ampleMebibytes} MiB for full speed. See docs/server.md#memory`;
 }
 
 function warnOfDirectories({ sources, directories }: Job, { volume }: Scan, report: Report): void {

@@ -5,6 +5,7 @@ import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { parse } from "yaml";
 import { jobNames } from "../../node/base/flow/job-names.ts";
+import { memoryForDisks } from "../../node/server/settings/memory-limit.ts";
 import { auditChangeNames } from "../../node/service/request/audit-changes.ts";
 
 interface Alert {
@@ -83,4 +84,12 @@ test("Manual: the section of each problem links to another page", () => {
     deadEnds.map((section) => namesIn(section)[0]),
     [],
   );
+});
+
+test("Manual: server.md gives the memory that the budgets need for several disks", () => {
+  const rows = [1, 2, 4, 8, 16].map((disks) => {
+    const { leastMebibytes, ampleMebibytes } = memoryForDisks(disks);
+    return [disks, leastMebibytes, ampleMebibytes].map((count) => count.toLocaleString("en"));
+  });
+  assert.deepEqual(rowsOf("docs/server.md", "disks"), rows);
 });

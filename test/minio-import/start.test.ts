@@ -197,6 +197,15 @@ test("Import: a dry run prints the start's report with every problem, and writes
   assert.ok(!existsSync(minio.path(".deposito")));
 });
 
+test("Import: the check names the memory that several disks need", async (t) => {
+  const { server, print, ...minio } = await onMinio(t);
+  const directories = [server.directory, (await InProcessServer.create(t)).directory];
+
+  await dryRun({ ...server.settings({}), directories }, { print, verify: false });
+
+  assert.match(minio.output(), /Memory needed for 2 disks: at least 576 MiB, and 2112 MiB for full speed/);
+});
+
 test("Import: damage that only the bytes show stops it unfinished, and it resumes after the repair", async (t) => {
   const { server, volume, ...minio } = await onMinio(t);
   const repair = damage(volume, "rotten");

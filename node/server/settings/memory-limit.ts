@@ -1,7 +1,7 @@
 /** Finds how much memory a server may use, and divides it among its nodes. `base/memory-budgets.ts` spends it. */
 
 import { parseSize } from "../../../client/display/format.ts";
-import { type MemoryLimit, minNodeBytes } from "../../base/memory-budgets.ts";
+import { ampleBytes, type MemoryLimit, minNodeBytes } from "../../base/memory-budgets.ts";
 import { refusal } from "../refusal.ts";
 import type { Variables } from "./variables.ts";
 
@@ -31,6 +31,12 @@ export function readMemoryLimit(
 /** The limit of each of the nodes that one supervisor starts. */
 export function shareOfMemory(limit: MemoryLimit | undefined, nodes: number): MemoryLimit | undefined {
   return limit && { ...limit, sizeBytes: Math.max(mebibyte, Math.floor((limit.sizeBytes - supervisorBytes) / nodes)) };
+}
+
+/** The limits at which each node of a server withstands an overload, and at which its budgets have their full size. */
+export function memoryForDisks(disks: number): { readonly leastMebibytes: number; readonly ampleMebibytes: number } {
+  const total = (nodeBytes: number) => (disks * nodeBytes + (disks > 1 ? supervisorBytes : 0)) / mebibyte;
+  return { leastMebibytes: total(minNodeBytes), ampleMebibytes: total(ampleBytes) };
 }
 
 /** Too low a limit is not refused, because a node under a light load needs much less. */
