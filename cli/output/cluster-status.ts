@@ -6,7 +6,7 @@
 import { backupText } from "../../client/display/backup-status.ts";
 import { failureCostText } from "../../client/display/failure-cost.ts";
 import { shownFileCount } from "../../client/display/file-count.ts";
-import { ageText, timeText } from "../../client/display/format.ts";
+import { ageText, timeText, timeWithSeconds } from "../../client/display/format.ts";
 import { problemsOf, remoteNeedsAttention } from "../../client/display/problem-list.ts";
 import { remoteStateText } from "../../client/display/remote-status.ts";
 import { statusSizeText, usedText } from "../../client/display/sizes.ts";
@@ -52,7 +52,7 @@ export async function describeCluster(status: ClusterStatusJson, output: Output)
 
 function backupLines({ backup }: ClusterStatusJson, output: Output): readonly string[] {
   if (backup === undefined) return [];
-  const { headline, details, needsAttention } = backupText(backup, output.texts.backupStatus, timeText);
+  const { headline, details, needsAttention } = backupText(backup, output.texts.backupStatus, timeWithSeconds);
   const line = details === "" ? headline : `${headline}. ${details}`;
   return [needsAttention ? output.styled("yellow", line) : line];
 }

@@ -20,9 +20,9 @@ export const englishRemotes = {
     "NoncurrentVersionExpiration after 1 day and ExpiredObjectDeleteMarker, and no rule that expires current objects.",
   restoreWith: (command: string) => `restore with: ${command}`,
   keepForRestore:
-    "Keep these lines away from the cluster's machines, with the store's key and any encryption key: a restore needs them.",
+    "Keep these lines, and the keys that they name, away from the cluster's machines: a restore needs them.",
   backupCovers:
-    "Every client's files are copied, except in folders with a remote rule. That goes on if this command ends.",
+    "Every client's files are copied, except in folders that you set to another remote or to none. That goes on if this command ends.",
   uploaded: (files: number, total: number) => `${files} of ${total} uploaded`,
   backupGoesOn: "the backup goes on; deposito status shows what it holds",
   endsBackup: (name: string, files: number, size: string) =>
@@ -115,9 +115,9 @@ export const portugueseRemotes: typeof englishRemotes = {
     "vida com NoncurrentVersionExpiration após 1 dia e ExpiredObjectDeleteMarker, e nenhuma que expire objetos atuais.",
   restoreWith: (command) => `para restaurar: ${command}`,
   keepForRestore:
-    "Guarde estas linhas longe das máquinas do cluster, com a chave do serviço e a de criptografia, se houver: a restauração precisa delas.",
+    "Guarde estas linhas, e as chaves que elas citam, longe das máquinas do cluster: a restauração precisa delas.",
   backupCovers:
-    "Os arquivos de todos os clientes são copiados, exceto em pastas com regra de remoto. Isso continua se este comando terminar.",
+    "Os arquivos de todos os clientes são copiados, exceto em pastas que você configurou com outro remoto ou com nenhum. Isso continua se este comando terminar.",
   uploaded: (files, total) => `${files} de ${total} enviados`,
   backupGoesOn: "o backup continua; deposito status mostra o que ele contém",
   endsBackup: (name, files, size) =>

@@ -21,6 +21,7 @@ const en = {
     unreachable: (remote: string) => `${remote} has not answered.`,
     overdue: (remote: string) => `The next backup to ${remote} is overdue.`,
   },
+  later: "Later changes follow with the next backup.",
   needsKey: "A restore needs the encryption key, which no backup contains.",
   noFiles: (remote: string) => `The last backup to ${remote} has none of the files.`,
   missing: {
@@ -48,6 +49,7 @@ const pt: Labels = {
     unreachable: (remote) => `${remote} não respondeu.`,
     overdue: (remote) => `O próximo backup em ${remote} está atrasado.`,
   },
+  later: "Alterações posteriores entram no próximo backup.",
   needsKey: "A restauração precisa da chave de criptografia, que nenhum backup contém.",
   noFiles: (remote) => `O último backup em ${remote} não tem nenhum dos arquivos.`,
   missing: {
@@ -86,6 +88,7 @@ export function backupText(backup: BackupStatusJson, labels: Labels, timeText: (
     .map((kind) => labels.missing[kind](missing[kind]));
   if (reason !== undefined && reason !== "no-remote") details.unshift(labels.reasons[reason](remote));
   if (state === "none" && reason === undefined && details.length === 0) details.push(labels.noFiles(remote));
+  if (state === "complete") details.unshift(labels.later);
   if (backup.needsEncryptionKey === true) details.push(labels.needsKey);
   const headlines = {
     none: reason === "damaged" ? labels.damaged : labels.none,

@@ -3,10 +3,29 @@
 import type { RemoteJson } from "../remotes-wire.ts";
 import { shellQuote } from "./shell-quote.ts";
 
+const en = [
+  "DIR is an empty data directory of your choice.",
+  "Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY to the access key and secret key of that bucket.",
+  "If the old server had DEPOSITO_ENCRYPTION_KEY or MINIO_KMS_SECRET_KEY, set it too.",
+  "Add --take-over if the old server is gone for good, or --read-only to rehearse.",
+];
+
+const pt = [
+  "DIR é um diretório de dados vazio, à sua escolha.",
+  "Defina AWS_ACCESS_KEY_ID e AWS_SECRET_ACCESS_KEY com a chave de acesso e a chave secreta desse bucket.",
+  "Se o servidor antigo tinha DEPOSITO_ENCRYPTION_KEY ou MINIO_KMS_SECRET_KEY, defina-a também.",
+  "Acrescente --take-over se o servidor antigo não existe mais, ou --read-only para ensaiar.",
+];
+
+/** What the command needs. These are shell comments, so that they are copied and kept with it. */
+export function restoreNotes(locale: string): readonly string[] {
+  return (locale.startsWith("pt") ? pt : en).map((note) => `# ${note}`);
+}
+
 /** It has no `--take-over`, so that somebody who tries it out is stopped while the cluster makes backups. */
 export function restoreCommand({ address, region, addressing, hasCaCertificate }: RemoteJson): string {
   return [
-    `deposito restore /data --from-remote ${shellQuote(address)} --region ${shellQuote(region)}`,
+    `deposito restore DIR --from-remote ${shellQuote(address)} --region ${shellQuote(region)}`,
     ...(addressing === undefined ? [] : [`--addressing ${addressing}`]),
     ...(hasCaCertificate ? ["--store-ca ca.pem"] : []),
   ].join(" ");

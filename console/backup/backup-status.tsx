@@ -2,14 +2,18 @@
 
 import { backupText } from "../../client/display/backup-status.ts";
 import type { BackupStatusJson } from "../../client/index.ts";
-import { dateTime, isToday, shortTime } from "../format.ts";
-import { cluster } from "../state/cluster.ts";
+import { useAction } from "../components/async-hooks.ts";
+import { Button } from "../components/button.tsx";
+import { ErrorMessage } from "../components/error-message.tsx";
+import { clockTime, dateTime, isToday } from "../format.ts";
+import { cluster, refreshCluster } from "../state/cluster.ts";
+import { operator } from "../state/session.ts";
 import { text } from "../text/text.ts";
-import { SetUpBackupButton } from "./set-up-backup.tsx";
+import { backupName, SetUpBackupButton } from "./set-up-backup.tsx";
 
-/** A date alone would promise the whole day. */
+/** Without seconds, the time would promise the whole minute. */
 function untilText(at: string): string {
-  return isToday(at) ? shortTime(at) : dateTime(at);
+  return isToday(at) ? clockTime(at) : dateTime(at);
 }
 
 /** One phrase, for a table's cell. */
@@ -36,6 +40,28 @@ export function BackupSummary() {
         {details !== "" && <span class="dim">{details}</span>}
       </p>
       {backup.state !== "complete" && <SetUpBackupButton />}
+      <BackUpNowButton backup={backup} />
     </section>
+  );
+}
+
+function BackUpNowButton({ backup }: { readonly backup: BackupStatusJson }) {
+  const { isBusy, error, run } = useAction();
+  const api = operator.value;
+  const remote = backupName.value ?? backup.remote;
+  if (api === undefined || remote === undefined || backup.reason === "draining" || backup.reason === "foreign")
+    return null;
+  const backUp = async () => {
+    // A backup of the metadata alone would miss a file that is still on its way to the remote.
+    await api.remotes.completeBackup(remote);
+    await refreshCluster();
+  };
+  return (
+    <>
+      <Button disabled={isBusy} onClick={() => void run(backUp)}>
+        {text.value.setUpBackup[isBusy ? "backingUp" : "backUpNow"]}
+      </Button>
+      <ErrorMessage error={error} />
+    </>
   );
 }

@@ -1,7 +1,7 @@
 /** Sets up the backup in three views: the store's address and key, the recovery key to keep, and the progress. */
 
 import { useEffect, useState } from "preact/hooks";
-import { restoreCommand } from "../../client/display/restore-command.ts";
+import { restoreCommand, restoreNotes } from "../../client/display/restore-command.ts";
 import type { AddedRemote, BackupProgress, OperatorClient } from "../../client/index.ts";
 import { ShellCommands } from "../access/shell-commands.tsx";
 import { ShownOnce } from "../access/shown-once.tsx";
@@ -11,6 +11,7 @@ import { Dialog, FormActions } from "../components/dialog.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
 import { Field, fieldValue } from "../components/form-fields.tsx";
 import { cluster, refreshCluster } from "../state/cluster.ts";
+import { locale } from "../state/preferences.ts";
 import { operator } from "../state/session.ts";
 import { text } from "../text/text.ts";
 import { BackupSummary } from "./backup-status.tsx";
@@ -40,7 +41,10 @@ function Steps({ api }: { readonly api: OperatorClient }) {
       values={[[strings.recoveryKey, added.recoveryKey]]}
       onClose={() => setKeySaved(true)}
     >
-      <ShellCommands commands={restoreCommand(added)} label={strings.restoreCommand} />
+      <ShellCommands
+        commands={[restoreCommand(added), ...restoreNotes(locale.value)].join("\n")}
+        label={strings.restoreCommand}
+      />
       {added.keepsVersions && <p class="problem">{strings.keepsVersions}</p>}
     </ShownOnce>
   );

@@ -70,6 +70,7 @@ test("Backup set-up: every client's files keep their replicas as one node grows 
   await untilPlaces(client, expected("2/2+"));
   const again = await run(setUp);
   assert.equal(again.stdout, first.stdout);
+  assert.match(first.stdout, /# DIR .*AWS_ACCESS_KEY_ID.*AWS_SECRET_ACCESS_KEY.*--take-over/s);
   assert.match(again.stderr, /Backed up until/);
 
   for (const each of [...others, server]) {

@@ -275,7 +275,7 @@ test("Remote restore: it brings back what the status said, of which each key see
   await putAndUpload(live, ["files/a", "files/sub/b"]);
   await assertSays(/^Not backed up\. Waiting/m);
   await live.operator.remotes.backUp("one");
-  await assertSays(/^Backed up until [\d: -]+$/m);
+  await assertSays(/^Backed up until [\d-]+ \d\d:\d\d:\d\d\. Later changes follow with the next backup\.$/m);
   await other.put("files/c", "without a remote");
   await live.operator.remotes.backUp("one");
   await assertSays(/^1 file not backed up\./m);

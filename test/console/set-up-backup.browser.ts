@@ -56,11 +56,21 @@ test("Console: the backup that it sets up, even in a second attempt, brings back
   await page.getByRole("button", { name: "Chave de recuperação" }).click();
   await send(root.secret, "Mostrar");
   assert.equal(await dialog.locator("dd code").innerText(), recoveryKey);
-  const [, , , ...flags] = (await dialog.locator("pre").innerText()).trim().split(" ");
+  const [command = "", ...notes] = (await dialog.locator("pre").innerText()).trim().split("\n");
+  assert.match(notes.join(" "), /DIR .*AWS_ACCESS_KEY_ID.*AWS_SECRET_ACCESS_KEY.*--take-over/);
+  const [, , , ...flags] = command.split(" ");
   await look("key-again");
   await dialog.getByRole("button").last().click();
-  await dialog.getByText(/^Com backup até/).waitFor();
+  await dialog.getByText(/^Com backup até .*\d\d:\d\d:\d\d/).waitFor();
   await look("done");
+  await dialog.getByRole("button", { name: "Fechar" }).click();
+  const late = randomBytes(1e6);
+  files.set("photos/late", late);
+  await client().put("photos/late", late);
+  await Promise.all([
+    page.waitForResponse(/\/backups$/),
+    page.getByRole("button", { name: "Fazer backup agora" }).click(),
+  ]);
 
   await page.close();
   await server.stop("SIGKILL");

@@ -1,7 +1,7 @@
 /** The end of `deposito remote add --backup`: shows the first uploads, and then what a restore would bring back. */
 
 import { backupText } from "../../../client/display/backup-status.ts";
-import { timeText } from "../../../client/display/format.ts";
+import { timeWithSeconds } from "../../../client/display/format.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import type { Session } from "../../session.ts";
 
@@ -21,7 +21,7 @@ export async function followBackup(session: Session, name: string): Promise<void
   if (encryptionKey !== undefined) output.note(texts.backupNeedsKey(encryptionKey));
   const { backup } = await session.operator().cluster({ signal });
   if (backup === undefined || backup.reason === "pending") return output.note(texts.backupGoesOn);
-  const { headline, details } = backupText(backup, backupStatus, timeText);
+  const { headline, details } = backupText(backup, backupStatus, timeWithSeconds);
   const answer = `${headline}. ${details}`.trim();
   // Files in folders that opt out are reported, but they were not asked for.
   if (backup.reason !== undefined || backup.missing.waiting + backup.missing.unavailable > 0)

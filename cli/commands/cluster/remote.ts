@@ -5,7 +5,7 @@ import { parseRemoteAddress, remoteNamePattern, remoteNameRule } from "../../../
 import { ageText, timeText } from "../../../client/display/format.ts";
 import { remoteNeedsAttention } from "../../../client/display/problem-list.ts";
 import { remoteStateText } from "../../../client/display/remote-status.ts";
-import { restoreCommand } from "../../../client/display/restore-command.ts";
+import { restoreCommand, restoreNotes } from "../../../client/display/restore-command.ts";
 import { sizeText } from "../../../client/display/sizes.ts";
 import {
   type ClusterStatusJson,
@@ -182,7 +182,7 @@ async function addOne(session: Session, name: string, address: string, options: 
   output.result(added, [
     texts.added(added.name, added.address),
     texts.recoveryKey(added.recoveryKey),
-    ...(added.backup ? [texts.restoreWith(restoreCommand(added))] : []),
+    ...(added.backup ? [texts.restoreWith(restoreCommand(added)), ...restoreNotes(output.texts.locale)] : []),
   ]);
   output.note(added.backup ? texts.keepForRestore : texts.keepKey);
   if (added.keepsVersions)

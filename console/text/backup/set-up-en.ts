@@ -5,7 +5,7 @@ import { count } from "../../format.ts";
 export const setUpBackupEn = {
   title: "Set up backup",
   detail:
-    "Keeps an extra, encrypted copy of all files in an empty bucket of another S3 store. Folders with a Remote rule follow that rule instead.",
+    "Keeps an extra, encrypted copy of all files in an empty bucket of another S3 store. A folder is left out only if its settings say so.",
   repeatDetail: "To see the recovery key again, repeat the address and key with which the backup was set up.",
   show: "Show",
   address: "Address of the bucket",
@@ -14,11 +14,12 @@ export const setUpBackupEn = {
   region: "Region",
   start: "Test and start",
   keyTitle: "Save the recovery key",
-  keyDetail:
-    "Keep this key and command away from this server, with the bucket's key and any encryption key. A restore needs them.",
+  keyDetail: "Keep this key, the text below and the keys that it names away from this server. A restore needs them.",
   recoveryKey: "Recovery key",
   restoreCommand: "Restore command",
   keepsVersions: "This bucket keeps versions. Let them expire there, or deleted files will still take space.",
   uploaded: (files: number, total: number) => `${count(files)} of ${count(total)} copied.`,
+  backUpNow: "Back up now",
+  backingUp: "Backing up…",
   goesOn: "The backup goes on if you close this.",
 };

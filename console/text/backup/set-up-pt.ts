@@ -6,7 +6,7 @@ import type { setUpBackupEn } from "./set-up-en.ts";
 export const setUpBackupPt: typeof setUpBackupEn = {
   title: "Configurar backup",
   detail:
-    "Mantém uma cópia extra e criptografada de todos os arquivos em um bucket vazio de outro serviço S3. Pastas com regra de Remoto seguem essa regra.",
+    "Mantém uma cópia extra e criptografada de todos os arquivos em um bucket vazio de outro serviço S3. Uma pasta só fica de fora se as configurações dela pedirem.",
   repeatDetail: "Para rever a chave de recuperação, repita o endereço e a chave com que o backup foi configurado.",
   show: "Mostrar",
   address: "Endereço do bucket",
@@ -16,10 +16,12 @@ export const setUpBackupPt: typeof setUpBackupEn = {
   start: "Testar e iniciar",
   keyTitle: "Guarde a chave de recuperação",
   keyDetail:
-    "Guarde esta chave e o comando longe deste servidor, com a chave do bucket e a de criptografia, se houver. A restauração precisa deles.",
+    "Guarde longe deste servidor esta chave, o texto abaixo e as chaves que ele cita. A restauração precisa deles.",
   recoveryKey: "Chave de recuperação",
   restoreCommand: "Comando de restauração",
-  keepsVersions: "Este bucket guarda versões. Faça-as expirar lá, ou arquivos apagados continuarão ocupando espaço.",
+  keepsVersions: "Este bucket guarda versões. Faça-as expirar lá, ou arquivos excluídos continuarão ocupando espaço.",
   uploaded: (files, total) => `${count(files)} de ${count(total)} copiados.`,
+  backUpNow: "Fazer backup agora",
+  backingUp: "Fazendo backup…",
   goesOn: "O backup continua se você fechar esta janela.",
 };
