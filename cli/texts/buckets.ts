@@ -36,21 +36,22 @@ export const portugueseBuckets: typeof englishBuckets = {
   sizes: (current, earlier, uploads) =>
     `${current} em arquivos atuais, ${earlier} em versões anteriores${uploads ? `, ${uploads} em envios inacabados` : ""}`,
   allNeedsBucket: "--all só tem números para um bucket inteiro, ou para todos os arquivos",
-  withTrash: (time) => `guarda arquivos apagados e substituídos por ${time}`,
+  withTrash: (time) => `guarda arquivos excluídos e substituídos por ${time}`,
   noTrash: "sem lixeira",
   besidesVersions: (trash, versions) => `${trash} (versões do S3: ${versions})`,
   besidesTrash: (versions, trash) => `${versions} (lixeira: ${trash})`,
-  noTrashHint: (name) => `Arquivos apagados e substituídos somem na hora. Para guardá-los: deposito mb ${name} --trash`,
+  noTrashHint: (name) =>
+    `Arquivos excluídos e substituídos somem na hora. Para guardá-los: deposito mb ${name} --trash`,
   invalidName: (name) =>
     `${name} não pode ser o nome de um bucket, que tem de 3 a 63 letras minúsculas, dígitos, pontos e hifens`,
-  notEmptyHint: (folder) => `deposito rm --recursive --forever ${folder} apaga seus arquivos com as versões`,
+  notEmptyHint: (folder) => `deposito rm --recursive --forever ${folder} exclui seus arquivos com as versões`,
   labels: { trash: "lixeira", keys: "chaves", idleUploads: "envios parados", quota: "cota", size: "tamanho" },
   minioKeys: "minio: as barras iniciais são descartadas",
   s3Keys: "s3: as barras iniciais são mantidas",
   abortedAfter: (time) => `cancelados após ${time} sem uma parte`,
   neverAborted: "nunca são cancelados",
   idleUploadsEnd: (time) =>
-    `Envios inacabados que já estão parados há ${time} também são cancelados, e suas partes são apagadas.`,
+    `Envios inacabados que já estão parados há ${time} também são cancelados, e suas partes são excluídas.`,
   noQuota: "nenhuma",
   usedOfQuota: (size: string) => `, dos quais arquivos e versões S3 usam ${size}`,
   fileCount: (files) => (files === 1 ? "1 arquivo" : `${files.toLocaleString("pt-BR")} arquivos`),

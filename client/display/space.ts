@@ -30,7 +30,7 @@ const pt: typeof en = {
   replicas: "Réplicas adicionais",
   absent: "Só em um remoto, ou perdidos",
   setAside: "Separados por uma restauração",
-  reclaimable: "Apagados, a reutilizar",
+  reclaimable: "Excluídos, a reutilizar",
   metadata: "Metadados",
   reserve: "Reserva para disco cheio",
   onDisks: "Nos discos",

@@ -40,7 +40,8 @@ export function CreateKeyDialog({ client, preset = "read", onClose, onCreated }:
     ([value]) => !isPerson || (value !== "" && Number(value) <= maxPersonDays),
   );
   const { rights, denied } = foldersOf(rows);
-  const canBeAdmin = hasFullAccess.value && allows(rights, "delete", "") && denied.length === 0 && days === "";
+  const writesAll = hasFullAccess.value && allows(rights, "delete", "") && denied.length === 0;
+  const canBeAdmin = writesAll && days === "";
   return (
     <Confirm
       title={strings.create}
@@ -52,6 +53,7 @@ export function CreateKeyDialog({ client, preset = "read", onClose, onCreated }:
     >
       <Field label={strings.label} name="label" maxLength={200} />
       <RightsFields rows={rows} holder="key" onChange={setRows} />
+      {writesAll && <p class="caution">{strings.writesAll}</p>}
       <Select
         label={strings.expires}
         options={expiryOptions}

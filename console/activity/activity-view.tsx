@@ -3,11 +3,12 @@
 import { useEffect, useState } from "preact/hooks";
 import type { DepositoClient, OperatorClient, RequestActivityJson } from "../../client/index.ts";
 import { AreaChart } from "../components/area-chart.tsx";
+import { useQuery } from "../components/async-hooks.ts";
 import { ErrorMessage } from "../components/error-message.tsx";
 import { SearchField } from "../components/search-field.tsx";
 import { usePolled } from "../components/use-polled.ts";
 import { bytes, count, list } from "../format.ts";
-import { activityClient, searchFailures } from "../state/activity.ts";
+import { activityClient, readKeyNames, searchFailures } from "../state/activity.ts";
 import { account } from "../state/session.ts";
 import { text } from "../text/text.ts";
 import { FailureTable } from "./failure-table.tsx";
@@ -35,10 +36,13 @@ function Activity({ api }: { readonly api: DepositoClient | OperatorClient }) {
   const { data, error } = usePolled((signal) =>
     Promise.all([api.requestActivity({ signal }), api.recentFailures({}, { signal })]),
   );
+  const callers = new Set(data?.[1].failures.map(({ caller }) => caller ?? ""));
+  // A separate query, so that the failures still show when the keys cannot be read.
+  const { data: keyNames = new Map<string, string>() } = useQuery([...callers].toSorted().join(), readKeyNames);
   if (data === undefined) return error === undefined ? <p>{loading}</p> : <ErrorMessage error={error} />;
   const [{ minutes }, { failures }] = data;
   const silentNodes = [...new Set(data.flatMap((answer) => answer.silentNodes))];
-  const found = searchFailures(failures, search);
+  const found = searchFailures(failures, search, keyNames);
   return (
     <>
       <ErrorMessage error={error} />
@@ -59,7 +63,7 @@ function Activity({ api }: { readonly api: DepositoClient | OperatorClient }) {
         <SearchField label={strings.search} value={search} onInput={setSearch} />
       </div>
       <p class="dim">{strings.help}</p>
-      {found.length > 0 && <FailureTable failures={found} />}
+      {found.length > 0 && <FailureTable failures={found} keyNames={keyNames} />}
       {found.length === 0 && <p class="more">{failures.length === 0 ? strings.none : strings.noMatch}</p>}
     </>
   );

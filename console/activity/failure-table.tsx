@@ -5,6 +5,7 @@ import type { FailedRequestJson } from "../../client/index.ts";
 import { TableHead } from "../components/action-table.tsx";
 import { Time } from "../components/time.tsx";
 import { shortTime } from "../format.ts";
+import type { KeyNames } from "../state/activity.ts";
 import { cluster } from "../state/cluster.ts";
 import { account } from "../state/session.ts";
 import { text } from "../text/text.ts";
@@ -12,7 +13,12 @@ import { text } from "../text/text.ts";
 /** The table is drawn again with every poll. */
 const maxRows = 200;
 
-export function FailureTable({ failures }: { readonly failures: readonly FailedRequestJson[] }) {
+interface FailureTableProps {
+  readonly failures: readonly FailedRequestJson[];
+  readonly keyNames: KeyNames;
+}
+
+export function FailureTable({ failures, keyNames }: FailureTableProps) {
   const { activity: strings, requestId } = text.value;
   return (
     <>
@@ -20,7 +26,11 @@ export function FailureTable({ failures }: { readonly failures: readonly FailedR
         <TableHead titles={[strings.when, strings.who, strings.what, strings.why, requestId]} />
         <tbody>
           {failures.slice(0, maxRows).map((failure) => (
-            <FailureRow key={`${failure.node} ${failure.at} ${failure.requestId}`} failure={failure} />
+            <FailureRow
+              key={`${failure.node} ${failure.at} ${failure.requestId}`}
+              failure={failure}
+              keyNames={keyNames}
+            />
           ))}
         </tbody>
       </table>
@@ -29,9 +39,10 @@ export function FailureTable({ failures }: { readonly failures: readonly FailedR
   );
 }
 
-function FailureRow({ failure }: { readonly failure: FailedRequestJson }) {
+function FailureRow({ failure, keyNames }: { readonly failure: FailedRequestJson; readonly keyNames: KeyNames }) {
   const { activity: strings, requestId } = text.value;
   const { caller, client, name, status, errorCode, reason } = failure;
+  const keyName = keyNames.get(caller);
   return (
     <tr class="node">
       <td>
@@ -39,7 +50,8 @@ function FailureRow({ failure }: { readonly failure: FailedRequestJson }) {
         {failure.count > 1 && <small>{strings.repeated(failure.count, shortTime(failure.firstAt))}</small>}
       </td>
       <th scope="row">
-        {caller === null ? <span class="dim">{strings.unknownCaller}</span> : escapeUnprintable(caller)}
+        {caller === null ? <span class="dim">{strings.unknownCaller}</span> : escapeUnprintable(keyName || caller)}
+        {caller !== null && keyName && <small>{escapeUnprintable(caller)}</small>}
         {client !== null && client !== caller && client !== account.value?.clientId && (
           <small>{strings.ofClient(client)}</small>
         )}

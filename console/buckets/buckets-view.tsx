@@ -10,9 +10,11 @@ import { Button } from "../components/button.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
 import { usePolled } from "../components/use-polled.ts";
 import { ChooseFolderDialog } from "../files/actions/choose-folder-dialog.tsx";
+import { NewFolderDialog } from "../files/actions/new-folder-dialog.tsx";
 import { bytes, list } from "../format.ts";
 import { describePublic, folderName } from "../rules/describe.ts";
 import { SettingsDialog } from "../rules/settings-dialog.tsx";
+import { mayAddTo } from "../state/files/own-folders.ts";
 import { publicFolders } from "../state/files/public-folders.ts";
 import { type BucketRow, bucketRows, readBuckets, readSpace } from "../state/files/space.ts";
 import { readSettings, rules } from "../state/rules/rules.ts";
@@ -34,13 +36,14 @@ function Buckets() {
     return { space, hasNone: buckets?.length === 0, rows: bucketRows(buckets, space?.folders) };
   });
   const [opened, setOpened] = useState<string>();
+  const [isCreating, setCreating] = useState(false);
   const [freed, setFreed] = useState<FolderSpace>();
   const [shownCount, setShownCount] = useState(rowsPerStep);
   const closeFreed = () => {
     setFreed(undefined);
     reload();
   };
-  const { bucketsPage: strings, nav, loading } = text.value;
+  const { bucketsPage: strings, nav, loading, actions } = text.value;
   const { columns } = strings;
   const rows = data?.rows ?? [];
   const isLoaded = data !== undefined && settings.key !== undefined;
@@ -48,6 +51,11 @@ function Buckets() {
     <div class="buckets">
       <div class="toolbar">
         <h1>{nav.buckets}</h1>
+        {mayAddTo("") && (
+          <Button class="primary" onClick={() => setCreating(true)}>
+            {actions.buckets.create}
+          </Button>
+        )}
       </div>
       <ErrorMessage error={error ?? settings.error} />
       {!isLoaded && error === undefined && <p class="loading">{loading}</p>}
@@ -77,6 +85,7 @@ function Buckets() {
       )}
       {isLoaded && <FolderRules rows={rows} onOpen={setOpened} />}
       {opened !== undefined && <SettingsDialog folder={opened} onClose={() => setOpened(undefined)} />}
+      {isCreating && <NewFolderDialog parent="" onCreated={reload} onClose={() => setCreating(false)} />}
       {freed !== undefined && <FreeSpaceDialog space={freed} onClose={closeFreed} />}
     </div>
   );

@@ -101,7 +101,7 @@ function Disk({ node, status }: NodeRowProps) {
           {isFull ? <em>{strings.full}</em> : strings.free(statusSizeText(free, status, locale.value))}
         </span>
       </span>
-      <meter value={fraction} aria-label={isFull ? strings.full : usedLabel} />
+      <meter value={fraction} aria-hidden="true" />
     </td>
   );
 }

@@ -21,7 +21,7 @@ interface ListRowProps<Item> extends Disclosure {
   readonly revision: string;
   readonly canChange: boolean;
   /** Why no item can be added. */
-  readonly obstacle?: string | undefined;
+  readonly obstacle?: ComponentChildren;
   /** Whether another row shows the item. It stays in the list. */
   readonly isElsewhere?: (item: Item) => boolean;
   readonly describe: (item: Item) => string;

@@ -17,7 +17,7 @@ export interface BucketRowProps extends Disclosure {
 interface RowProps extends Disclosure {
   readonly title: string;
   readonly value: string;
-  readonly notes: readonly (string | undefined)[];
+  readonly notes: readonly ComponentChildren[];
   /** The `<li>` elements of a list below the value. */
   readonly entries?: readonly ComponentChildren[];
   /** Follows the form. */
@@ -43,7 +43,9 @@ export function Row({ title, value, notes, entries = [], footer, action, isOpen,
       <h3>{title}</h3>
       <p aria-live="polite">
         {value}
-        <small>{notes.filter((note) => note !== undefined).join(" · ")}</small>
+        <small>
+          {notes.filter((note) => note !== undefined).flatMap((note, index) => (index === 0 ? [note] : [" · ", note]))}
+        </small>
       </p>
       {action !== undefined && (
         <button

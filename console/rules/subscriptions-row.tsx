@@ -5,6 +5,7 @@ import { escapeUnprintable } from "../../client/display/invisible-characters.ts"
 import type { SubscriptionJson } from "../../client/index.ts";
 import { Choice, Field, Select } from "../components/form-fields.tsx";
 import { may } from "../state/access/own-key.ts";
+import { clusterLink } from "../state/route.ts";
 import { client } from "../state/session.ts";
 import { text } from "../text/text.ts";
 import { type ItemFormProps, ListRow } from "./list-row.tsx";
@@ -25,7 +26,7 @@ export function SubscriptionsRow({ bucket, ...disclosure }: BucketRowProps) {
       items={subscriptions}
       revision={revision}
       canChange={may("configure", `${bucket.name}/`)}
-      obstacle={webhooks.length === 0 ? strings.noWebhooks : undefined}
+      obstacle={webhooks.length === 0 ? <a href={clusterLink}>{strings.noWebhooks}</a> : undefined}
       describe={describeSubscription}
     >
       {(form) => <SubscriptionForm {...form} bucket={bucket.name} webhooks={webhooks} />}

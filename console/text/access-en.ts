@@ -36,8 +36,8 @@ export const accessEn = {
   limited: "You are signed in with this key, which cannot create other keys.",
   none: "No access keys yet.",
   name: "Key",
-  ofUser: (user: string) => `Service account of ${user}`,
-  ofKey: (key: string) => `Service account of the key ${key}`,
+  ofUser: (user: string) => `Key of ${user}`,
+  ofKey: (key: string) => `Belongs to the key ${key}`,
   ownHelp:
     "Create a key for each of your programs, so that none needs your password. A key never has more rights than you.",
   rootUser: "Root user",
@@ -59,6 +59,7 @@ export const accessEn = {
   usedRecently: "in the last hour",
 
   create: "Create key",
+  writesAll: "This key can read, replace and delete the files of every bucket. To limit it, name a folder above.",
   createDetail: "The secret is shown only once, in the next step.",
   label: "Name",
   expiryOptions: { "": "Never", 1: "In 1 day", 7: "In 7 days", 30: "In 30 days", 365: "In 1 year" },

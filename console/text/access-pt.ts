@@ -38,8 +38,8 @@ export const accessPt: AccessText = {
   limited: "Você entrou com esta chave, que não pode criar outras chaves.",
   none: "Ainda não há chaves de acesso.",
   name: "Chave",
-  ofUser: (user) => `Conta de serviço de ${user}`,
-  ofKey: (key) => `Conta de serviço da chave ${key}`,
+  ofUser: (user) => `Chave de ${user}`,
+  ofKey: (key) => `Pertence à chave ${key}`,
   ownHelp:
     "Crie uma chave para cada programa seu, para que nenhum precise da sua senha. Uma chave nunca tem mais direitos do que você.",
   rootUser: "Usuário root",
@@ -61,6 +61,8 @@ export const accessPt: AccessText = {
   usedRecently: "na última hora",
 
   create: "Criar chave",
+  writesAll:
+    "Esta chave pode ler, substituir e excluir os arquivos de todos os buckets. Para limitá-la, indique uma pasta acima.",
   createDetail: "O segredo é exibido apenas uma vez, na próxima etapa.",
   label: "Nome",
   expiryOptions: { "": "Nunca", 1: "Em 1 dia", 7: "Em 7 dias", 30: "Em 30 dias", 365: "Em 1 ano" },

@@ -11,7 +11,7 @@ export const administratorsEn = {
   demoteDetail:
     "From now on, only their own rights and policies count. Users and client secrets that they made stay, as do keys with no recorded maker, so check both lists.",
   disableTitle: (name: string) => `Disable ${name}?`,
-  disableDetail: "Their sessions end, and their service accounts stop until you enable them again.",
+  disableDetail: "Their sessions end, and their keys stop until you enable them again.",
   keysStay: "These keys that they made stay valid, unless you remove them:",
   removeKeys: "Remove these keys for good",
   madeBy: (name: string) => `Made by ${name}`,

@@ -80,7 +80,7 @@ export const filesPt: FilesText = {
     cold: {
       title: (remote) => `Manter a única cópia em ${remote}?`,
       detail: (remote) =>
-        `Com 1 réplica, a única cópia de um arquivo fica no remoto ${remote}, e os nós apagam as suas. O arquivo não pode ser lido enquanto o remoto estiver fora do ar, e se perde se o remoto o perder. Com 2 réplicas, um nó mantém uma cópia.`,
+        `Com 1 réplica, a única cópia de um arquivo fica no remoto ${remote}, e os nós excluem as suas. O arquivo não pode ser lido enquanto o remoto estiver fora do ar, e se perde se o remoto o perder. Com 2 réplicas, um nó mantém uma cópia.`,
       short: (remote) => `A única cópia ficará no remoto ${remote}.`,
       uploads: "Isto vale para os arquivos que você enviar a qualquer pasta que tenha um remoto.",
       action: "Manter só no remoto",
@@ -144,10 +144,10 @@ export const filesPt: FilesText = {
       some: "ler alguns arquivos",
       none: "sem acesso de leitura",
       exceptions: "com exceções",
-      write: "enviar e apagar arquivos",
+      write: "enviar e excluir arquivos",
     },
     writeWarning: (buckets) =>
-      `Qualquer pessoa pode enviar, substituir ou apagar arquivos em ${buckets} sem entrar, porque uma política de bucket permite. Para encerrar isso, altere a política ou torne a pasta privada em Acesso.`,
+      `Qualquer pessoa pode enviar, substituir ou excluir arquivos em ${buckets} sem entrar, porque uma política de bucket permite. Para encerrar isso, altere a política ou torne a pasta privada em Acesso.`,
     lists: "listar arquivos",
   },
   selection: {

@@ -13,6 +13,8 @@ export const historyEn = {
     noDocument: "Download this version to open it.",
     retention: {
       kept: (period: string) => `Deleted and replaced files are kept for ${period}.`,
+      keptUpTo: (period: string) => `Deleted and replaced files are kept for up to ${period}.`,
+      varies: "Each folder's rules decide how long it keeps deleted and replaced files.",
       answer: (kept: string) => `Earlier versions of each file: ${kept.toLowerCase()}.`,
       none: "No rule keeps this folder's deleted or replaced files. What you delete from now on cannot be restored.",
       some: "Only some of the folders here keep deleted and replaced files.",

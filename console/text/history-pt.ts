@@ -15,6 +15,8 @@ export const historyPt: HistoryText = {
     noDocument: "Baixe esta versão para abri-la.",
     retention: {
       kept: (period) => `Arquivos excluídos e substituídos são mantidos por ${period}.`,
+      keptUpTo: (period) => `Arquivos excluídos e substituídos são mantidos por até ${period}.`,
+      varies: "As regras de cada pasta decidem por quanto tempo ela mantém arquivos excluídos e substituídos.",
       answer: (kept) => `Versões anteriores de cada arquivo: ${kept.toLowerCase()}.`,
       none: "Nenhuma regra mantém os arquivos excluídos ou substituídos desta pasta. O que você excluir de agora em diante não poderá ser restaurado.",
       some: "Só algumas das pastas daqui mantêm arquivos excluídos e substituídos.",

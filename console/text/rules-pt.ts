@@ -54,7 +54,7 @@ export const rulesPt: RulesText = {
     },
     quota: {
       title: "Cota",
-      help: "O máximo que este bucket pode guardar. Uma cota menor não apaga nada, mas recusa envios que precisam de mais espaço.",
+      help: "O máximo que este bucket pode guardar. Uma cota menor não exclui nada, mas recusa envios que precisam de mais espaço.",
       none: "Nenhuma",
     },
   },
@@ -116,7 +116,7 @@ export const rulesPt: RulesText = {
       onRequest: "A pedido",
       on: (period, mode) => `Arquivos novos por ${period} (${mode === "governance" ? "governança" : "conformidade"})`,
     },
-    public: { all: "Pública", some: "Pública em parte", none: "Privada", hidden: "Não é mostrado a esta chave" },
+    public: { all: "Público", some: "Público em parte", none: "Privado", hidden: "Não é mostrado a esta chave" },
   },
   leftBehind: {
     found: (example) =>
@@ -179,7 +179,8 @@ export const rulesPt: RulesText = {
     "lock-stays":
       "O bloqueio nunca pode ser desativado, só interrompido para arquivos novos. Ele também ativa o versionamento do S3 para sempre: as versões anteriores contam na sua cota e são mantidas por 100 anos, a menos que você as limite depois.",
     governance:
-      "Um arquivo bloqueado não pode ser movido nem apagado. Uma chave com permissão de escrita pode encerrar o bloqueio antes, pelo S3.",
-    compliance: "Até o fim do bloqueio, ninguém pode mover nem apagar um arquivo bloqueado: nem você, nem um operador.",
+      "Um arquivo bloqueado não pode ser movido nem excluído. Uma chave com permissão de escrita pode encerrar o bloqueio antes, pelo S3.",
+    compliance:
+      "Até o fim do bloqueio, ninguém pode mover nem excluir um arquivo bloqueado: nem você, nem um operador.",
   },
 };

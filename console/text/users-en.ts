@@ -70,8 +70,7 @@ export const usersEn = {
   publishedPassword: "This user has a published default password, and is refused until you set a new one.",
   gainsRights: "With the new password, the user gets these rights:",
   remove: (name: string) => `Remove user ${name}?`,
-  removeDetail:
-    "The user is signed out everywhere, and their service accounts and shared links stop working. Their files stay.",
+  removeDetail: "The user is signed out everywhere, and their keys and shared links stop working. Their files stay.",
   signOut: "Sign out everywhere",
   signOutUser: (name: string) => `Sign out ${name} everywhere?`,
   signOutDetail:

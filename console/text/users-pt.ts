@@ -19,9 +19,9 @@ export const usersPt: typeof usersEn = {
 
   rights: "Direitos",
   narrowedByGroup:
-    "Se um membro ficar só com uma subpasta, as listagens S3 podem omitir os outros arquivos sem erro. Um espelho como rclone sync então apaga suas cópias deles.",
+    "Se um membro ficar só com uma subpasta, as listagens S3 podem omitir os outros arquivos sem erro. Um espelho como rclone sync então exclui suas cópias deles.",
   narrowed:
-    "As listagens S3 omitirão, sem erro, os arquivos que este usuário perder. Um espelho como rclone sync então apaga suas cópias deles.",
+    "As listagens S3 omitirão, sem erro, os arquivos que este usuário perder. Um espelho como rclone sync então exclui suas cópias deles.",
   rightsHelp: "Uma pasta inclui suas subpastas. Digite / para todos os arquivos.",
   addFolder: "Adicionar pasta",
   removeRow: (position) => `Remover a linha ${position}`,
@@ -72,7 +72,7 @@ export const usersPt: typeof usersEn = {
   gainsRights: "Com a nova senha, o usuário passa a ter estes direitos:",
   remove: (name) => `Remover o usuário ${name}?`,
   removeDetail:
-    "As sessões do usuário são encerradas, e suas contas de serviço e links compartilhados deixam de funcionar. Os arquivos permanecem.",
+    "As sessões do usuário são encerradas, e suas chaves e links compartilhados deixam de funcionar. Os arquivos permanecem.",
   signOut: "Encerrar todas as sessões",
   signOutUser: (name) => `Encerrar todas as sessões de ${name}?`,
   signOutDetail:

@@ -35,13 +35,16 @@ export function RetentionNote({ folder, onChange }: RetentionNoteProps) {
   const isOff = days === 0 && !hasExceptions;
   const isPeriod = history === undefined || (history.keepsNewest === undefined && days < maxDays);
   const others = filteredRulesAround(rules, folder).filter((rule) => isPeriod || !isTheAnswer(rule, folder, history));
+  // Such a rule can delete a version before its period ends.
+  const mayEndSooner = others.some(({ deletes }) => deletes === "versions");
+  const allKeep = mayEndSooner ? strings.varies : strings.all(period(leastDays));
   const summary =
     days > 0
-      ? strings.kept(period(days))
+      ? strings[mayEndSooner ? "keptUpTo" : "kept"](period(days))
       : isOff
         ? strings.none
         : leastDays > 0
-          ? strings.all(period(leastDays))
+          ? allKeep
           : strings.some;
   const expiryDays = ruleFor(rules, folder, "deleteAfterDays")?.value ?? 0;
   const close = () => {

@@ -69,10 +69,14 @@ test("Console: an administrator finds out afterwards why requests failed", async
     assert.doesNotMatch(await page.getByRole("main").innerHTML(), /<img|\u202e/);
   });
 
-  await t.test("the search finds a request by its id, and new failures appear by themselves", async () => {
+  await t.test("the search finds a request by its id or key name, and new failures appear by themselves", async () => {
     await page.getByLabel("Search failures").fill(deniedId);
     await failure("cat.txt").waitFor({ state: "detached" });
     assert.match(await rows("Recent failures").innerText(), /bike\.txt/);
+    await page.getByLabel("Search failures").fill("viewer");
+    await failure(markup)
+      .getByRole("rowheader", { name: `viewer ${key.keyId}` })
+      .waitFor();
     await page.getByLabel("Search failures").fill("VIDEOS diego");
     await page.getByText("No failure matches the search.").waitFor();
     await put("diego", "videos/dog.txt");

@@ -197,9 +197,27 @@ test("Console: buckets and their trash", async (t) => {
   await t.test("the Trash page says that every folder has a trash while that is so", async () => {
     await open("trash/");
     await page.getByText("Every folder here keeps deleted and replaced files for at least 30 days.").waitFor();
+    const { revision } = await client.bucketConfig.lifecycle("sub");
+    await client.bucketConfig.setLifecycle("sub", { rules: [{ id: "few", enabled: true, keepsNewest: 3 }], revision });
+    await page.reload();
+    await page.getByText(/^Each folder's rules decide.*newest 3/).waitFor();
     await client.createBucket("plain");
     await page.reload();
     await page.getByText("Only some of the folders here").waitFor();
+  });
+
+  await t.test("the Buckets page creates a bucket, whose Events row leads to the webhooks", async () => {
+    await open("buckets");
+    await startBucket("fresh");
+    await confirm("Create");
+    await page
+      .getByRole("row", { name: "fresh" })
+      .getByRole("button", { name: /Settings/ })
+      .click();
+    await dialog.locator("summary").click();
+    await dialog.getByRole("link", { name: "Cluster page" }).click();
+    await dialog.waitFor({ state: "detached" });
+    assert.equal(new URL(page.url()).hash, "#/cluster");
   });
 
   await t.test("a subfolder that brings a period of 0 to the top level gets a trash only on request", async () => {

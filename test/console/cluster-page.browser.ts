@@ -24,9 +24,11 @@ test("Console: a single server's page labels versions, shows no false zero, and 
   assert.deepEqual(await totalsOf(user).allTextContents(), [
     "Files1 ",
     "Earlier versions2 (< 1 MiB)",
-    "Disk space used< 1 MiB ",
+    "File data on the disks< 1 MiB ",
   ]);
-  await page.getByRole("row", { name: /< 1 MiB used ~.* free .*less than \d+ minutes? ago$/ }).waitFor();
+  await page
+    .getByRole("row", { name: /< 1 MiB of file data ~.* free (?!0\.\d).*less than \d+ minutes? ago$/ })
+    .waitFor();
   await page.getByText("4 in total").waitFor();
   assert.doesNotMatch(await page.getByRole("main").innerText(), /term|leader|voter|zone|What if|Events|%/);
 
@@ -53,7 +55,7 @@ test("Console: the page of three nodes shows the leader, the replicas, and what 
   await page.keyboard.press("1");
   await page.getByRole("heading", { name: "All 2 files are fully replicated." }).waitFor();
   await page.getByRole("rowheader").getByText("leader", { exact: true }).waitFor();
-  assert.deepEqual(await totalsOf(user).allTextContents(), ["Files2 ", "Replicas4 ", "Disk space used< 3 MiB "]);
+  assert.deepEqual(await totalsOf(user).allTextContents(), ["Files2 ", "Replicas4 ", "File data on the disks< 3 MiB "]);
 
   await page.getByText("What if nodes go offline?").press("Enter");
   await page.getByRole("checkbox", { name: placement[0]?.node ?? "" }).press("Space");

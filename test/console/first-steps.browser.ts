@@ -96,6 +96,7 @@ test("Console: a new server", async (t) => {
     await dialog.getByRole("button", { name: "Close" }).click();
     await steps.getByText(/^Backed up until/).waitFor();
     await steps.getByRole("button", { name: "Get a key" }).click();
+    await dialog.getByText("delete the files of every bucket").waitFor();
     await look(owner, "key");
     await dialog.getByRole("button", { name: "Create key" }).click();
     await page.locator(".first-steps").waitFor({ state: "detached" });

@@ -31,7 +31,7 @@ test("Console: a person makes a key that expires, and the operator sees both by 
   await owner.signInAsClient({ clientId: root.id, secret: root.secret });
   const { page } = owner;
   await page.getByText(/Signs in through .* as ana/).waitFor();
-  await page.getByText("Service account of ana").waitFor();
+  await page.getByText("Key of ana").waitFor();
   assert.equal(await page.getByRole("button", { name: "Edit rights" }).count(), 0);
   await owner.assertAccessible();
   await owner.screenshot("people");

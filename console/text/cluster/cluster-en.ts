@@ -39,7 +39,7 @@ export const clusterEn = {
     versions: "Earlier versions",
     uploads: "Unfinished uploads",
     replicasWithVersions: "Replicas of files and versions",
-    stored: "Disk space used",
+    stored: "File data on the disks",
   },
   nodes: {
     title: "Nodes",
@@ -52,7 +52,7 @@ export const clusterEn = {
     disk: "Disk",
     node: "Node",
     condition: "Status",
-    stored: (used: string) => `${used} used`,
+    stored: (used: string) => `${used} of file data`,
     free: (free: string) => `${free} free`,
     full: "full",
     replicas: "Replicas",

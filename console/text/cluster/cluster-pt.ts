@@ -44,7 +44,7 @@ export const clusterPt: typeof clusterEn = {
     versions: "Versões anteriores",
     uploads: "Uploads incompletos",
     replicasWithVersions: "Réplicas de arquivos e versões",
-    stored: "Espaço em uso",
+    stored: "Dados de arquivos nos discos",
   },
   nodes: {
     title: "Nós",
@@ -57,7 +57,7 @@ export const clusterPt: typeof clusterEn = {
     disk: "Disco",
     node: "Nó",
     condition: "Status",
-    stored: (used) => `${used} em uso`,
+    stored: (used) => `${used} em arquivos`,
     free: (free) => `${free} livres`,
     full: "cheio",
     replicas: "Réplicas",
