@@ -56,9 +56,9 @@ const protocols = [
 /** The only files of node/ that cli/ may import: the server's module, and helpers that load no node. */
 const sharedWithCli = [
   "importer",
-  "server/{server,flags}",
+  "server/{server,flags,healthcheck}",
   "process/{exit-codes,exit-signals,force-exit}",
-  "base/{addresses,encode-secret,errors,ids,media-type,version}",
+  "base/{addresses,encode-secret,errors,ids,json,media-type,version}",
   "config/{config,port-settings,settings-file}",
   "catalog/model/key-names",
   "consensus/membership/member-list",

@@ -7,8 +7,8 @@ import { styleText } from "node:util";
 import { Command, InvalidArgumentError } from "commander";
 import type { LendFlags, ServerFlags } from "../node/server/flags.ts";
 import type { CheckOptions, ServeOptions } from "../node/server/server.ts";
-import type { HealthcheckOptions } from "./node/commands.ts";
 import { exitWithError } from "./node/exit-with-error.ts";
+import type { HealthcheckOptions } from "./node/healthcheck.ts";
 import { addImportCommand } from "./node/import-command.ts";
 import { declareLendCommand } from "./node/lend-command.ts";
 import { addRecoveryCommands, secretsOption } from "./node/recovery-commands.ts";
@@ -67,7 +67,7 @@ function addNodeCommands(program: Command): void {
       ),
     { "--wait-until-stoppable": "always" },
   ).action((directory: string | undefined, options: HealthcheckOptions) =>
-    runOrExit(async () => (await import("./node/commands.ts")).healthcheck(directory, options)),
+    runOrExit(async () => (await import("./node/healthcheck.ts")).runHealthcheck(directory, options)),
   );
   withOptionRules(
     program

@@ -5,16 +5,15 @@
  */
 
 import { isNodeTooOld, reexecOnBundledNode } from "./process/reexec.ts";
-import { setV8Flags } from "./process/v8-flags.ts";
 
 // All other modules are imported after this check, because an older Node cannot load them.
 if (isNodeTooOld()) reexecOnBundledNode();
 else {
   let args: readonly string[] = process.argv.slice(2);
   if (args[0]?.startsWith("-")) args = (await import("../cli/node/server-command.ts")).withServerFirst(args);
-  const [command] = args;
+  const [command, ...rest] = args;
   if (command === "serve" || command === "server" || command === "lend") {
-    setV8Flags();
+    (await import("./process/v8-flags.ts")).setV8Flags();
     (await import("./process/exit-signals.ts")).stopWithSupervisor();
   }
   // The pool size limits how many files are synced in parallel. It cannot be changed after the first file operation.
@@ -23,8 +22,15 @@ else {
   // `import --remove-minio` remove what only root may, and `mc` reads files that were mounted for MinIO's image.
   const isImageRoot = () => process.env["DEPOSITO_RUN_AS"] !== undefined && process.getuid?.() === 0;
   if (isImageRoot() && !/^(?:serve|server|lend|backup|restore|salvage|reset|import|mc)$/.test(command ?? "")) {
-    const { exitWithError } = await import("../cli/node/exit-with-error.ts");
-    await import("./server/root/become-user.ts").then((module) => module.becomeClientUser()).catch(exitWithError);
+    const { becomeClientUser, becomeUser } = await import("./server/root/become-user.ts");
+    // A health check needs no secret.
+    const become =
+      command === "healthcheck" ? becomeUser : (await import("./server/root/keep-secrets.ts")).becomeUserWithSecrets;
+    try {
+      becomeClientUser(become);
+    } catch (error) {
+      await fail(error);
+    }
   }
   // The compile cache halves the CPU time of later starts. In the user's own cache folder, no other user can plant code,
   // but the image's root may share its HOME with the image's user.
@@ -34,9 +40,18 @@ else {
   if (command === undefined && process.stdin.isTTY && process.stdout.isTTY) {
     const { openMenu } = await import("../cli/menu/menu.ts");
     await openMenu();
+  } else if (command === "healthcheck" && rest.length <= 1 && rest.every((word) => /^[^-]/.test(word))) {
+    // Container engines run this and `mc -- ready` every few seconds. Neither has a flag for the parser, which is costly.
+    await (await import("../cli/node/healthcheck.ts")).runHealthcheck(rest[0]).catch(fail);
+  } else if (command === "mc" && rest[0] === "--") {
+    await (await import("../cli/mc/run.ts")).runMc(rest.slice(1));
   } else {
     const { createProgram } = await import("../cli/program.ts");
     const program = await createProgram(command);
     await program.parseAsync(args, { from: "user" });
   }
+}
+
+async function fail(error: unknown): Promise<void> {
+  (await import("../cli/node/exit-with-error.ts")).exitWithError(error);
 }

@@ -2,22 +2,13 @@
 
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { z } from "zod";
+import { fieldsOf, isJsonObject, parseJson } from "../../node/base/json.ts";
 import { isSystemError } from "../errors/describe-error.ts";
 import { writePrivateFile } from "../profile/private-file.ts";
 import { type Call, McError } from "./command.ts";
 
-const aliasSchema = z.looseObject({
-  url: z.string(),
-  accessKey: z.string(),
-  secretKey: z.string(),
-  api: z.string().default("s3v4"),
-  path: z.string().default("auto"),
-});
-const fileSchema = z.object({ version: z.literal("10"), aliases: z.record(z.string(), aliasSchema) });
-
 /** Requests are anonymous if its keys are empty. */
-export type Alias = z.infer<typeof aliasSchema>;
+export type Alias = Readonly<Record<"url" | "accessKey" | "secretKey" | "api" | "path", string>>;
 
 /** An operand of the form `ALIAS/BUCKET/KEY`. Parts that it lacks are empty. */
 export interface Target {
@@ -33,13 +24,21 @@ export function aliasFile({ configDir }: Call): string {
 export function savedAliases(call: Call): Map<string, Alias> {
   const file = aliasFile(call);
   if (!existsSync(file)) return new Map();
-  const text = readFileSync(file, "utf8");
-  try {
-    return new Map(Object.entries(fileSchema.parse(JSON.parse(text)).aliases));
-  } catch {
-    // The parser's message would quote the file, which holds secrets.
-    throw new McError(`${file} is not an alias file of version 10: remove it, or choose another --config-dir`);
-  }
+  // Checked without zod, because health checks run `mc ready`.
+  const invalid = () =>
+    new McError(`${file} is not an alias file of version 10: remove it, or choose another --config-dir`);
+  const { version, aliases } = fieldsOf(parseJson(readFileSync(file, "utf8")));
+  if (version !== "10" || !isJsonObject(aliases)) throw invalid();
+  const text = (value: unknown): string => {
+    if (typeof value !== "string") throw invalid();
+    return value;
+  };
+  const aliasOf = (json: unknown): Alias => {
+    const { url, accessKey, secretKey, api = "s3v4", path = "auto", ...others } = fieldsOf(json);
+    const keys = { accessKey: text(accessKey), secretKey: text(secretKey) };
+    return { url: text(url), ...keys, api: text(api), path: text(path), ...others };
+  };
+  return new Map(Object.entries(aliases).map(([name, json]) => [name, aliasOf(json)]));
 }
 
 export function saveAliases(call: Call, aliases: ReadonlyMap<string, Alias>): void {

@@ -2,7 +2,6 @@
 
 import { setTimeout } from "node:timers/promises";
 import { DepositoError } from "../../node/base/errors.ts";
-import { healthcheck } from "../../node/server/server.ts";
 import { findAlias, targetOf } from "./aliases.ts";
 import { type Call, type McCommands, McError } from "./command.ts";
 
@@ -28,7 +27,10 @@ async function waitUntilReady(call: Call): Promise<void> {
 
 async function checkOf(call: Call, name: string): Promise<() => Promise<unknown>> {
   // The server in this container, whatever its ports and its certificate.
-  if (name === "local" && findAlias(call, name) === undefined) return () => healthcheck(undefined);
+  if (name === "local" && findAlias(call, name) === undefined) {
+    const { healthcheck } = await import("../../node/server/healthcheck.ts");
+    return () => healthcheck(undefined);
+  }
   const alias = { ...targetOf(call).alias, accessKey: "" };
   const { callOnce } = await import("./requests.ts");
   return () => callOnce(call, { alias, bucket: "minio", key: "health/cluster" });

@@ -1,14 +1,12 @@
 /** Sends signed requests to the S3 port of an alias. The library cannot: it needs the port of the HTTP API. */
 
 import { globSync, readFileSync } from "node:fs";
-import http, { type IncomingMessage } from "node:http";
+import type { Agent as HttpAgent, IncomingMessage } from "node:http";
 import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
 import { setTimeout } from "node:timers/promises";
 import { urlToHttpOptions } from "node:url";
-import aws4 from "aws4";
-import { z } from "zod";
-import { s3Codecs } from "../../node/server/server.ts";
+import { fieldsOf } from "../../node/base/json.ts";
 import type { Target } from "./aliases.ts";
 import { type Call, ignoring, McError } from "./command.ts";
 
@@ -22,7 +20,11 @@ export interface Request {
 const timeoutMs = 60_000;
 /** Many jobs start together with the server, and rely on the few seconds for which MinIO's client retries. */
 const retries = { count: 8, pauseMs: 500, codes: ["ECONNREFUSED", "ENOTFOUND", "EAI_AGAIN", "ServiceUnavailable"] };
-const adminError = z.object({ Code: z.string(), Message: z.string() });
+
+// Health checks run `mc ready`, so a successful anonymous request loads no package and nothing of the server. An import
+// of `node:http` would also load Node's WebSocket client.
+const http = process.getBuiltinModule("node:http");
+const s3Codecs = async () => await (await import("../../node/server/server.ts")).s3Codecs();
 
 /** Returns the body of a successful response. @throws {McError} */
 export async function callS3(call: Call, target: Target, request: Request = {}): Promise<Buffer> {
@@ -54,8 +56,11 @@ export async function callOnce(call: Call, target: Target, request: Request = {}
   if (status >= 200 && status < 300) return body;
   const { parseXml, parseJson, textOf } = await s3Codecs();
   const xml = parseXml(body.toString());
-  const { Code = textOf(xml, "Code"), Message = textOf(xml, "Message") } =
-    adminError.safeParse(parseJson(body.toString())).data ?? {};
+  const json = fieldsOf(parseJson(body.toString()));
+  const [Code, Message] = ["Code", "Message"].map((name) => {
+    const value = json[name];
+    return typeof value === "string" ? value : textOf(xml, name);
+  });
   throw new McError(
     Message ?? `${target.alias.url} answers with status ${status}: it is not ready, or is not an S3 port`,
     Code,
@@ -70,7 +75,7 @@ async function exchange(call: Call, { alias, bucket, key }: Target, request: Req
   const path = `/${names.map(encodeURIComponent).join("/")}${fields.length === 0 ? "" : "?"}${fields.join("&")}`;
   const unsigned = { service: "s3", host: url.host, method, path, headers: { ...headers }, body };
   const credentials = { accessKeyId: alias.accessKey, secretAccessKey: alias.secretKey };
-  const signed = alias.accessKey === "" ? unsigned : aws4.sign(unsigned, credentials);
+  const signed = alias.accessKey === "" ? unsigned : (await import("aws4")).default.sign(unsigned, credentials);
   const options = { ...urlToHttpOptions(url), method, path: signed.path, headers: signed.headers, timeout: timeoutMs };
   const agent = url.protocol === "https:" ? await secureAgent(call) : undefined;
   const response = await new Promise<IncomingMessage>((resolve, reject) => {
@@ -80,7 +85,7 @@ async function exchange(call: Call, { alias, bucket, key }: Target, request: Req
   return { status: response.statusCode ?? 0, body: await buffer(response) };
 }
 
-async function secureAgent(call: Call): Promise<http.Agent> {
+async function secureAgent(call: Call): Promise<HttpAgent> {
   const [{ Agent }, { getCACertificates }] = await Promise.all([import("node:https"), import("node:tls")]);
   if (call.isSet("insecure")) return new Agent({ rejectUnauthorized: false });
   const folder = authorityFolder(call);

@@ -38,18 +38,6 @@ export function serve(selection: node.ServeOptions): Promise<void> {
   return node.serve(selection, terminal);
 }
 
-export interface HealthcheckOptions {
-  /** In seconds. */
-  readonly waitUntilStoppable?: number;
-}
-
-export async function healthcheck(directory: string | undefined, options: HealthcheckOptions): Promise<void> {
-  const seconds = options.waitUntilStoppable;
-  print(
-    await (seconds === undefined ? node.healthcheck(directory) : node.waitUntilStoppable(directory, seconds * 1000)),
-  );
-}
-
 export async function check(options: node.CheckOptions): Promise<void> {
   const { plan, warnings, problems } = await node.checkConfig(options, process.env);
   const notes = warnings.map((warning) => `note: ${warning}`);

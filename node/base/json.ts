@@ -11,6 +11,15 @@ export function parseJson(text: string): unknown {
   }
 }
 
+/** Returns no fields for a value that is not an object. For code that must start without loading zod. */
+export function fieldsOf(json: unknown): Readonly<Record<string, unknown>> {
+  return isJsonObject(json) ? json : {};
+}
+
+export function isJsonObject(json: unknown): json is Readonly<Record<string, unknown>> {
+  return typeof json === "object" && json !== null && !Array.isArray(json);
+}
+
 /** In valid JSON, matches a brace or a string. If the string is a field name, also captures its colon. */
 const token = /("(?:[^"\\]|\\.)*")(\s*:)?|[{}]/g;
 

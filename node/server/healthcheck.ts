@@ -1,18 +1,17 @@
 /**
  * `deposito healthcheck [DIR]`: asks a server on this machine whether it is ready, at the addresses that it really uses.
  * With `--wait-until-stoppable`, it waits until the cluster can do without that server.
- * Container engines run it every few seconds, so it loads neither the node nor the client library.
+ * Container engines run it every few seconds, so it loads neither the node nor any package, not even zod.
  */
 
 import type { IncomingMessage } from "node:http";
 import { setTimeout } from "node:timers/promises";
-import { z } from "zod";
 import { baseUrlOf } from "../base/addresses.ts";
 import { asExpectedError } from "../base/errors.ts";
-import { parseJson } from "../base/json.ts";
-import { localAddress } from "../config/port-settings.ts";
-import { environmentWith } from "../config/settings-file.ts";
-import { findLastStart, readServerDirectory, serverLayout } from "./directory/server-directory.ts";
+import { fieldsOf, parseJson } from "../base/json.ts";
+import { environmentWith, readJsonFile } from "../config/settings-file.ts";
+import { serverLayout } from "./directory/server-layout.ts";
+import { bytesIfDamaged } from "./directory/spare-files.ts";
 import type { OperatorAccess } from "./operator-connection.ts";
 import { refusal } from "./refusal.ts";
 import { findRunningNodes, type RunningNode } from "./running-nodes.ts";
@@ -30,7 +29,8 @@ interface Target {
   readonly s3Url: string | undefined;
   /** The nodes that may answer there: one for each disk. */
   readonly nodeIds: readonly string[];
-  readonly access: OperatorAccess;
+  /** Only a wait needs the secrets. */
+  readonly readAccess: () => Promise<OperatorAccess>;
 }
 
 /**
@@ -63,15 +63,18 @@ export async function waitUntilStoppable(
   timeoutMs = defaultTimeoutMs,
 ): Promise<readonly string[]> {
   const limitAtMs = performance.now() + limitMs;
+  const { findLastStart } = await import("./directory/server-directory.ts");
   const nodes = nodesAt(directory).filter(
     (node) => node.type === "file" || findLastStart(serverLayout(node.directory)) !== undefined,
   );
   if (nodes.length === 0) return ["not waiting: no server has started"];
   const announcing = await import("./stop-announcer.ts");
-  const targets = (await targetsOf(nodes)).map((target) => ({
-    ...target,
-    announcer: new announcing.StopAnnouncer(target.apiUrl, { ...target.access, isOnThisMachine: true }),
-  }));
+  const targets = await Promise.all(
+    (await targetsOf(nodes)).map(async (target) => ({
+      ...target,
+      announcer: new announcing.StopAnnouncer(target.apiUrl, { ...(await target.readAccess()), isOnThisMachine: true }),
+    })),
+  );
   for (;;) {
     const deadline = { signal: AbortSignal.timeout(timeoutMs), timeoutMs };
     const answers = await Promise.all(targets.map((target) => askToStop(target, deadline)));
@@ -100,28 +103,59 @@ async function targetsOf(nodes: readonly RunningNode[]): Promise<readonly Target
 
 async function targetOf(running: RunningNode): Promise<Target> {
   if (running.type === "directory") {
-    const { apiUrl, s3Url, manifest, secrets, lastStart } = readServerDirectory(running.directory);
-    const adminToken = process.env["DEPOSITO_ADMIN_TOKEN"] || (secrets["DEPOSITO_ADMIN_TOKEN"] ?? "");
-    const access = { adminToken, certificate: lastStart.certificate };
-    return { apiUrl, s3Url, nodeIds: [manifest, ...manifest.disks].map(({ nodeId }) => nodeId), access };
+    try {
+      return storedTarget(running.directory);
+    } catch (error) {
+      // The reader of the whole directory says what is wrong, and what to do about it.
+      (await import("./directory/server-directory.ts")).readServerDirectory(running.directory);
+      throw error;
+    }
   }
+  const { localAddress } = await import("../config/port-settings.ts");
   const { loadConfig } = await import("../config/config.ts");
   const { nodes, tls, adminToken } = loadConfig(running.config, environmentWith(running.secrets));
   const self = nodes.find(({ id }) => id === running.node);
   if (self === undefined) throw refusal(`${running.config} has no node ${running.node}, which is running`);
   const urlOf = (port: typeof self.api) => baseUrlOf(localAddress(port), { isSecure: tls !== undefined });
-  const access = { adminToken, certificate: tls?.certificate };
-  return { apiUrl: urlOf(self.api), s3Url: self.s3 && urlOf(self.s3), nodeIds: [self.id], access };
+  const readAccess = () => Promise.resolve({ adminToken, certificate: tls?.certificate });
+  return { apiUrl: urlOf(self.api), s3Url: self.s3 && urlOf(self.s3), nodeIds: [self.id], readAccess };
+}
+
+/** Reads only those fields of `ServerManifest` and `LastStart` that a probe needs. */
+function storedTarget(directory: string): Target {
+  const layout = serverLayout(directory);
+  const read = (path: string) => fieldsOf(readJsonFile(path, undefined, bytesIfDamaged(path)));
+  const { nodeId, disks = [] } = read(layout.manifest);
+  const { api, s3, certificate } = read(layout.lastStart);
+  const urlOf = (address: unknown): string => {
+    const { host, port } = fieldsOf(address);
+    if (typeof host !== "string" || typeof port !== "number") throw refusal(`${layout.lastStart} is damaged`);
+    return baseUrlOf({ host, port }, { isSecure: certificate !== undefined });
+  };
+  const nodeIds = Array.isArray(disks) && [nodeId, ...disks.map((disk: unknown) => fieldsOf(disk)["nodeId"])];
+  if (!isStrings(nodeIds)) throw refusal(`${layout.manifest} is damaged`);
+  return { apiUrl: urlOf(api), s3Url: urlOf(s3), nodeIds, readAccess: () => storedAccess(directory) };
+}
+
+async function storedAccess(directory: string): Promise<OperatorAccess> {
+  const { secrets, lastStart } = (await import("./directory/server-directory.ts")).readServerDirectory(directory);
+  const adminToken = process.env["DEPOSITO_ADMIN_TOKEN"] || (secrets["DEPOSITO_ADMIN_TOKEN"] ?? "");
+  return { adminToken, certificate: lastStart.certificate };
+}
+
+function isStrings(json: unknown): json is readonly string[] {
+  return Array.isArray(json) && json.every((each) => typeof each === "string");
+}
+
+function reasonsOf(json: unknown): string | undefined {
+  const { reasons } = fieldsOf(json);
+  return isStrings(reasons) ? reasons.join("; ") : undefined;
 }
 
 interface Deadline {
   readonly signal: AbortSignal;
   readonly timeoutMs: number;
 }
-
-const liveness = z.object({ node: z.string() });
-const readiness = z.object({ reasons: z.array(z.string()) });
-const stoppability = z.object({ stoppable: z.boolean(), reasons: z.array(z.string()), waitingMayHelp: z.boolean() });
 
 async function askToStop(
   target: Target & { readonly announcer: StopAnnouncer },
@@ -131,11 +165,12 @@ async function askToStop(
   try {
     await requireReady(target, deadline);
     const { status, json } = await probe(apiUrl, "/stopz", deadline);
-    const answer = stoppability.safeParse(json).data;
-    if (answer === undefined) return { shouldWait: true, text: `${apiUrl}/stopz answers with status ${status}` };
-    if (answer.stoppable) return { shouldWait: false, text: `stoppable: ${apiUrl}` };
-    const reasons = answer.reasons.join("; ");
-    if (!answer.waitingMayHelp) return { shouldWait: false, text: `waiting cannot help: ${reasons}` };
+    const { stoppable, waitingMayHelp } = fieldsOf(json);
+    const reasons = reasonsOf(json);
+    if (typeof stoppable !== "boolean" || typeof waitingMayHelp !== "boolean" || reasons === undefined)
+      return { shouldWait: true, text: `${apiUrl}/stopz answers with status ${status}` };
+    if (stoppable) return { shouldWait: false, text: `stoppable: ${apiUrl}` };
+    if (!waitingMayHelp) return { shouldWait: false, text: `waiting cannot help: ${reasons}` };
     const failure = await target.announcer.renew(deadline.signal);
     const note = failure === undefined ? "" : `. The other servers were not told of this wait: ${failure}`;
     return { shouldWait: true, text: `${reasons}. See deposito status${note}` };
@@ -149,14 +184,11 @@ async function askToStop(
 
 async function requireReady({ apiUrl, nodeIds }: Target, deadline: Deadline): Promise<void> {
   // The server may have stopped, and another program may have taken its port.
-  const { node } = liveness.safeParse((await probe(apiUrl, "/livez", deadline)).json).data ?? {};
-  if (node === undefined || !nodeIds.includes(node))
+  const { node } = fieldsOf((await probe(apiUrl, "/livez", deadline)).json);
+  if (typeof node !== "string" || !nodeIds.includes(node))
     throw refusal(`another program answers at ${apiUrl}, not node ${nodeIds.join(" or ")}`);
   const { status, json } = await probe(apiUrl, "/readyz", deadline);
-  if (status !== 200)
-    throw refusal(
-      `${apiUrl} is not ready: ${readiness.safeParse(json).data?.reasons.join("; ") ?? `status ${status}`}`,
-    );
+  if (status !== 200) throw refusal(`${apiUrl} is not ready: ${reasonsOf(json) ?? `status ${status}`}`);
 }
 
 async function checkTarget(target: Target, deadline: Deadline): Promise<string> {
@@ -173,7 +205,10 @@ async function probe(
   path: string,
   { signal, timeoutMs }: Deadline,
 ): Promise<{ readonly status: number | undefined; readonly json: unknown }> {
-  const { get } = baseUrl.startsWith("https:") ? await import("node:https") : await import("node:http");
+  // An import of `node:http` would also load Node's WebSocket client, which costs more than all the rest.
+  const { get } = baseUrl.startsWith("https:")
+    ? process.getBuiltinModule("node:https")
+    : process.getBuiltinModule("node:http");
   // The certificate is for the server's public name, not for a local address, and a probe carries no secret.
   const options = { signal, agent: false, rejectUnauthorized: false };
   try {

@@ -6,7 +6,7 @@
 import { readdirSync, readFileSync, readlinkSync } from "node:fs";
 import { basename, resolve } from "node:path";
 import { parseArgs } from "node:util";
-import { serverLayout, stateFolder } from "./directory/server-directory.ts";
+import { serverLayout, stateFolder } from "./directory/server-layout.ts";
 import { asUser, type User } from "./root/users.ts";
 
 export type RunningNode =

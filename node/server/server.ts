@@ -1,6 +1,7 @@
 /**
- * Everything that the command line may use of the server. What is exported directly only reads files or starts a child
- * process. The rest is loaded on demand, so that a command loads the node and LevelDB only if it runs or opens one.
+ * Everything that the command line may use of the server, apart from `healthcheck.ts`. What is exported directly only
+ * reads files or starts a child process. The rest is loaded on demand, so that a command loads the node and LevelDB only
+ * if it runs or opens one.
  */
 
 export type { CheckOptions } from "./check-config.ts";
@@ -24,8 +25,6 @@ export { readVariables } from "./settings/variables.ts";
 export const server = onDemand(async () => (await import("./start-server.ts")).startServer);
 export const lend = onDemand(async () => (await import("./lend/lend.ts")).lend);
 export const serve = onDemand(async () => (await import("./serve.ts")).serve);
-export const healthcheck = onDemand(async () => (await import("./healthcheck.ts")).healthcheck);
-export const waitUntilStoppable = onDemand(async () => (await import("./healthcheck.ts")).waitUntilStoppable);
 export const s3Codecs = onDemand(async () => (await import("./s3-codecs.ts")).s3Codecs);
 export const checkConfig = onDemand(async () => (await import("./check-config.ts")).checkConfig);
 export const backup = onDemand(async () => (await import("./recovery/recover.ts")).backup);

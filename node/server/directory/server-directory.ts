@@ -1,22 +1,10 @@
 /**
- * The layout of a directory of `deposito server`, and the reading of what is stored there. Commands that run beside a
- * server, such as `healthcheck`, import this file, so it loads none of the node's heavy modules.
- *
- *   DIR/.deposito/server.json      `ServerManifest`. Written after the secrets, and before the data.
- *   DIR/.deposito/secrets.env      DEPOSITO_SECRET and DEPOSITO_ADMIN_TOKEN, unless the environment gave them;
- *                                  in a lent directory, also the borrower's key
- *   DIR/.deposito/last-start.json  `LastStart`
- *   DIR/.deposito/join-attempt     lets this directory redeem its invitation again (`join/join-attempt.ts`)
- *   DIR/.deposito/lock/            held by the process that uses the directory; has the spares (`spare-files.ts`)
- *   DIR/.deposito/new-buckets/     empty folders that root has moved here (`bucket-folders.ts`)
- *   DIR/.deposito/removed-ID/      the data directory of an earlier node (`peer-list/rejoin.ts`)
- *   DIR/.deposito/data/            the node's data directory
- *   DIR/.deposito-mounted          says that `.deposito` is on another disk (`mounted-state.ts`)
- *   DIR/<name>/                    an empty folder that asks for a bucket
+ * Reads what is stored in a directory of `deposito server`. Commands that run beside a server import this file, so it
+ * loads none of the node's heavy modules.
  */
 
 import { existsSync, statSync } from "node:fs";
-import { join, resolve } from "node:path";
+import { resolve } from "node:path";
 import { z } from "zod";
 import { shellQuote } from "../../../client/display/shell-quote.ts";
 import { baseUrlOf } from "../../base/addresses.ts";
@@ -24,34 +12,16 @@ import type { RepeatListener } from "../../config/repeated-settings.ts";
 import { readEnvironmentFile, readJsonFile } from "../../config/settings-file.ts";
 import { refusal } from "../refusal.ts";
 import type { Variables } from "../settings/variables.ts";
+import { type ServerLayout, serverLayout } from "./server-layout.ts";
 import { bytesIfDamaged } from "./spare-files.ts";
 
-export const stateFolder = ".deposito";
+export { type ServerLayout, serverLayout, stateFolder } from "./server-layout.ts";
+
 export const removedPrefix = "removed-";
 
-/** The small entries above, and what a crash leaves of them. A disk that is mounted at `.deposito` may have others. */
+/** The small entries of the layout, and what a crash leaves of them. A disk that is mounted at `.deposito` may have others. */
 export const smallStateEntry =
   /^(?:(?:secrets\.env|last-start\.json|join-attempt|new-buckets)|(?:secrets\.env|last-start\.json|server\.json)\.\w+\.partial)$/;
-
-export type ServerLayout = Readonly<
-  Record<"root" | "state" | "manifest" | "secrets" | "lastStart" | "lock" | "data" | "mountNote", string>
->;
-
-/** Returns absolute paths. */
-export function serverLayout(directory: string): ServerLayout {
-  const root = resolve(directory);
-  const state = join(root, stateFolder);
-  return {
-    root,
-    state,
-    manifest: join(state, "server.json"),
-    secrets: join(state, "secrets.env"),
-    lastStart: join(state, "last-start.json"),
-    lock: join(state, "lock"),
-    data: join(state, "data"),
-    mountNote: `${state}-mounted`,
-  };
-}
 
 const address = z.object({ host: z.string(), port: z.int() });
 

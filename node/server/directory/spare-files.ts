@@ -11,8 +11,8 @@
 
 import { lstatSync, readFileSync, type Stats } from "node:fs";
 import { basename, dirname, join } from "node:path";
-import { z } from "zod";
 import { hasCode } from "../../base/errors.ts";
+import { fieldsOf } from "../../base/json.ts";
 import { readEnvironmentFile, readJsonFile } from "../../config/settings-file.ts";
 import { decodeCheckedJson, isFileDamage } from "../../storage/disk/checked-json-file.ts";
 
@@ -28,11 +28,6 @@ export type SparedFile =
   | { readonly type: "changing" }
   | { readonly type: "damaged"; readonly spare: FileCopy }
   | { readonly type: "read"; readonly file: FileCopy; readonly spare: Spare };
-
-const spareSchema = z.object({
-  bytes: z.string().transform((text) => Buffer.from(text, "base64")),
-  mtimeMs: z.number(),
-});
 
 export function copyPath(path: string, kind: "spare" | "damaged"): string {
   return join(dirname(path), "lock", `${kind}-${basename(path)}`);
@@ -83,7 +78,10 @@ function statOf(path: string): Stats | undefined {
 function readSpare(path: string): Spare {
   const spare = copyPath(path, "spare");
   try {
-    return statOf(spare)?.isFile() ? decodeCheckedJson(readFileSync(spare), spareSchema) : undefined;
+    if (!statOf(spare)?.isFile()) return undefined;
+    const { bytes, mtimeMs } = fieldsOf(decodeCheckedJson(readFileSync(spare)));
+    if (typeof bytes !== "string" || typeof mtimeMs !== "number") return undefined;
+    return { bytes: Buffer.from(bytes, "base64"), mtimeMs };
   } catch (error) {
     return isFileDamage(error) ? "damaged" : undefined;
   }

@@ -15,7 +15,8 @@ import { shellQuote } from "../../../client/display/shell-quote.ts";
 import type { NodeConfig } from "../../config/config.ts";
 import { listenAddress } from "../../config/port-settings.ts";
 import { refusal } from "../refusal.ts";
-import { becomeUser, canBecome } from "./become-user.ts";
+import { canBecome } from "./become-user.ts";
+import { becomeUserWithSecrets } from "./keep-secrets.ts";
 import { findOwnership, giveFolder, nearestVisible } from "./node-folder.ts";
 import { imageUser, isImageRoot, readAs, testAs, type User, userText } from "./users.ts";
 
@@ -62,7 +63,7 @@ export async function dropRoot(job: Job): Promise<readonly string[]> {
     return [];
   }
   await job.prepare?.(user);
-  becomeUser(user);
+  becomeUserWithSecrets(user);
   // Until a new program starts, the kernel hides this process's files from the health check (`PR_SET_DUMPABLE`).
   process.execve?.(process.execPath, [process.execPath, ...process.execArgv, ...process.argv.slice(1)], process.env);
   return [];

@@ -33,7 +33,7 @@ export async function readCheckedJson<Schema extends z.ZodType>(
   const fd = await disk.open(path, "read");
   try {
     const bytes = Buffer.alloc(Math.min(disk.sizeOf(fd), maxBytes));
-    return decodeCheckedJson(bytes.subarray(0, await disk.read(fd, bytes, 0)), schema);
+    return schema.parse(decodeCheckedJson(bytes.subarray(0, await disk.read(fd, bytes, 0))));
   } finally {
     disk.close(fd);
   }
@@ -68,11 +68,11 @@ export function encodeCheckedJson(content: unknown): Buffer {
   return Buffer.concat([Buffer.from(headOf(json)), json]);
 }
 
-/** @throws an error if the content is damaged, or does not fit the schema */
-export function decodeCheckedJson<Schema extends z.ZodType>(bytes: Buffer, schema: Schema): z.output<Schema> {
+/** @throws an error if the content is damaged */
+export function decodeCheckedJson(bytes: Buffer): unknown {
   const json = bytes.subarray(headBytes);
   if (bytes.toString("latin1", 0, headBytes) !== headOf(json)) throw new WrongChecksumError("its checksum is wrong");
-  return schema.parse(JSON.parse(json.toString("utf8")));
+  return JSON.parse(json.toString("utf8"));
 }
 
 /** Whether a read failed because of the disk, and not for permissions or the format of another release. */
