@@ -13,6 +13,7 @@ x-node: &node
   image: deposito:0.7.0
   command: [server, --config, /etc/deposito/settings.json, "http://node{1...3}:9000/data"]
   env_file: secrets.env
+  networks: { default: { aliases: [nodes] } }
   healthcheck:
     test: [CMD, deposito, healthcheck]
     interval: 10s
@@ -42,11 +43,17 @@ services:
     image: nginx:1.28-alpine
     ports: ["9000:9000", "9001:9001"]
     volumes: ["./nginx.conf:/etc/nginx/conf.d/default.conf:ro"]
-    # nginx resolves the nodes' names only when it starts, and a new container may have another address.
-    depends_on:
-      node1: { condition: service_started, restart: true }
-      node2: { condition: service_started, restart: true }
-      node3: { condition: service_started, restart: true }
+    # nginx does not read resolv.conf, and Podman's name server has another address in each network.
+    command:
+      - sh
+      - -ec
+      - |
+        mkdir -p /etc/nginx/nodes
+        grep -E -m 1 '^nameserver +[0-9]+[.]' /etc/resolv.conf | while read -r _ address _; do
+          echo "resolver $$address valid=2s ipv6=off;"
+        done > /etc/nginx/nodes/resolver.conf
+        echo 'set $$nodes nodes;' > /etc/nginx/nodes/name.conf
+        exec nginx -g 'daemon off;'
     healthcheck:
       test: [CMD, curl, --fail, --silent, "http://127.0.0.1:9000/minio/health/ready"]
       interval: 10s

@@ -54,6 +54,10 @@ export interface Container extends Pick<Sandbox, "exited" | "output"> {
   stop(): Promise<Exit>;
 }
 
+export function addressOf(names: NetworkHost["names"], name: string): string {
+  return `172.18.0.${names.indexOf(name) + 2}`;
+}
+
 /** The container is killed when the test ends. */
 export async function startContainer(
   t: TestContext,
@@ -68,13 +72,12 @@ export async function startContainer(
   const program = { user, groups, dropsCapabilities, environment: variables };
   // Other services do not reach a container at 127.0.0.1, so its names have another address.
   const hosts = join(mkdtempSync(join(image.scratch, "etc-")), "hosts");
-  const addressOf = (name: string) => `172.18.0.${(host?.names.indexOf(name) ?? 0) + 2}`;
-  const names = host?.names.map((name) => `${addressOf(name)} ${name}`) ?? [
+  const names = host?.names.map((name) => `${addressOf(host.names, name)} ${name}`) ?? [
     `127.0.0.2 ${["minio", ...aliases].join(" ")}`,
   ];
   writeFileSync(hosts, `127.0.0.1 localhost\n::1 localhost\n${names.join("\n")}\n`);
   const all = [...image.mounts, { source: hosts, target: "/etc/hosts" }, ...mounts, ...volumes];
-  const setup = host?.network.connect(host.name, addressOf(host.name));
+  const setup = host?.network.connect(host.name, addressOf(host.names, host.name));
   const sandbox = await startSandbox({ ...program, argv, root: image.root, mounts: all, setup });
   t.after(async () => {
     sandbox.signal("SIGKILL");
