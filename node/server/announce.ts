@@ -1,7 +1,8 @@
-/** What `deposito server` prints for a person, on standard output. The log goes to standard error. */
+/** How `deposito server` announces itself. Lines for a person go to standard output, and the log to standard error. */
 
 import { shellQuote } from "../../client/display/shell-quote.ts";
 import { baseUrlOf, isLoopback, isWildcardAddress } from "../base/addresses.ts";
+import type { Logger } from "../base/telemetry/logger.ts";
 import { version } from "../base/version.ts";
 import { listenAddress, type PortSettings } from "../config/port-settings.ts";
 import type { ServerDirectory } from "./directory/server-directory.ts";
@@ -59,6 +60,15 @@ export function readyLines(
       ? `  Add a machine:  deposito invite ${shellQuote(root)}`
       : "  Add a machine:  start it with a longer list, and then restart the others with that list",
   ];
+}
+
+/**
+ * Test fixtures for MinIO wait for `API:` on standard error. The line is a log record, so that every line there stays
+ * JSON, and it appears at the default level too.
+ */
+export function logMinioReadyLine({ settings, config, self }: Server, logger: Logger): void {
+  if (!settings.hasMinioVariables || settings.output === "quiet" || !logger.isLevelEnabled("warn")) return;
+  logger.child({}, { level: "info" }).info(`API: ${urlsOf(self.s3, config.tls !== undefined).join("  ")}`);
 }
 
 export const hiddenKeyAdvice =

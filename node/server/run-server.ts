@@ -18,7 +18,7 @@ import type { Service } from "../service/service.ts";
 import type { NodeOptions } from "../startup/node-context.ts";
 import { FormerMemberError } from "../startup/store-meetings.ts";
 import { Repairs } from "../storage/repairs.ts";
-import { generatedKeyLines, type Readiness, readyLines } from "./announce.ts";
+import { generatedKeyLines, logMinioReadyLine, type Readiness, readyLines } from "./announce.ts";
 import { applyRootKey } from "./apply-root-key.ts";
 import { explainOutdated, formerMemberRefusal, unusedInvitationRefusal } from "./changed-machine.ts";
 import { createBuckets } from "./create-buckets.ts";
@@ -177,7 +177,13 @@ class ServerStart {
   }
 
   announce(): void {
-    const { print, onReady = (readiness) => print(readyLines(this.#server, readiness)), die } = this.#options;
+    const { print, logger, die } = this.#options;
+    const onReady =
+      this.#options.onReady ??
+      ((readiness: Readiness) => {
+        print(readyLines(this.#server, readiness));
+        logMinioReadyLine(this.#server, logger);
+      });
     this.announced ??= Promise.all([this.#showGeneratedKey(), this.#forgetFormerPeer()]).then(
       () => onReady(this.#readiness),
       die,

@@ -32,7 +32,7 @@ test("Compose: a new container whose entry point makes the bucket's folder again
   const first = await startContainer(t, await built, service);
   await first.healthy();
   await send(first, application, { method: "PUT", path: "letter.txt", body: "a letter" });
-  await first.stop();
+  assert.match((await first.stop()).output, /API: http:\/\/localhost:9000/);
 
   const second = await startContainer(t, await built, service, { volumes: first.volumes });
 

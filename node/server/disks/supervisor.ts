@@ -14,7 +14,7 @@ import { setMemoryLimit } from "../../base/memory-budgets.ts";
 import type { Logger } from "../../base/telemetry/logger.ts";
 import { exitCodes } from "../../process/exit-codes.ts";
 import { releaseMemoryWhenIdle } from "../../process/release-memory.ts";
-import { readyLines } from "../announce.ts";
+import { logMinioReadyLine, readyLines } from "../announce.ts";
 import type { Importer } from "../import-minio.ts";
 import { type MachineNetwork, probeNetwork } from "../machine-network.ts";
 import { refusal } from "../refusal.ts";
@@ -225,9 +225,9 @@ class Supervisor {
     const settings = this.#settings;
     const roots = this.#disks.filter(({ phase }) => phase === "running").map(({ path }) => path);
     const lacksTrash = this.#disks.some(({ process }) => process.status.lacksTrash === true);
-    this.#terminal.print(
-      readyLines({ ...serverConfig(settings, directory, this.#network), settings, directory }, { lacksTrash }, roots),
-    );
+    const server = { ...serverConfig(settings, directory, this.#network), settings, directory };
+    this.#terminal.print(readyLines(server, { lacksTrash }, roots));
+    logMinioReadyLine(server, this.#logger);
   }
 
   /** Scrapes that overlap share one collection. */

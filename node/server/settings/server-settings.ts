@@ -60,6 +60,7 @@ export interface ServerSettings {
   /** The part of `node` that `minio-variables.ts` gives. */
   readonly fromVariables: SettingValues;
   readonly output: "text" | "json" | "quiet";
+  readonly hasMinioVariables: boolean;
   readonly logLevel: string;
   readonly isAnonymous: boolean;
   readonly repeatedSettings: readonly RepeatedSetting[];
@@ -126,6 +127,7 @@ export function readServerSettings(
     },
     fromVariables: minio.values,
     output: flags.quiet === true ? "quiet" : flags.json === true ? "json" : "text",
+    hasMinioVariables: Object.keys(variables).some((name) => name.startsWith("MINIO_")),
     logLevel: variables["DEPOSITO_LOG_LEVEL"] ?? "warn",
     memoryLimit: readMemoryLimit(variables),
     isAnonymous: flags.anonymous === true,
