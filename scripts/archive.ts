@@ -21,7 +21,8 @@ export const architectures = Object.keys(processors) as readonly Architecture[];
 
 /** The start script. It finds its own folder even when run through a symlink or without a PATH. */
 export const launcher = `#!/bin/sh
-here=$(command -p dirname "$(command -p readlink -f "$0")")
+self=$(command -p readlink -f "$0")
+here=\${self%/*}
 exec "$here/node/bin/node" "$here/dist/node/main.js" "$@"
 `;
 

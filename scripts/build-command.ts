@@ -7,7 +7,7 @@
 
 import { readFileSync } from "node:fs";
 import { isBuiltin } from "node:module";
-import { dirname, isAbsolute, join, relative } from "node:path";
+import { dirname, isAbsolute, join, matchesGlob, relative } from "node:path";
 import { build, type Plugin } from "rolldown";
 
 /** The files that are started as a process or a thread. They keep their paths. */
@@ -18,14 +18,24 @@ const bundledPackage = "zod";
 /** Shortens local names only. Stack traces keep the names of functions, and lines stay short enough to print. */
 const minify = { compress: false, mangle: { toplevel: false }, codegen: { removeWhitespace: false } };
 
+/** Loading a file costs more than these small modules do, which a health check and most other commands need. */
+const basics = [
+  "node/base/{addresses,errors,json}",
+  "node/config/settings-file",
+  "node/server/{refusal,running-nodes,directory/server-layout}",
+  "cli/{errors/describe-error,output/terminal-text,profile/app-folders,profile/private-file}",
+];
+
 export async function buildCommand(root: string): Promise<void> {
   const dist = join(root, "dist");
+  const isBasic = (id: string) => basics.some((pattern) => matchesGlob(relative(root, id), `${pattern}.ts`));
+  const codeSplitting = { groups: [{ name: "basics", test: isBasic }] };
   await build({
     input: Object.fromEntries(entries.map((entry) => [entry, join(root, `${entry}.ts`)])),
     platform: "node",
     external: (id) => isBuiltin(id) || !(id.startsWith(".") || isAbsolute(id) || id.split("/")[0] === bundledPackage),
-    plugins: [keepModulePaths(root), escapeNonAscii, addLicense(root)],
-    output: { dir: dist, chunkFileNames: "chunks/[name]-[hash].js", comments: false, minify },
+    plugins: [keepModulePaths(root), getBuiltins, escapeNonAscii, addLicense(root)],
+    output: { dir: dist, chunkFileNames: "chunks/[name]-[hash].js", comments: false, minify, codeSplitting },
   });
 }
 
@@ -46,6 +56,16 @@ function keepModulePaths(root: string): Plugin {
     renderChunk: (code, { fileName }) => code.replaceAll("<dist>", relative(dirname(fileName), ".")),
   };
 }
+
+/** An import of these modules runs all their lazy getters, and so loads worker threads, file watchers and more. */
+const getBuiltins: Plugin = {
+  name: "get-builtins",
+  renderChunk: (code) =>
+    code.replaceAll(
+      /^import (\{[^}]*\}) from ("node:(?:fs|util)");$/gm,
+      (_, names: string, id: string) => `const ${names.replaceAll(" as ", ": ")} = process.getBuiltinModule(${id});`,
+    ),
+};
 
 /** V8 stores a text with two bytes per character if one character needs them. */
 const escapeNonAscii: Plugin = {

@@ -3,7 +3,6 @@
  * able to load this file, so it uses no newer features.
  */
 
-import { spawn } from "node:child_process";
 import { createRequire } from "node:module";
 
 /** The first version that can change its trusted CAs at run time (`cli/profile/certificate-authority.ts`). */
@@ -19,12 +18,13 @@ export function isNodeTooOld(running = version): boolean {
 }
 
 /** Runs the command on the bundled Node, forwards signals to it, and exits with its exit code or signal. */
-export function reexecOnBundledNode(): void {
+export async function reexecOnBundledNode(): Promise<void> {
   const node = findBundledNode();
   if (node === undefined)
     return fail(
       `Node ${minNodeVersion} or newer is required (24.7 to serve mc admin user add), but this is ${version}`,
     );
+  const { spawn } = await import("node:child_process");
   const child = spawn(node, process.argv.slice(1), { stdio: "inherit" });
   const signals: readonly NodeJS.Signals[] = ["SIGINT", "SIGTERM", "SIGHUP"];
   const forward = (signal: NodeJS.Signals) => void child.kill(signal);

@@ -36,3 +36,18 @@ test("Idle memory: healthcheck and the supervisor of several disks load neither 
     [],
   );
 });
+
+test("Health checks: healthcheck and mc ready load no package, and none of Node's costly modules", async () => {
+  const loaded = await loadedBy(
+    "cli/node/healthcheck.ts",
+    "cli/mc/run.ts",
+    "cli/mc/requests.ts",
+    "node/server/root/become-user.ts",
+  );
+
+  assert.ok(loaded.some((url) => url.endsWith("/node/server/healthcheck.ts")));
+  assert.deepEqual(
+    loaded.filter((url) => /\/node_modules\/|^node:(?:https?|crypto|child_process)$/.test(url)),
+    [],
+  );
+});

@@ -4,12 +4,22 @@ import { fchownSync, fstatSync } from "node:fs";
 import { userInfo } from "node:os";
 import { isatty } from "node:tty";
 import { findRunningNodes } from "../running-nodes.ts";
-import { groupsOf, imageUser, testAs, type User } from "./users.ts";
+import { asUser, groupsOf, imageUser, testAs, type User } from "./users.ts";
 
 /** For a command that opens no data directory: becomes the user of the running node, or else the image's, if it can. */
 export function becomeClientUser(become: (user: User) => void): void {
   const user = findRunningNodes()[0] ?? imageUser();
-  if (user !== undefined && user.uid !== 0 && canBecome(user)) become(user);
+  if (user !== undefined && user.uid !== 0 && canActAs(user)) become(user);
+}
+
+/** `canBecome` without the cost of a child, for a process that `findRunningNodes` need not find afterwards. */
+function canActAs(user: User): boolean {
+  try {
+    process.setgroups?.(process.getgroups?.() ?? []);
+    return asUser(user, () => true);
+  } catch {
+    return false;
+  }
 }
 
 /** Root cannot if the container has dropped its capabilities, or has no other users. */

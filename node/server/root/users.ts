@@ -1,6 +1,6 @@
 /** The user to whom the container image drops root, and the ways in which root acts as another user. Linux only. */
 
-import { type SpawnSyncReturns, spawnSync } from "node:child_process";
+import type { SpawnSyncReturns } from "node:child_process";
 import { refusal } from "../refusal.ts";
 
 export interface User {
@@ -50,6 +50,8 @@ export function testAs(user: User, ...expression: readonly string[]): boolean {
 /** Runs a program as the user, and kills it after `timeoutMs`. */
 export function runAs(user: User, command: readonly string[], timeoutMs?: number): SpawnSyncReturns<string> {
   const ids = [`--reuid=${user.uid}`, `--regid=${user.gid}`, `--groups=${groupsOf(user).join()}`];
+  // Loaded here, because a health check starts no process.
+  const { spawnSync } = process.getBuiltinModule("node:child_process");
   return spawnSync("/usr/bin/setpriv", [...ids, ...command], {
     env: {},
     cwd: "/",
