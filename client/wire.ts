@@ -1011,11 +1011,9 @@ export const stoppability = z
   .object({
     stoppable: z.boolean(),
     reasons: z.array(z.string()).meta({ description: "What stopping would cost, and what the cluster waits for" }),
-    waitingMayHelp: z
-      .boolean()
-      .meta({
-        description: "Whether a node is down, or a repair or change is under way. False while the whole cluster stops",
-      }),
+    waitingMayHelp: z.boolean().meta({
+      description: "Whether a node is down, or a repair or change is under way. False while the whole cluster stops",
+    }),
   })
   .meta({ id: "Stoppability" });
 export type Stoppability = z.infer<typeof stoppability>;

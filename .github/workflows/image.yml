@@ -48,7 +48,8 @@ jobs:
       - name: Install the chart
         run: |
           helm install deposito cluster-config/helm/deposito --wait --timeout 10m \
-            --set image.tag=trial,antiAffinity=preferred,persistence.size=2Gi
+            --set image.tag=trial,antiAffinity=preferred,persistence.size=2Gi \
+            --set resources.requests.cpu=100m,resources.requests.memory=512Mi
           helm test deposito
       - name: Store a file, restart all pods, and read it through another
         run: |

@@ -176,15 +176,63 @@ test("Chart: under Helm, the set-up's hook has a fixed name, and its log does no
   assert.equal(job.getIn(["spec", "ttlSecondsAfterFinished"]), undefined);
 });
 
-test("Chart: only a Secret depends on a user's password, and only the names of Jobs on chance", { skip }, async () => {
+test("Chart: only a Secret depends on a user's password, and nothing on chance", { skip }, async () => {
   const render = async (password: string) => {
     const secrets = { rootKey: { existingSecret: "root" }, clusterSecrets: { existingSecret: "cluster" } };
     const values = JSON.stringify({ ...secrets, users: [{ name: "app", policies: ["readonly"], password }] });
     const { code, output } = await (await thePlane()).helm(["template", chartFolder, "--values=-"], values);
     assert.equal(code, 0, output);
-    return output.replaceAll(btoa(password), "").replaceAll(/(?<=kind: Job\nmetadata:\n.*)-\w{8}$/gm, "");
+    return output.replaceAll(btoa(password), "");
   };
   assert.equal(await render("first-password"), await render("second-password"));
+});
+
+for (const program of ["helm", "helm3"])
+  test(`Chart: ${program} rolls a refused upgrade back, and starts a set-up for each change of a password`, {
+    skip: whyNoControlPlane(program),
+  }, async () => {
+    const namespace = await createNamespace(program);
+    const helm = (args: readonly string[], input?: string) => namespace.helm([...args, "--no-hooks"], input, program);
+    const backup = { name: "backup", policies: ["readonly"], existingSecret: { name: "backup", key: "password" } };
+    const deploy = (password: string, size = "1Gi") =>
+      helm(
+        ["upgrade", "--install", "store", chartFolder, "--values=-"],
+        JSON.stringify({ persistence: { size }, users: [backup, { name: "app", policies: ["readonly"], password }] }),
+      );
+    const seen = new Set<string>();
+    const countSetUps = async () => {
+      for (const { metadata } of await namespace.list<KubernetesObject>("jobs")) seen.add(metadata.uid);
+      return seen.size;
+    };
+
+    await namespace.createSecret("backup", { password: "first-password" });
+    await deploy("first-password");
+    assert.equal(await countSetUps(), 1);
+    await assert.rejects(deploy("first-password", "2Gi"), /Forbidden/);
+    await helm(["rollback", "store", "1"]);
+    await deploy("first-password");
+    assert.equal(await countSetUps(), 1);
+
+    await deploy("second-password");
+    assert.equal(await countSetUps(), 2);
+    await helm(["rollback", "store"]);
+    assert.equal(await countSetUps(), 3);
+    await namespace.send("PATCH", "secrets", "backup", { stringData: { password: "second-password" } });
+    await deploy("first-password");
+    assert.equal(await countSetUps(), 4);
+
+    const [job = assert.fail()] = await namespace.list<KubernetesObject>("jobs");
+    await namespace.send("PATCH", "jobs", job.metadata.name, { spec: { activeDeadlineSeconds: 1 } });
+    await waitUntil("the Job fails", async () => JSON.stringify(await namespace.list("jobs")).includes('"Failed"'));
+    await deploy("first-password");
+    assert.equal(await countSetUps(), 5);
+  });
+
+test("Chart: the values can give every container a limit, as a quota demands", { skip }, async () => {
+  const resources = { limits: { cpu: 2 } };
+  const values = JSON.stringify({ buckets: [{ name: "photos" }], resources, jobResources: resources });
+  const { output } = await (await thePlane()).helm(["template", chartFolder, "--values=-"], values);
+  assert.equal(output.match(/"limits":{"cpu":2/g)?.length, output.match(/ image: /g)?.length ?? assert.fail(output));
 });
 
 test("Chart: values that it cannot honour are refused, and no password is printed", { skip }, async () => {

@@ -102,10 +102,10 @@ test("Chart: applied without pruning, earlier values hold again, and a late Job 
     const deploy = async (objects: readonly Manifest[]) => {
       await applyObjects(namespace, objects);
       for (const name of jobsOf(objects).filter((job) => !kubelet.unschedulable.has(job)))
-        await waitUntil(
-          `${name} succeeds`,
-          async () => (await namespace.get<Job>("jobs", name)).status.succeeded === 1,
-        );
+        await waitUntil(`${name} ends`, async () => {
+          const job = (await namespace.list<Job>("jobs")).find(({ metadata }) => metadata.name === name);
+          return name.includes("confirm") ? job === undefined : job?.status.succeeded === 1;
+        });
     };
 
     await deploy(await render(first.values));
@@ -125,34 +125,35 @@ test("Chart: applied without pruning, earlier values hold again, and a late Job 
   }),
 );
 
-test(
-  "Chart: a release of 0.6.0 upgrades, and then gives up a pod only once it is no member",
-  { skip: skip || skipWithout("0.6.0") },
-  (t) =>
-    inNamespace(t, "released", async ({ namespace, kubelet, folder }) => {
-      const released = join(folder, "chart.tgz");
-      const tree = `${releases["0.6.0"]}:cluster-config/helm`;
-      execFileSync("git", ["archive", `--output=${released}`, tree], { cwd: join(import.meta.dirname, "..", "..") });
-      const replicas = async () => (await namespace.get<StatefulSet>("statefulsets", "deposito")).spec.replicas;
+for (const release of ["0.6.0", "0.7.0"] as const)
+  test(
+    `Chart: a release of ${release} upgrades, and then gives up a pod only once it is no member`,
+    { skip: skip || skipWithout(release) },
+    (t) =>
+      inNamespace(t, `released-${release.replaceAll(".", "-")}`, async ({ namespace, kubelet, folder }) => {
+        const released = join(folder, "chart.tgz");
+        const tree = `${releases[release]}:cluster-config/helm`;
+        execFileSync("git", ["archive", `--output=${released}`, tree], { cwd: join(import.meta.dirname, "..", "..") });
+        const replicas = async () => (await namespace.get<StatefulSet>("statefulsets", "deposito")).spec.replicas;
 
-      await namespace.helm(["install", "store", released, "--values=-"], JSON.stringify(second.values));
-      await namespace.apply(first.values, "--reuse-values");
-      assert.deepEqual(await accessTo(kubelet), first.access);
+        await namespace.helm(["install", "store", released, "--values=-"], JSON.stringify(second.values));
+        await namespace.apply(first.values, "--reuse-values");
+        assert.deepEqual(await accessTo(kubelet), first.access);
 
-      await namespace.apply({ ...base, replicas: 2 }, "--wait");
-      await assert.rejects(namespace.apply(base), /check-replicas/);
-      await assert.rejects(namespace.helm(["rollback", "store", "2"]), /check-replicas/);
-      assert.equal(await replicas(), 2);
+        await namespace.apply({ ...base, replicas: 2 }, "--wait");
+        await assert.rejects(namespace.apply(base), /check-replicas/);
+        await assert.rejects(namespace.helm(["rollback", "store", "2"]), /check-replicas/);
+        assert.equal(await replicas(), 2);
 
-      const [advice] =
-        /(?<=exec deposito-0 -- )deposito node remove .*/.exec(kubelet.logs()) ?? assert.fail("no advice");
-      const { code, output } = await kubelet.pod("deposito-0").exec(...advice.split(" "));
-      assert.equal(code, 0, output);
-      await namespace.helm(["rollback", "store", "2", "--wait"]);
-      assert.equal(await replicas(), 1);
-      assert.deepEqual(await accessTo(kubelet), first.access);
-    }),
-);
+        const [advice] =
+          /(?<=exec deposito-0 -- )deposito node remove .*/.exec(kubelet.logs()) ?? assert.fail("no advice");
+        const { code, output } = await kubelet.pod("deposito-0").exec(...advice.split(" "));
+        assert.equal(code, 0, output);
+        await namespace.helm(["rollback", "store", "2", "--wait"]);
+        assert.equal(await replicas(), 1);
+        assert.deepEqual(await accessTo(kubelet), first.access);
+      }),
+  );
 
 test("Chart: a store that is down can be rolled back, but not to fewer pods", { skip }, (t) =>
   inNamespace(t, "down", async ({ namespace, kubelet }) => {
@@ -183,7 +184,7 @@ interface Manifest extends KubernetesObject {
   readonly kind: string;
 }
 
-interface Job {
+interface Job extends KubernetesObject {
   readonly status: { readonly succeeded?: number };
 }
 

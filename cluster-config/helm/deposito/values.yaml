@@ -105,6 +105,8 @@ envFrom: []
 
 resources:
   requests: { cpu: 500m, memory: 1Gi }
+# For the pods of the Jobs and of `helm test`. It adds to requests of 100m and 128Mi, and a memory limit of 512Mi.
+jobResources: {}
 # The ids under which all pods run. Set each to null where the platform assigns them.
 podSecurityContext: { runAsUser: 1000, runAsGroup: 1000, fsGroup: 1000 }
 podLabels: {}

@@ -19,8 +19,8 @@ import type { Data, KeyReference } from "./objects.ts";
 export const chartFolder = join(import.meta.dirname, "..", "..", "..", "cluster-config", "helm", "deposito");
 
 /** The skip reason for tests that need a control plane; false if they can run. */
-export function whyNoControlPlane(): string | false {
-  const missing = ["helm", "etcd", "kube-apiserver", "kube-controller-manager"].filter((name) => !locate(name));
+export function whyNoControlPlane(helm = "helm"): string | false {
+  const missing = [helm, "etcd", "kube-apiserver", "kube-controller-manager"].filter((name) => !locate(name));
   return missing.length > 0 && `NOT RUN: there is no ${missing.join(", ")}`;
 }
 
@@ -88,9 +88,9 @@ export class ControlPlane {
   }
 
   /** `input` is its standard input. */
-  async helm(args: readonly string[], input = ""): Promise<Exit> {
+  async helm(args: readonly string[], input = "", program = "helm"): Promise<Exit> {
     const env = { PATH: process.env["PATH"], HOME: this.#folder, KUBECONFIG: this.#path("kubeconfig") };
-    const child = spawn("helm", args, { env });
+    const child = spawn(program, args, { env });
     this.#processes.add(child);
     child.stdin.end(input);
     const [stdout, stderr] = await Promise.all([text(child.stdout), text(child.stderr), once(child, "close")]);
@@ -148,7 +148,7 @@ export class ControlPlane {
     );
     this.#spawn("kube-controller-manager", {
       kubeconfig: "kubeconfig",
-      controllers: "statefulset,job,serviceaccount,garbagecollector,pvc-protection,disruption",
+      controllers: "statefulset,job,serviceaccount,garbagecollector,pvc-protection,disruption,ttl-after-finished",
       "leader-elect": "false",
       "secure-port": "0",
     });
@@ -243,8 +243,8 @@ export class Namespace {
   }
 
   /** Returns helm's output. @throws if it fails */
-  async helm(args: readonly string[], input?: string): Promise<string> {
-    const { code, output } = await this.#plane.helm([...args, `--namespace=${this.name}`], input);
+  async helm(args: readonly string[], input?: string, program?: string): Promise<string> {
+    const { code, output } = await this.#plane.helm([...args, `--namespace=${this.name}`], input, program);
     assert.equal(code, 0, `helm ${args.join(" ")}: ${output}`);
     return output;
   }

@@ -119,33 +119,41 @@ helm.sh/hook-output-log-policy: hook-failed,hook-succeeded
 
 {{/*
 A Job that runs a script. Takes name, annotations, retries and keepSeconds, and all that `deposito.scriptPod` takes.
-Kubernetes runs a Job once, so each rendering has a new name. A hash of the values would repeat when earlier values
-return, would miss a change in an existing Secret, and would let its readers guess passwords. A fixedName replaces it.
+Kubernetes cannot change a Job, so its name has a hash of its pod, and of `otherInputs`. A fixedName replaces that name.
 */}}
 {{- define "deposito.job" -}}
+{{- $labels := include "deposito.labels" .root }}
+{{- $pod := include "deposito.scriptPod" . }}
+{{- $stem := printf "%s-%s" (include "deposito.name" .root | trunc 39) .name }}
+{{- $inputs := list $labels $pod .otherInputs }}
+{{- $name := printf "%s-%.8s" $stem (toJson $inputs | sha256sum) }}
+{{- /* A Job that has failed never runs again, so the next attempt needs another name. */}}
+{{- range lookup "batch/v1" "Job" .root.Release.Namespace $name | dig "status" "conditions" list }}
+{{- if eq .type "Failed" }}{{ $name = printf "%s-%.8s" $stem (append $inputs $.root.Release.Revision | toJson | sha256sum) }}{{ end }}
+{{- end -}}
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: {{ .fixedName | default (printf "%s-%s-%s" (include "deposito.name" .root | trunc 39) .name (randAlphaNum 8 | lower)) }}
+  name: {{ .fixedName | default $name }}
   namespace: {{ quote .root.Release.Namespace }}
   labels:
-    {{- include "deposito.labels" .root | nindent 4 }}
+    {{- $labels | nindent 4 }}
     app.kubernetes.io/component: {{ .name }}
   annotations: {{ toJson .annotations }}
 spec:
   backoffLimit: {{ .retries }}
   # Ends a Job that waits for a Secret or a root key that is gone.
   activeDeadlineSeconds: 86400
-  {{- with .keepSeconds }}
-  ttlSecondsAfterFinished: {{ . }}
+  {{- if hasKey . "keepSeconds" }}
+  ttlSecondsAfterFinished: {{ .keepSeconds }}
   {{- end }}
   template:
     metadata:
       labels:
-        {{- include "deposito.labels" .root | nindent 8 }}
+        {{- $labels | nindent 8 }}
         app.kubernetes.io/component: {{ .script }}
     spec:
-      {{- include "deposito.scriptPod" . | nindent 6 }}
+      {{- $pod | nindent 6 }}
 {{- end }}
 
 {{/*
@@ -176,9 +184,9 @@ containers:
       - { name: STORE_ADDRESS, value: "{{ include "deposito.serviceHost" .root }}:{{ .root.Values.service.s3Port }}" }
       - { name: MC_CONFIG_DIR, value: /etc/deposito }
       - { name: MC_INSECURE, value: {{ quote $tls.insecureSkipVerify }} }
-    resources:
-      requests: { cpu: 100m, memory: 128Mi }
-      limits: { memory: 512Mi }
+    {{- /* The defaults are here, because --reuse-values ignores those of values.yaml that an earlier chart lacked. */}}
+    {{- $resources := dict "requests" (dict "cpu" "100m" "memory" "128Mi") "limits" (dict "memory" "512Mi") }}
+    resources: {{ mergeOverwrite $resources (.root.Values.jobResources | default dict) | toJson }}
     volumeMounts:
       - { name: files, mountPath: /etc/deposito, readOnly: true }
 volumes:

@@ -2,6 +2,8 @@
 {{- $name := include "deposito.name" . }}
 {{- $own := dict }}
 {{- $passwords := list }}
+{{- /* These change with the passwords. A hash of the passwords would let those who see a Job's name guess them. */}}
+{{- $passwordVersions := list }}
 {{- /* By this checksum a Job tells whether the files are still its own. It is no secret, so it covers no password. */}}
 {{- $inputs := list .Values.buckets .Values.policies .Values.withdrawRemoved }}
 {{- range .Values.users }}{{ $inputs = append $inputs (omit . "password") }}{{ end }}
@@ -41,37 +43,52 @@ data:
   {{- $passwords = append $passwords (dict "name" $source.name "optional" (not .existingSecret) "items" (list (dict "key" $source.key "path" $path))) }}
   {{- /* The manifests of applications may name a password by its index, so the Secret has both keys. */}}
   {{- with .password }}{{ $own = merge $own (dict $key (b64enc .) $path (b64enc .)) }}{{ end }}
+  {{- with .existingSecret }}
+  {{- $version := lookup "v1" "Secret" $.Release.Namespace .name | dig "metadata" "resourceVersion" "" }}
+  {{- /* A parent chart may change that Secret in this very upgrade. */}}
+  {{- $passwordVersions = append $passwordVersions (ternary $version $.Release.Revision $.Chart.IsRoot) }}
+  {{- end }}
   {{- end }}
 {{- with $own }}
+{{- $stored := lookup "v1" "Secret" $.Release.Namespace (printf "%s-users" $name) }}
+{{- $since := toString $.Release.Revision }}
+{{- if deepEqual . $stored.data }}{{ $since = dig "metadata" "annotations" "unchanged-since-revision" $since $stored }}{{ end }}
+{{- $passwordVersions = append $passwordVersions $since }}
 ---
 apiVersion: v1
 kind: Secret
 metadata:
   {{- include "deposito.metadata" (list $ "-users") | nindent 2 }}
+  annotations: { unchanged-since-revision: {{ quote $since }} }
 data:
   {{- toYaml . | nindent 2 }}
 {{- end }}
 {{- if or .Values.buckets .Values.policies .Values.users .Values.withdrawRemoved }}
 {{- /* It retries, because the pod that answers may be stopped by the same upgrade. */}}
-{{- $job := dict "root" . "script" "set-up" "args" (list $checksum) "passwords" $passwords "retries" 3 }}
+{{- $job := dict "root" . "script" "set-up" "args" (list $checksum) "passwords" $passwords "otherInputs" $passwordVersions "retries" 3 }}
 ---
 {{- /*
 An ordinary Job runs while Helm waits for an application that needs its bucket. It stays for a day, because Helm cannot
-wait for an object that is gone. Argo CD would take each new name for a change, unless the Job is its hook. Flux
-would take its deletion for drift.
+wait for an object that is gone. Argo CD runs it at each sync, as its hook. Flux would take its deletion for drift.
 */}}
 {{- $annotations := dict "argocd.argoproj.io/hook" "Sync" "argocd.argoproj.io/hook-delete-policy" "HookSucceeded" "helm.toolkit.fluxcd.io/driftDetection" "disabled" }}
 {{ include "deposito.job" (merge (dict "name" "set-up" "annotations" $annotations "keepSeconds" 86400) $job) }}
 ---
 {{- /*
 Helm does not wait for an ordinary Job. This hook repeats the set-up, so that Helm succeeds only once the values hold.
-Under Helm, a failed one stays with its log. Otherwise it stays only briefly, so that `kubectl apply` of a saved manifest
-creates it again.
+Under Helm, a failed one stays with its log. Otherwise it goes at once, so that each `kubectl apply` creates it again.
 
 A hook outlives an upgrade that timed out, and could undo the rollback. Helm deletes it only for a hook of the same name.
 `kubectl apply` cannot replace a Job, so the name is fixed only if Helm itself reaches the cluster.
 */}}
 {{- $hook := include "deposito.hook" "post-install,post-upgrade,post-rollback" | fromYaml }}
-{{- $fixedName := and (lookup "batch/v1" "Job" .Release.Namespace "") (printf "%s-set-up" $name) }}
-{{ include "deposito.job" (merge (dict "name" "confirm" "fixedName" $fixedName "annotations" $hook "keepSeconds" (ternary 60 nil (empty $fixedName))) $job) }}
+{{- $confirm := merge (dict "name" "confirm" "annotations" $hook) $job }}
+{{- if lookup "batch/v1" "Job" .Release.Namespace "" }}
+{{- $_ := set $confirm "fixedName" (printf "%s-set-up" $name) }}
+{{- else }}
+{{- $_ := set $confirm "keepSeconds" 0 }}
+{{- /* Argo CD waits for the first Job, and could miss the end of this one. */}}
+{{- $_ := set $hook "argocd.argoproj.io/hook" "Skip" }}
+{{- end }}
+{{ include "deposito.job" $confirm }}
 {{- end }}
