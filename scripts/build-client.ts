@@ -31,7 +31,7 @@ export function buildClient(root: string): void {
   };
   writeFileSync(join(folder, "package.json"), `${JSON.stringify(description, null, 2)}\n`);
   copyFileSync(join(root, "LICENSE"), join(folder, "LICENSE"));
-  const manual = readFileSync(join(root, "docs", "library.md"), "utf8");
+  const manual = readFileSync(join(root, "docs", "reference", "library.md"), "utf8");
   writeFileSync(join(folder, "README.md"), manual.replaceAll(/\[([^\]]+)\]\([^)]+\)/g, "$1")); // removes links, because the other pages are not in the package
 }
 

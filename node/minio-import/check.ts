@@ -18,7 +18,7 @@ import { type Scan, scanMinio } from "./scan.ts";
 
 /** A replica's row and header, and the log that carries them. */
 const overheadBytes = 1024;
-const manual = "See docs/from-minio.md";
+const manual = "See docs/reference/from-minio.md";
 
 /** By directory, from before a scan, so that whatever MinIO writes after it is noticed. */
 export type Stamps = ReadonlyMap<string, string | undefined>;
@@ -94,7 +94,7 @@ function summaryOf({ settings: { buckets, users, serviceAccounts, policies }, to
 /** MinIO serves all its disks from one process, so a container's limit that suited it may be too low. */
 function memoryText(disks: number): string {
   const { leastMebibytes, ampleMebibytes } = memoryForDisks(disks);
-  return `Memory needed for ${disks} disks: at least ${leastMebibytes} MiB, and ${ampleMebibytes} MiB for full speed. See docs/server.md#memory`;
+  return `Memory needed for ${disks} disks: at least ${leastMebibytes} MiB, and ${ampleMebibytes} MiB for full speed. See docs/reference/server.md#memory`;
 }
 
 function warnOfDirectories({ sources, directories }: Job, { volume }: Scan, report: Report): void {
@@ -131,7 +131,7 @@ async function checkSpace({ directories, config, print }: Job, { totals, readabl
     throw refusal(
       `the import lacks ${sizeText(replicas * replicaBytes - usable, "en")} of space. Nothing was changed. Free that ` +
         `much, or mount another disk at ${states.length > 1 ? "each of " : ""}${states.join(", ")}, where the copy goes. ` +
-        "Or copy the buckets to another machine with mc mirror (docs/from-minio.md)",
+        "Or copy the buckets to another machine with mc mirror (docs/reference/from-minio.md)",
     );
 }
 

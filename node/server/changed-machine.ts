@@ -15,7 +15,7 @@ type Directory = Pick<ServerDirectory, "layout" | "manifest">;
 type Settings = Pick<ServerSettings, "directories">;
 
 const invitedLine = "the line that `deposito invite` prints on a running machine";
-const manual = 'See "A machine comes back changed" in docs/recovery.md';
+const manual = 'See "A machine comes back changed" in docs/how-to/recovery.md';
 
 /** Replaces the advice for a node with a configuration file. */
 export function explainOutdated(error: OutdatedDirectoryError, { layout, manifest }: Directory): DepositoError {

@@ -14,7 +14,7 @@ const warnIntervalMs = 600_000;
 
 const unprovenWarning =
   "the nodes of another cluster keep calling this server as one of their own, but this is a new, separate store. If " +
-  'the machine has lost its disk or its mount, stop the server, and see "A machine comes back changed" in docs/recovery.md';
+  'the machine has lost its disk or its mount, stop the server, and see "A machine comes back changed" in docs/how-to/recovery.md';
 
 export class RootKeyNotices {
   readonly #context: NodeContext;

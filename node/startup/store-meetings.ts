@@ -43,7 +43,7 @@ const listenTicks = 100;
 const tickMs = 20;
 /** How long a meeting is reported. A rival that still runs is met again well before that. */
 const alertMs = 10_000;
-const manual = 'See "Two stores meet" in docs/recovery.md';
+const manual = 'See "Two stores meet" in docs/how-to/recovery.md';
 
 export class FormerMemberError extends DepositoError {
   readonly notice: Pick<MemberNotice, "cluster" | "node" | "hasMajority">;

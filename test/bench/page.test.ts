@@ -4,7 +4,7 @@ import { test } from "node:test";
 
 const read = (path: string) => readFileSync(new URL(`../../${path}`, import.meta.url), "utf8");
 const numberOf = (text = "") => Number(text.replaceAll(",", ""));
-const rows = [...read("docs/benchmarks.md").matchAll(/^\| (.+?) \| ([\d.,]+) \/ ([\d.,]+) \| ([\d.]+) \|/gm)];
+const rows = [...read("docs/reference/benchmarks.md").matchAll(/^\| (.+?) \| ([\d.,]+) \/ ([\d.,]+) \| ([\d.]+) \|/gm)];
 
 test("Benchmarks: each ratio on the page is the quotient of its cells, apart from their rounding", () => {
   assert.ok(rows.length > 0);

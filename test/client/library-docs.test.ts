@@ -10,9 +10,9 @@ import { startApi } from "../api/support/running-api.ts";
 import { temporaryFolder } from "../support/serve.ts";
 
 const root = join(import.meta.dirname, "../..");
-const page = readFileSync(join(root, "docs/library.md"), "utf8");
+const page = readFileSync(join(root, "docs/reference/library.md"), "utf8");
 
-describe("docs/library.md", async () => {
+describe("docs/reference/library.md", async () => {
   const { port, client } = await startApi();
 
   test("the page documents every public method that is not deprecated", () => {

@@ -87,7 +87,7 @@ test("Recipes: an encrypted store keeps every file", async (t) => {
 
 /** The first command of a page that starts with `start`, in a block or in a sentence. */
 function commandIn(page: string, start: string): string {
-  const text = readFileSync(new URL(`../../docs/${page}`, import.meta.url), "utf8");
+  const text = readFileSync(new URL(`../../docs/how-to/${page}`, import.meta.url), "utf8");
   return new RegExp(`${start}[^\`\n]*`).exec(text)?.[0] ?? assert.fail(`${page} does not have: ${start}`);
 }
 

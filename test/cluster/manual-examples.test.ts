@@ -10,7 +10,7 @@ import { startCluster } from "../support/cluster.ts";
 import { freePorts } from "../support/free-ports.ts";
 import { listenOnFreePort } from "../support/listen-on-free-port.ts";
 
-const manual = readFileSync(new URL("../../docs/programs.md", import.meta.url), "utf8");
+const manual = readFileSync(new URL("../../docs/how-to/programs.md", import.meta.url), "utf8");
 
 /** How to run one example from the manual. */
 interface Example {

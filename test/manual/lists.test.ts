@@ -35,11 +35,11 @@ function firstColumnOf(file: string, title: string): readonly string[] {
 }
 
 test("Manual: operations.md lists every value of the audit log's `change`, and no other", () => {
-  assert.deepEqual(firstColumnOf("docs/operations.md", "`change`"), auditChangeNames.toSorted());
+  assert.deepEqual(firstColumnOf("docs/reference/operations.md", "`change`"), auditChangeNames.toSorted());
 });
 
 test("Manual: operations.md lists every background job, and no other", () => {
-  assert.deepEqual(firstColumnOf("docs/operations.md", "jobs"), jobs);
+  assert.deepEqual(firstColumnOf("docs/reference/operations.md", "jobs"), jobs);
 });
 
 test("Manual: the README of node/maintenance/ names the file that defines each job", () => {
@@ -79,7 +79,7 @@ test("Manual: the section of each problem links to another page", () => {
     .split(/^#+ /m)
     .filter((section) => section.startsWith("`"));
   assert.notEqual(sections.length, 0);
-  const deadEnds = sections.filter((section) => !/\]\([\w-]+\.md/.test(section));
+  const deadEnds = sections.filter((section) => !/\]\([\w/-]+\.md/.test(section));
   assert.deepEqual(
     deadEnds.map((section) => namesIn(section)[0]),
     [],
@@ -91,5 +91,5 @@ test("Manual: server.md gives the memory that the budgets need for several disks
     const { leastMebibytes, ampleMebibytes } = memoryForDisks(disks);
     return [disks, leastMebibytes, ampleMebibytes].map((count) => count.toLocaleString("en"));
   });
-  assert.deepEqual(rowsOf("docs/server.md", "disks"), rows);
+  assert.deepEqual(rowsOf("docs/reference/server.md", "disks"), rows);
 });

@@ -56,7 +56,7 @@ export const pages: Readonly<Record<string, Page>> = {
     after: { "deposito login": "holds photos/cat.jpg miaow" },
     runBy: { "npm start": tour, "C=$(node": tour, date: tour, curl: tour, kill: tour },
   },
-  "docs/access.md": {
+  "docs/reference/access.md": {
     placeholders: {
       "deposito user can ana get docs/taxes/": "exits 5 deposito user can ana get docs/taxes/",
       "deposito cat": "exits 4 deposito cat",
@@ -100,12 +100,12 @@ export const pages: Readonly<Record<string, Page>> = {
         s3 200 'home?prefix=ana%2F'; shows notes.txt; s3 403 home; s3 403 home/ben/notes.txt -T docs/plan.txt`,
     },
   },
-  "docs/backup.md": {
+  "docs/how-to/backup.md": {
     before: { "export AWS": `${remote}; ${storedCat}` },
     after: { "export AWS": `status_is '.backup.state == "complete"'`, "deposito backup": "[ -s metadata.backup ]" },
     runBy: { "#!/bin/sh": rclone, "rclone copy": rclone, "deposito ls": rclone },
   },
-  "docs/command-line.md": {
+  "docs/reference/command-line.md": {
     startsServer: true,
     before: {
       "deposito login": `export DEPOSITO_SERVER_DIR=/mnt/a; deposito server /mnt/a /mnt/b /mnt/c
@@ -118,10 +118,10 @@ export const pages: Readonly<Record<string, Page>> = {
       "deposito rule": "holds photos/cat.jpg miaow",
     },
   },
-  "docs/comparison.md": {
+  "docs/reference/comparison.md": {
     cannotRun: { "node test/": "it needs a checkout of ceph/s3-tests" },
   },
-  "docs/configuration.md": {
+  "docs/reference/configuration.md": {
     startsServer: true,
     placeholders: { "10.0.0.": "127.0.0." },
     after: {
@@ -130,7 +130,7 @@ export const pages: Readonly<Record<string, Page>> = {
     },
     cannotRun: { "#!/bin/sh": "certbot runs it, as root", useradd: "it needs root and systemd" },
   },
-  "docs/disks.md": {
+  "docs/how-to/disks.md": {
     startsServer: true,
     before: {
       "deposito server": "export DEPOSITO_SERVER_DIR=/mnt/a",
@@ -140,7 +140,7 @@ export const pages: Readonly<Record<string, Page>> = {
     },
     after: { "deposito backup": "holds photos/cat.jpg miaow" },
   },
-  "docs/encryption.md": {
+  "docs/how-to/encryption.md": {
     startsServer: true,
     before: {
       "deposito encryption status": `export "$(deposito encryption generate)"; deposito server /data; ${storedCat}`,
@@ -153,14 +153,14 @@ export const pages: Readonly<Record<string, Page>> = {
         "is_encrypted() { [[ $(deposito stat photos/cat.jpg) == *sse-s3* ]]; }; eventually is_encrypted",
     },
   },
-  "docs/events.md": {
+  "docs/how-to/events.md": {
     before: { "deposito webhook add": `${cat}; echo a-token > token.txt; ${alias("store")}; mc mb store/photos` },
     after: {
       "mc event add": "[[ $(mc event ls store/photos) == *thumbs* ]]",
       "mc event rm": "[[ $(mc event ls store/photos) != *thumbs* ]]",
     },
   },
-  "docs/from-minio.md": {
+  "docs/reference/from-minio.md": {
     startsServer: true,
     placeholders: { "old:9000": "127.0.0.1:9000", "new:9000": "127.0.0.1:$(port 1 0)", " --console-address :9001": "" },
     before: {
@@ -180,10 +180,10 @@ export const pages: Readonly<Record<string, Page>> = {
       "mc alias": "DEPOSITO_SERVER_DIR=/mnt/new holds photos/cat.jpg miaow",
     },
   },
-  "docs/http-api.md": {
+  "docs/reference/http-api.md": {
     after: { "tar -c": "holds backup/photos/cat.jpg miaow; [ -s photos.zip ]" },
   },
-  "docs/kubernetes.md": {
+  "docs/how-to/kubernetes.md": {
     cannotRun: {
       docker: "it needs Docker",
       "kubectl create": kubernetes,
@@ -193,19 +193,19 @@ export const pages: Readonly<Record<string, Page>> = {
       "kubectl exec": kubernetes,
     },
   },
-  "docs/library.md": { cannotRun: { npm: "it needs a registry; `npm run packed` installs the same file" } },
-  "docs/nodes.md": {
+  "docs/reference/library.md": { cannotRun: { npm: "it needs a registry; `npm run packed` installs the same file" } },
+  "docs/how-to/nodes.md": {
     startsServer: true,
     placeholders: { "store-3": '"$third"', n3: '"$third"', n4: '"$(node_id /mnt/a)"' },
     before: { "deposito what-if": `${threeDisks}; third=$(node_id /mnt/c)` },
     after: { "deposito node remove": "eventually status_is '.nodes | length == 2'" },
   },
-  "docs/periods.md": {
+  "docs/reference/periods.md": {
     before: { "mc version": `${storedCat}; ${alias("store")}; deposito rule set photos/ --versions 30d` },
     after: { "mc version": '[[ $(deposito rule ls) == *"90 d (trash: 30 d)"* ]]' },
   },
-  "docs/programs.md": { runBy: { "send()": "test/cluster/manual-examples.test.ts" } },
-  "docs/public-files.md": {
+  "docs/how-to/programs.md": { runBy: { "send()": "test/cluster/manual-examples.test.ts" } },
+  "docs/how-to/public-files.md": {
     before: {
       "deposito publish photos/\n": storedCat,
       "deposito publish site/": "echo welcome | deposito put - --name site/index.html",
@@ -216,7 +216,7 @@ export const pages: Readonly<Record<string, Page>> = {
       "deposito publish photos/ --as": '[ "$(curl -s http://127.0.0.1:9000/my-photos/cat.jpg)" = miaow ]',
     },
   },
-  "docs/recovery.md": {
+  "docs/how-to/recovery.md": {
     startsServer: true,
     placeholders: { "b-8557bd": '"$old"', "'http://10.0.0.{1...3}:9000/data'": peers, "mv /data/": "mv /mnt/other/" },
     before: {
@@ -246,11 +246,11 @@ export const pages: Readonly<Record<string, Page>> = {
       "rclone copy --metadata --ignore": "holds pets/dog.jpg woof",
     },
   },
-  "docs/remotes.md": {
+  "docs/how-to/remotes.md": {
     before: { "export AWS": `${remote}; ${storedCat}` },
     after: { "deposito remote remove": "holds photos/cat.jpg miaow" },
   },
-  "docs/rules.md": {
+  "docs/reference/rules.md": {
     startsServer: true,
     before: {
       "deposito rule set photos/": `deposito server /data /mnt/b /mnt/c
@@ -262,17 +262,17 @@ export const pages: Readonly<Record<string, Page>> = {
       "deposito rule remove": "[[ $(deposito rule ls) != *logs/* ]]",
     },
   },
-  "docs/s3.md": {
+  "docs/reference/s3.md": {
     before: { restic: "export RESTIC_PASSWORD=of-the-repository" },
   },
-  "docs/secrets.md": {
+  "docs/how-to/secrets.md": {
     before: { "aws sts": "export AWS_ACCESS_KEY_ID=… AWS_SECRET_ACCESS_KEY=… AWS_DEFAULT_REGION=us-east-1" },
   },
-  "docs/server.md": {
+  "docs/reference/server.md": {
     startsServer: true,
     after: { export: "curl -s http://127.0.0.1:9000/site" },
   },
-  "docs/three-machines.md": {
+  "docs/how-to/three-machines.md": {
     startsServer: true,
     placeholders: { "'http://10.0.0.{1...3}:9000/data'": peers, "10.0.0.1": "127.0.0.1" },
     before: {
@@ -282,7 +282,7 @@ export const pages: Readonly<Record<string, Page>> = {
     after: { "deposito login": threeVoters },
     cannotRun: { "tar -xzf": "it installs a release's archive, as root" },
   },
-  "docs/upgrade.md": {
+  "docs/reference/upgrade.md": {
     placeholders: { "deposito-$pod": '"$(node_id /data)"' },
     cannotRun: { "docker compose exec": "it needs Docker", "docker compose up": "it needs Docker" },
   },

@@ -5,7 +5,10 @@ import { join } from "node:path";
 import type { Page } from "./pages.ts";
 
 export function filesOfManual(root: string): string[] {
-  return ["README.md", ...globSync("docs/*.md", { cwd: root }).sort()];
+  return [
+    "README.md",
+    ...globSync(["docs/*.md", "docs/{guide,how-to,reference,internals}/*.md"], { cwd: root }).sort(),
+  ];
 }
 
 /** The commands of a page's shell blocks. In a block with prompts, the other lines are output. */

@@ -31,7 +31,7 @@ test("Import report: a kind of release 0.5.0 accepts what it did then, and nothi
 });
 
 test("Import report: the manual lists every kind, with the consequence that the report prints", () => {
-  const page = readFileSync(new URL("../../docs/from-minio.md", import.meta.url), "utf8");
+  const page = readFileSync(new URL("../../docs/reference/from-minio.md", import.meta.url), "utf8");
   const section = page.split(/^#+ /m).find((text) => text.startsWith("Kinds of problems")) ?? "";
   const rows = [...section.matchAll(/^\| `(\S+)` \| .+ \| (.+) \|$/gm)];
   const listed = rows.map(([, kind, consequence]) => [kind, consequence?.replaceAll("`", "")]);

@@ -10,7 +10,7 @@ import { keyName } from "./requests.ts";
 import { Connection, type Request, type Server } from "./server.ts";
 import type { Step } from "./steps.ts";
 
-/** Whether MinIO RELEASE.2025-01-20 is known to differ from deposito on this step. docs/from-minio.md has the list. */
+/** Whether MinIO RELEASE.2025-01-20 is known to differ from deposito on this step. docs/reference/from-minio.md has the list. */
 export function differsAtMinio(step: Step, model: Model): boolean {
   // MinIO responds with 409.
   if (step.operation === "createBucket") return model.exists(step.bucket);

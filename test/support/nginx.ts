@@ -30,7 +30,7 @@ export interface Nginx {
   readonly urls: readonly string[];
 }
 
-const manual = readFileSync(new URL("../../docs/configuration.md", import.meta.url), "utf8");
+const manual = readFileSync(new URL("../../docs/reference/configuration.md", import.meta.url), "utf8");
 const [, manualBlock = ""] = /```nginx\n([^]*?)```/.exec(manual) ?? [];
 
 /** Resolves when nginx listens. It is stopped after the test. */

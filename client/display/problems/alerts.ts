@@ -32,16 +32,16 @@ export const alertTexts: FeatureTexts = {
       "merge-stores": () =>
         "Keep one store, and send clients only there. Download each other store with the command below, at its console's port, " +
         "and upload what you need with `deposito sync ./from-HOST/FOLDER FOLDER/`, which replaces files of the same name. Then stop the other stores, move the folder .deposito out " +
-        'of their data directories, keep it, and start them again. "Merge stores" in docs/recovery.md also keeps metadata.',
+        'of their data directories, keep it, and start them again. "Merge stores" in docs/how-to/recovery.md also keeps metadata.',
       "separate-lists": () =>
         "To keep the stores apart, restart each with a list of only its own machines, and give each its own address for clients.",
       "stop-one-store": () =>
-        'Stop the store that you do not want, and keep its directories. See "Two stores meet" in docs/recovery.md.',
+        'Stop the store that you do not want, and keep its directories. See "Two stores meet" in docs/how-to/recovery.md.',
       "stop-copy": () => "Stop the machine with the copy. Keep its directory if clients have written to it.",
       "mount-disks": ({ nodes }: Nodes) =>
         `Put the newest data of ${nodes.join(", ")} back: stop the server, mount its disk, and start it.`,
       "restore-cluster": () =>
-        'If that data is gone for good and no other node can return, follow "Restore the cluster" in docs/recovery.md.',
+        'If that data is gone for good and no other node can return, follow "Restore the cluster" in docs/how-to/recovery.md.',
       "match-secret": ({ node }: Named<"node">) =>
         `Restart ${node} with the same cluster secret and peerEncryption as the other nodes.`,
       "match-list": () =>
@@ -78,16 +78,16 @@ export const alertTexts: FeatureTexts = {
       "merge-stores": () =>
         "Mantenha um armazenamento e envie os clientes só a ele. Baixe cada um dos outros com o comando abaixo, na porta do console dele, " +
         "e envie o que precisar com `deposito sync ./from-HOST/PASTA PASTA/`, que substitui arquivos de mesmo nome. Depois pare os outros, tire a pasta .deposito dos diretórios " +
-        'de dados deles, guarde-a e inicie-os de novo. "Merge stores", em docs/recovery.md, também preserva os metadados.',
+        'de dados deles, guarde-a e inicie-os de novo. "Merge stores", em docs/how-to/recovery.md, também preserva os metadados.',
       "separate-lists": () =>
         "Para mantê-los separados, reinicie cada um com uma lista só das suas máquinas e dê a cada um o seu endereço para clientes.",
       "stop-one-store": () =>
-        'Pare o armazenamento que você não quer e guarde os diretórios dele. Veja "Two stores meet" em docs/recovery.md.',
+        'Pare o armazenamento que você não quer e guarde os diretórios dele. Veja "Two stores meet" em docs/how-to/recovery.md.',
       "stop-copy": () => "Pare a máquina com a cópia. Guarde o diretório dela se clientes gravaram nele.",
       "mount-disks": ({ nodes }: Nodes) =>
         `Reponha os dados mais recentes de ${nodes.join(", ")}: pare o servidor, monte o disco e inicie-o.`,
       "restore-cluster": () =>
-        'Se esses dados se perderam de vez e nenhum outro nó pode voltar, siga "Restore the cluster" em docs/recovery.md.',
+        'Se esses dados se perderam de vez e nenhum outro nó pode voltar, siga "Restore the cluster" em docs/how-to/recovery.md.',
       "match-secret": ({ node }: Named<"node">) =>
         `Reinicie ${node} com o mesmo segredo do cluster e o mesmo peerEncryption dos outros nós.`,
       "match-list": () =>

@@ -30,7 +30,7 @@ const en = {
   },
   steps: {
     "list-unsafe-files": () => "List the affected files.",
-    "restore-files": () => 'Upload the files again ("Restore the files" in docs/backup.md), or delete them.',
+    "restore-files": () => 'Upload the files again ("Restore the files" in docs/how-to/backup.md), or delete them.',
     "return-holders": ({ nodes, remotes, lackingKey }: Names<"nodes" | "remotes"> & Partial<Names<"lackingKey">>) =>
       `Bring back ${[...nodes, ...remotes.map((name) => `the remote ${name}`)].join(", ")}.` +
       (lackingKey
@@ -76,7 +76,7 @@ const pt: typeof en = {
   },
   steps: {
     "list-unsafe-files": () => "Liste os arquivos afetados.",
-    "restore-files": () => 'Envie os arquivos novamente ("Restore the files" em docs/backup.md), ou exclua-os.',
+    "restore-files": () => 'Envie os arquivos novamente ("Restore the files" em docs/how-to/backup.md), ou exclua-os.',
     "return-holders": ({ nodes, remotes, lackingKey }) =>
       `Traga de volta ${[...nodes, ...remotes.map((name) => `o remoto ${name}`)].join(", ")}.` +
       (lackingKey

@@ -48,7 +48,8 @@ const en = {
     "give-up-nodes": ({ nodes }: Nodes) => `Give up the files that are only on ${nodes.join(", ")}.`,
     "list-and-start": ({ host }: Host) => `Put ${host} back in the list of peers, and start it.`,
     "start-with-previous-disk": ({ host }: Host) => `Start ${host} with its previous disk.`,
-    "recover-cluster": () => 'If most voters are gone for good, follow "Restore the cluster" in docs/recovery.md.',
+    "recover-cluster": () =>
+      'If most voters are gone for good, follow "Restore the cluster" in docs/how-to/recovery.md.',
     "raise-scrub-rate": ({ neededMiBPerSecond }: Figures<"neededMiBPerSecond">) =>
       `Raise repair.maxMiBPerSecond to more than ${neededMiBPerSecond}, or raise repair.scrubIntervalHours.`,
   },
@@ -94,7 +95,7 @@ const pt: typeof en = {
     "list-and-start": ({ host }) => `Recoloque ${host} na lista de pares, e inicie essa máquina.`,
     "start-with-previous-disk": ({ host }) => `Inicie ${host} com o disco anterior.`,
     "recover-cluster": () =>
-      'Se a maioria dos votantes se perdeu de vez, siga "Restore the cluster" em docs/recovery.md.',
+      'Se a maioria dos votantes se perdeu de vez, siga "Restore the cluster" em docs/how-to/recovery.md.',
     "raise-scrub-rate": ({ neededMiBPerSecond }) =>
       `Aumente repair.maxMiBPerSecond para mais de ${neededMiBPerSecond}, ou aumente repair.scrubIntervalHours.`,
   },

@@ -33,7 +33,7 @@ const en = {
     "renew-remote-key": () =>
       "Check the rights of the remote's access key, or set a new key with “deposito remote set”.",
     "replace-closed-remote": () =>
-      'If the remote was added before the encryption key was lost, only that key opens it. Add a new remote in its place ("A lost key" in docs/encryption.md).',
+      'If the remote was added before the encryption key was lost, only that key opens it. Add a new remote in its place ("A lost key" in docs/how-to/encryption.md).',
     "free-remote-space": () => "Give the remote more space, or raise its quota.",
     "take-over-remote": () => "If the other cluster is gone for good, take the remote over.",
     "verify-remote": () => "Check its other replicas.",
@@ -64,7 +64,7 @@ const pt: typeof en = {
     "renew-remote-key": () =>
       "Verifique os direitos da chave de acesso do remoto, ou defina uma nova com “deposito remote set”.",
     "replace-closed-remote": () =>
-      'Se o remoto foi adicionado antes da perda da chave de criptografia, só essa chave o abre. Adicione um novo remoto no lugar dele ("A lost key" em docs/encryption.md).',
+      'Se o remoto foi adicionado antes da perda da chave de criptografia, só essa chave o abre. Adicione um novo remoto no lugar dele ("A lost key" em docs/how-to/encryption.md).',
     "free-remote-space": () => "Dê mais espaço ao remoto, ou aumente a cota dele.",
     "take-over-remote": () => "Se o outro cluster não existe mais, assuma o remoto.",
     "verify-remote": () => "Verifique as outras réplicas dele.",

@@ -1,4 +1,4 @@
-# The chart's settings, with their defaults. docs/kubernetes.md explains how to use them. Unknown keys are refused.
+# The chart's settings, with their defaults. docs/how-to/kubernetes.md explains how to use them. Unknown keys are refused.
 # A chart that depends on this one may also set `enabled`, for its `condition: deposito.enabled`.
 
 # The number of pods. One pod has no redundancy, and three survive the loss of one. Avoid two: a write then needs both.
@@ -97,7 +97,7 @@ disruptionBudget: true
 # required, preferred or none. deposito counts each pod as a machine, so only `required` keeps replicas apart.
 antiAffinity: required
 
-# Settings of docs/configuration.md, such as defaultReplicas or trustedProxies.
+# Settings of docs/reference/configuration.md, such as defaultReplicas or trustedProxies.
 config: {}
 # Further variables of the server, by name.
 env: {}

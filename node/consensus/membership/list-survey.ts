@@ -47,7 +47,7 @@ export function surveyList(self: MemberIntroduction, sightings: readonly Sightin
 
 function otherStoreAlert(machine: string): NodeAlert {
   const message =
-    'another store runs on a listed machine, and the two share no changes. Follow "Merge stores" in docs/recovery.md';
+    'another store runs on a listed machine, and the two share no changes. Follow "Merge stores" in docs/how-to/recovery.md';
   return { code: "other-store", machine, message };
 }
 

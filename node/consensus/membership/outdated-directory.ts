@@ -26,7 +26,7 @@ export function isAboutAnotherStore(reason: Outdated): boolean {
   return reason === "beside" || reason === "former";
 }
 
-export const restoreAdvice = 'follow "Restore the cluster" in docs/recovery.md';
+export const restoreAdvice = 'follow "Restore the cluster" in docs/how-to/recovery.md';
 
 export class OutdatedDirectoryError extends DepositoError {
   readonly reason: Outdated;

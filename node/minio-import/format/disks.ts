@@ -17,7 +17,7 @@ export const systemBucket = minioFolder;
 const maxFormatBytes = 1024 * 1024;
 export const mirrorAdvice =
   "Start deposito on empty volumes beside the running MinIO, name both with mc alias set, and copy the objects with " +
-  'mc mirror --preserve minio deposito ("Copy the buckets" in docs/from-minio.md).';
+  'mc mirror --preserve minio deposito ("Copy the buckets" in docs/reference/from-minio.md).';
 
 const formatSchema = z.object({
   version: z.literal("1"),

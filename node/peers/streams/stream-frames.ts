@@ -42,7 +42,7 @@ export function encodeStreamFrame(frame: StreamFrame): EncodedFrame {
 export type ReceivedFrame = StreamFrame | { readonly type: "unknown" };
 
 /**
- * Unknown frames can safely be ignored, because the protocol tolerates the loss of any frame (`docs/decisions/0018`).
+ * Unknown frames can safely be ignored, because the protocol tolerates the loss of any frame (`docs/internals/decisions/0018`).
  */
 export function decodeStreamFrame(frame: Frame): ReceivedFrame {
   return decodeKnownFrame(frame) ?? { type: "unknown" };

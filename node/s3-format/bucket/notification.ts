@@ -86,7 +86,7 @@ function parseArn(arn: string, webhooks: readonly string[]): string {
   if (name === undefined) throw invalid(`the Queue must be like arn:minio:sqs::NAME:webhook, and is "${arn}"`);
   if (kind !== "webhook")
     throw invalid(
-      `${kind} targets are not supported: send the events to a bridge that takes webhooks (docs/events.md)`,
+      `${kind} targets are not supported: send the events to a bridge that takes webhooks (docs/how-to/events.md)`,
     );
   if (!webhooks.includes(name))
     throw invalid(

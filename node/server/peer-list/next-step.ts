@@ -24,7 +24,7 @@ export function nextStep(self: string, list: readonly string[], answers: Answers
     const machines = stores.map((store) => store.map(({ name }) => name).join(", ")).join("; ");
     return {
       type: "wait",
-      reason: `the listed machines hold different stores (${machines}): stop the one that you do not want. See "Merge stores" in docs/recovery.md`,
+      reason: `the listed machines hold different stores (${machines}): stop the one that you do not want. See "Merge stores" in docs/how-to/recovery.md`,
     };
   }
   const [invitation] = invitations;

@@ -63,7 +63,7 @@ describe("a voter whose log lost acknowledged entries", () => {
       for (const [at, node] of damaged.entries()) await loseLog(world, node, earlier[at] ?? []);
 
       await world.start(...damaged);
-      const advice = /no node can be elected: n\d, n\d lost log entries.*docs\/recovery\.md/;
+      const advice = /no node can be elected: n\d, n\d lost log entries.*docs\/how-to\/recovery\.md/;
       await world.until("both nodes report the problem", () =>
         damaged.every(({ replicated }) => advice.test(replicated.readiness().reasons.join())),
       );

@@ -52,7 +52,10 @@ test("Quorum monitor: if a majority lost acknowledged entries, it reports that n
   clock.advance(5000);
   assert.equal(health.alerts[0]?.message, undefined, "a leader may exist that this node has not seen yet");
   clock.advance(1000);
-  assert.match(health.alerts[0]?.message ?? "", /no node can be elected: n1, n3 lost log entries .*docs\/recovery\.md/);
+  assert.match(
+    health.alerts[0]?.message ?? "",
+    /no node can be elected: n1, n3 lost log entries .*docs\/how-to\/recovery\.md/,
+  );
   assert.deepEqual(said, [health.alerts[0]?.message]);
   clock.advance(60_000);
   assert.equal(said.length, 2, "once a minute");

@@ -77,7 +77,7 @@ test("Initial catalog pull: if no peer has a catalog, the node reports that and 
   assert.deepEqual(said, []);
   clock.advance(5000);
   await turn();
-  assert.match(said.join("\n"), /^no node of the cluster has a usable catalog\. .*docs\/recovery\.md$/);
+  assert.match(said.join("\n"), /^no node of the cluster has a usable catalog\. .*docs\/how-to\/recovery\.md$/);
   assert.deepEqual(first.reasons.slice(1), ["node n2 has none itself", "node n3 has none itself"]);
   for (let round = 0; round < 10; round += 1) {
     clock.advance(5000);

@@ -1,4 +1,4 @@
-/** Compares recorded responses, and lists how deposito's may differ from MinIO's. docs/from-minio.md has the main ones. */
+/** Compares recorded responses, and lists how deposito's may differ from MinIO's. docs/reference/from-minio.md has the main ones. */
 
 import { decryptedSize } from "../../../node/minio-import/format/dare.ts";
 import { minioRelease } from "./real-minio.ts";

@@ -1,4 +1,4 @@
-/** Gives the nodes the operator's key, and changes it as docs/encryption.md describes. */
+/** Gives the nodes the operator's key, and changes it as docs/how-to/encryption.md describes. */
 
 import type { Wrap } from "../../../node/catalog/tables/cluster-keys.ts";
 import type { Service } from "../../../node/service/service.ts";

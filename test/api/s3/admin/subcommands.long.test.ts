@@ -122,7 +122,7 @@ test("mc admin: every subcommand for users, keys, groups and policies works as w
       const args = ["--json", ...line.replace("DAY", day).split(" ")];
       execFile("mc", args, { cwd: folder, env }, (error, stdout) => resolve({ isOk: !error, stdout })).stdin?.end();
     });
-  const manual = readFileSync(new URL("../../../../docs/from-minio.md", import.meta.url), "utf8");
+  const manual = readFileSync(new URL("../../../../docs/reference/from-minio.md", import.meta.url), "utf8");
 
   const differences: string[] = [];
   for (const line of lines.trim().split(/\n +/)) {
