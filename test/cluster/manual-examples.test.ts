@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { execFile, spawnSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { createServer, request } from "node:http";
 import { join } from "node:path";
 import { test } from "node:test";
@@ -11,6 +11,7 @@ import { freePorts } from "../support/free-ports.ts";
 import { listenOnFreePort } from "../support/listen-on-free-port.ts";
 
 const manual = readFileSync(new URL("../../docs/how-to/programs.md", import.meta.url), "utf8");
+const [, pageScript = ""] = /```js\n([^]*?)```/.exec(manual) ?? [];
 
 /** How to run one example from the manual. */
 interface Example {
@@ -50,8 +51,8 @@ test("Programs: the manual's examples deposit a file once and read it back, alth
       const folder = join(cluster.folder, `example-${language}`);
       mkdirSync(folder);
       writeFileSync(join(folder, "report #3.pdf"), bytes);
-      const [, code = ""] = new RegExp(`\`\`\`${language}\n([^]*?)\`\`\``).exec(manual) ?? [];
-      writeFileSync(join(folder, file), language === "js" ? inPage(code, environment) : code);
+      if (language === "js") writeFileSync(join(folder, file), inPage(pageScript, environment));
+      else copyFileSync(new URL(`../../docs/how-to/examples/${file}`, import.meta.url), join(folder, file));
       const [command = "", ...given] = run;
       const env = { ...process.env, ...environment };
       const { stdout } = await promisify(execFile)(command, given, { cwd: folder, env });

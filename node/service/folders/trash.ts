@@ -1,4 +1,4 @@
-/** Lengthens a bucket's trash, and turns a shared period into the trash's. See `docs/reference/periods.md`. */
+/** Lengthens a bucket's trash, and turns a shared period into the trash's. See `docs/reference/rules.md`. */
 import { DepositoError } from "../../base/errors.ts";
 import { hasFeature } from "../../catalog/model/level.ts";
 import {

@@ -196,6 +196,6 @@ test("Own rules: each step of the manual's example leaves the periods that its t
     found.push([rules.trashMs, rules.s3VersionsMs, restorableMsOf(rules)].map(daysText).join(" | "));
   }
 
-  const page = readFileSync(new URL("../../../../docs/reference/periods.md", import.meta.url), "utf8");
+  const page = readFileSync(new URL("../../../../docs/reference/rules.md", import.meta.url), "utf8");
   assert.deepEqual(found, page.match(/(?<=^\| \d\. [^|]+\| ).+(?= \|$)/gm));
 });
