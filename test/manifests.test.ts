@@ -35,6 +35,11 @@ test("Images: the manifests, the compose files and the Dockerfile name this rele
   );
 });
 
+test("Install: the guide names this release's package and image", () => {
+  const named = text("docs/guide/01-install.md", root).match(/deposito[-:]\d\S+/g);
+  assert.deepEqual(named, [`deposito-${version}.tgz`, `deposito:${version}`]);
+});
+
 function text(name: string, folder: URL): string {
   return readFileSync(new URL(name, folder), "utf8");
 }

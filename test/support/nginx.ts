@@ -30,8 +30,8 @@ export interface Nginx {
   readonly urls: readonly string[];
 }
 
-const manual = readFileSync(new URL("../../docs/reference/configuration.md", import.meta.url), "utf8");
-const [, manualBlock = ""] = /```nginx\n([^]*?)```/.exec(manual) ?? [];
+const manual = readFileSync(new URL("../../docs/guide/05-https.md", import.meta.url), "utf8");
+const [, manualBlock = ""] = /```nginx\n[^`]*?(location \/ \{[^}]*\}\n)/.exec(manual) ?? [];
 
 /** Resolves when nginx listens. It is stopped after the test. */
 export async function startNginx(t: Pick<TestContext, "after">, sites: readonly Site[]): Promise<Nginx> {

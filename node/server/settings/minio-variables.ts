@@ -1,6 +1,6 @@
 /**
  * Decides what becomes of each `MINIO_` variable: it is honoured, refused because it asks for protection that deposito
- * would not give, or named in a warning, as is an unknown `DEPOSITO_` variable. docs/reference/server.md has the same table.
+ * would not give, or named in a warning, as is an unknown `DEPOSITO_` variable. docs/reference/server.md summarizes this.
  */
 
 import { settingsErrorMap } from "../../base/settings-errors.ts";
