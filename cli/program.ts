@@ -78,7 +78,7 @@ function addNodeCommands(program: Command): void {
       .option(...secretsOption)
       .option(
         "--separate",
-        "keep this store, although it stands in a member's place or a restored one has replaced it",
+        "keep this cluster, although it stands in a member's place or a restored one has replaced it",
       ),
     { "--config": "always", "--node": "always", "--secrets": "always", "--separate": "always" },
   ).action((options: ServeOptions) => runOrExit(async () => (await import("./node/commands.ts")).serve(options)));

@@ -11,7 +11,7 @@ export function addImportCommand(program: Command): void {
     .description(
       "deposito server imports MinIO's data at its first start. With --dry-run, this command prints the report of that " +
         "start, and exits with 1 if the start would stop. With --remove-minio, it compares every version and byte with " +
-        "the running server, and then deletes MinIO's files. That needs the root key in the server's variables (Linux only).",
+        "the running server, and then deletes MinIO's files. That needs the root user's name and password in the server's variables (Linux only).",
     )
     .option("--dry-run", "print the report, and change nothing")
     .option("--verify", "also read every byte, and check it against MinIO's hashes")

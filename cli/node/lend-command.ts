@@ -10,7 +10,7 @@ export function declareLendCommand(command: Command): Command {
   command
     .summary("lend disk space to a cluster, without joining it")
     .description(
-      "Serves dir as one S3 bucket with one key, and prints the line with which a cluster's operator adds it as a remote. " +
+      "Serves dir as one S3 bucket with one key, and prints the line with which a cluster's administrator adds it as a remote. " +
         "The cluster stores only encrypted objects there, and this machine gets none of its secrets.",
     )
     .argument("<dir>", "the directory for the borrower's data")
@@ -21,7 +21,7 @@ export function declareLendCommand(command: Command): Command {
     .option("--advertise <host>", "the name or address at which the cluster reaches this machine")
     .option("-S, --certs-dir <dir>", "serve TLS with public.crt and private.key from this directory")
     .option("--new-key", "replace the borrower's key; the data stays")
-    .option("--show", "print the operator's line again, and start nothing")
+    .option("--show", "print the line that adds the remote again, and start nothing")
     .option("--json", "print the address and the key as one line of JSON");
   return withOptionRules(command, {
     "--quota": "always",

@@ -88,9 +88,12 @@ function addRestoreCommand(program: Command): void {
         "restore the newest intact backup on this remote, with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY",
       )
       .option("--recovery-key-file <file>", "the remote's recovery key; default: DEPOSITO_RECOVERY_KEY, or a prompt")
-      .option("--region <name>", "the store's region; default: AWS_REGION, or us-east-1")
+      .option("--region <name>", "the S3 service's region; default: AWS_REGION, or us-east-1")
       .addOption(addressingOption())
-      .option("--store-ca <file>", "the CA certificate to verify the store with; default: the system's authorities")
+      .option(
+        "--store-ca <file>",
+        "the CA certificate to verify the S3 service with; default: the system's authorities",
+      )
       .option("--backup <id>", "restore this backup of the remote instead of the newest")
       .option("--read-only", "rehearse: the new cluster never writes to its remotes or deletes there")
       .option("--take-over", "confirm that the old cluster is gone, although it made a backup in the last day")

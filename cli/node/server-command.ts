@@ -10,7 +10,7 @@ export function declareServerCommand(command: Command): Command {
   command
     .summary("run a server on a directory, without a configuration file")
     .description(
-      "Runs a server that keeps its data in dir. DEPOSITO_ROOT_USER and DEPOSITO_ROOT_PASSWORD choose the root key; " +
+      "Runs a server that keeps its data in dir. DEPOSITO_ROOT_USER and DEPOSITO_ROOT_PASSWORD choose the root user; " +
         "without them, the first start generates one. DEPOSITO_BUCKETS lists buckets to create. MinIO's names for these variables work too.",
     )
     .argument(
@@ -24,8 +24,8 @@ export function declareServerCommand(command: Command): Command {
     .option("--machine <name>", "the name of this machine as a failure domain; first start only")
     .option("--zone <name>", "the zone of this machine; first start only")
     .option("--join <token>", "join the cluster that deposito invite made this token for; or set DEPOSITO_JOIN")
-    .option("--existing", "never create a new store: refuse an empty directory, unless it can join one")
-    .option("--separate", "keep this store, although it stands in a member's place or a restored one has replaced it")
+    .option("--existing", "never create a new cluster: refuse an empty directory, unless it can join one")
+    .option("--separate", "keep this cluster, although it stands in a member's place or a restored one has replaced it")
     .option("--import-skip <kinds>", "import MinIO's data without these kinds of problems; or set DEPOSITO_IMPORT_SKIP")
     .option("-S, --certs-dir <dir>", "serve TLS with public.crt and private.key from this directory")
     .option("--config <file>", "a JSON file with further settings, such as defaultReplicas")

@@ -1,4 +1,4 @@
-/** English UI strings for users, access keys, clients and the "what if" panel. Part of `en.ts`. */
+/** English UI strings for users, keys, clients and the "what if" panel. Part of `en.ts`. */
 
 import { bytes, count, percent } from "../format.ts";
 import { administratorsEn } from "./administrators-en.ts";
@@ -30,11 +30,11 @@ export const accessEn = {
     atRiskColumn: "At risk",
   },
 
-  title: "Access keys",
+  title: "Keys",
   help: "Give each program its own key, with only the rights that it needs.",
   connection: { endpoint: "Endpoint", region: "Region", pathStyle: "Path style", on: "on" },
   limited: "You are signed in with this key, which cannot create other keys.",
-  none: "No access keys yet.",
+  none: "No keys yet.",
   name: "Key",
   ofUser: (user: string) => `Key of ${user}`,
   ofKey: (key: string) => `Belongs to the key ${key}`,

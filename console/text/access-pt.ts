@@ -1,4 +1,4 @@
-/** Brazilian Portuguese UI strings for access keys, clients and the "what if" panel. Translates `access-en.ts`. */
+/** Brazilian Portuguese UI strings for keys, clients and the "what if" panel. Translates `access-en.ts`. */
 
 import { bytes, count, percent } from "../format.ts";
 import type { AccessText } from "./access-en.ts";
@@ -32,11 +32,11 @@ export const accessPt: AccessText = {
     atRiskColumn: "Em risco",
   },
 
-  title: "Chaves de acesso",
+  title: "Chaves",
   help: "Dê a cada programa a sua própria chave, só com os direitos de que ele precisa.",
   connection: { endpoint: "Endpoint", region: "Região", pathStyle: "Path style", on: "ativado" },
   limited: "Você entrou com esta chave, que não pode criar outras chaves.",
-  none: "Ainda não há chaves de acesso.",
+  none: "Ainda não há chaves.",
   name: "Chave",
   ofUser: (user) => `Chave de ${user}`,
   ofKey: (key) => `Pertence à chave ${key}`,

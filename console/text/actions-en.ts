@@ -25,13 +25,13 @@ export const actionsEn = {
   },
   buckets: {
     create: "New bucket",
-    detail: "A bucket is a top-level folder, which S3 programs can use too.",
+    detail: "A bucket holds files and folders. S3 programs can use it too.",
     name: "Bucket name",
     unlisted: "Not in S3",
     nameRule:
-      "S3 programs list a top-level folder only if its name has 3 to 63 lower-case letters, digits, dots or hyphens, with a letter or digit at each end.",
+      "S3 programs list a bucket only if its name has 3 to 63 lower-case letters, digits, dots or hyphens, with a letter or digit at each end.",
     use: (name: string) => `Use ${name}`,
-    renameDetail: "The files keep their history. Files that are in the trash stay there under the old name.",
+    renameDetail: "The files keep their earlier versions. Files that are in the trash stay there under the old name.",
     merge: "Merge into the existing folder, without replacing its files",
     keep: (period: string) => `Keep deleted and replaced files for ${period}`,
     noTrash: "It will have no trash, because you may not change rules.",
@@ -45,9 +45,9 @@ export const actionsEn = {
     replaceDetail: "There is no trash for these files, so their present content will be lost. This cannot be undone.",
     nothingLost: "No files will be lost.",
     deleted:
-      "A top-level folder is deleted with its rules, its S3 settings and its public links. Restoring its files brings back only its trash period.",
+      "A bucket is deleted with its rules, its S3 settings and its public links. Restoring its files brings back only its trash period.",
     staysForRules:
-      "If it has other rules, it stays as an empty folder with all its settings. You can delete it once its trash is empty.",
+      "If it has other rules, it stays as an empty bucket with all its settings. You can delete it once its trash is empty.",
   },
   invalidName: "A name cannot be “.” or “..”, or contain “/”.",
   moveWarnings: {

@@ -26,13 +26,13 @@ export const actionsPt: ActionsText = {
   },
   buckets: {
     create: "Novo bucket",
-    detail: "Um bucket é uma pasta de primeiro nível, que os programas S3 também podem usar.",
+    detail: "Um bucket guarda arquivos e pastas. Os programas S3 também podem usá-lo.",
     name: "Nome do bucket",
     unlisted: "Fora do S3",
     nameRule:
-      "Os programas S3 só listam uma pasta de primeiro nível se o nome tiver de 3 a 63 letras minúsculas sem acento, dígitos, pontos ou hifens, com uma letra ou um dígito em cada ponta.",
+      "Os programas S3 só listam um bucket se o nome tiver de 3 a 63 letras minúsculas sem acento, dígitos, pontos ou hifens, com uma letra ou um dígito em cada ponta.",
     use: (name) => `Usar ${name}`,
-    renameDetail: "Os arquivos mantêm o histórico. O que está na lixeira fica lá com o nome antigo.",
+    renameDetail: "Os arquivos mantêm as versões anteriores. O que está na lixeira fica lá com o nome antigo.",
     merge: "Juntar à pasta existente, sem substituir os arquivos dela",
     keep: (period) => `Manter arquivos excluídos e substituídos por ${period}`,
     noTrash: "Não haverá lixeira, porque você não pode alterar regras.",
@@ -47,9 +47,9 @@ export const actionsPt: ActionsText = {
       "Não há lixeira para estes arquivos, por isso o conteúdo atual será perdido. Esta ação não pode ser desfeita.",
     nothingLost: "Nenhum arquivo será perdido.",
     deleted:
-      "Uma pasta de primeiro nível é excluída com suas regras, configurações S3 e links públicos. Restaurar os arquivos traz de volta só o prazo da lixeira.",
+      "Um bucket é excluído com suas regras, configurações S3 e links públicos. Restaurar os arquivos traz de volta só o prazo da lixeira.",
     staysForRules:
-      "Se tiver outras regras, ela fica como pasta vazia, com todas as configurações. Você poderá excluí-la quando a lixeira dela estiver vazia.",
+      "Se tiver outras regras, ele fica como bucket vazio, com todas as configurações. Você poderá excluí-lo quando a lixeira dele estiver vazia.",
   },
   invalidName: "Um nome não pode ser “.” ou “..”, nem conter “/”.",
   moveWarnings: {

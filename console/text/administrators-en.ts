@@ -5,7 +5,7 @@ export const administratorsEn = {
   promote: "Make administrator",
   promoteTitle: (name: string) => `Make ${name} an administrator?`,
   promoteDetail: (isOperator: boolean) =>
-    `An administrator can read and delete all files, and manages users, keys and settings${isOperator ? ", the cluster, and every other client" : ""}. Their keys reach all files too, unless they have limits of their own.`,
+    `An administrator can read and delete all files, and manages users, keys and rules${isOperator ? ", the cluster, and every other client" : ""}. Their keys reach all files too, unless they have limits of their own.`,
   demote: "Make ordinary user",
   demoteTitle: (name: string) => `Make ${name} an ordinary user?`,
   demoteDetail:

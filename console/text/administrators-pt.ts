@@ -7,7 +7,7 @@ export const administratorsPt: typeof administratorsEn = {
   promote: "Tornar administrador",
   promoteTitle: (name) => `Tornar ${name} administrador?`,
   promoteDetail: (isOperator) =>
-    `Um administrador pode ler e excluir todos os arquivos, e gerencia usuários, chaves e configurações${isOperator ? ", o cluster e todos os outros clientes" : ""}. Suas chaves também alcançam todos os arquivos, a menos que tenham limites próprios.`,
+    `Um administrador pode ler e excluir todos os arquivos, e gerencia usuários, chaves e regras${isOperator ? ", o cluster e todos os outros clientes" : ""}. Suas chaves também alcançam todos os arquivos, a menos que tenham limites próprios.`,
   demote: "Tornar usuário comum",
   demoteTitle: (name) => `Tornar ${name} um usuário comum?`,
   demoteDetail:

@@ -43,7 +43,7 @@ export const bucketConfigEn = {
     suspend: "Suspend",
     cautions: {
       enabled:
-        "This enables S3 versioning, which can be suspended but not turned off. Its versions count towards the quota, and stay when the disk is full. Those already in the trash keep their period.",
+        "This enables S3 versioning, which can be suspended but not turned off. Its versions count towards the quota, and stay when the disk is full. Those already in the trash stay until their trash period ends.",
       suspended: "Existing versions stay. S3 programs will see no earlier versions of new files.",
     },
   },
@@ -87,10 +87,10 @@ export const bucketConfigEn = {
       number: "Enter days, versions and bytes as whole numbers, in digits only.",
       transition: "To move files, say both where and after how many days.",
       "read-only":
-        "This disabled rule has parts that the console cannot show. Change it with an S3 client, or remove it.",
+        "This disabled rule has parts that the console cannot show. Change it with an S3 program, or remove it.",
     },
     fromNowOn: (rule: string) => `From now on, this happens without asking. ${rule}`,
-    noHistory: "This bucket keeps no history, so the deleted files cannot be restored.",
+    noHistory: "This bucket keeps no earlier versions, so the deleted files cannot be restored.",
     noVersions: "S3 versioning is off. Enable it, or the bucket has no S3 versions to keep.",
   },
   events: {

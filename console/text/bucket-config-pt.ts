@@ -44,7 +44,7 @@ export const bucketConfigPt: BucketConfigText = {
     suspend: "Suspender",
     cautions: {
       enabled:
-        "Ativa o versionamento do S3, que pode ser suspenso, mas não desativado. Suas versões contam para a cota, e ficam mesmo com o disco cheio. As que já estão na lixeira mantêm seu prazo.",
+        "Ativa o versionamento do S3, que pode ser suspenso, mas não desativado. Suas versões contam para a cota, e ficam mesmo com o disco cheio. As que já estão na lixeira ficam até o fim do prazo da lixeira.",
       suspended: "As versões existentes ficam. Programas S3 não verão versões anteriores de arquivos novos.",
     },
   },
@@ -88,10 +88,10 @@ export const bucketConfigPt: BucketConfigText = {
       number: "Informe dias, versões e bytes como números inteiros, só com dígitos.",
       transition: "Para mover arquivos, informe para onde e após quantos dias.",
       "read-only":
-        "Esta regra desativada tem partes que o console não pode mostrar. Altere-a com um cliente S3, ou remova-a.",
+        "Esta regra desativada tem partes que o console não pode mostrar. Altere-a com um programa S3, ou remova-a.",
     },
     fromNowOn: (rule) => `De agora em diante, isto acontece sem perguntar. ${rule}`,
-    noHistory: "Este bucket não mantém histórico, por isso os arquivos excluídos não podem ser restaurados.",
+    noHistory: "Este bucket não mantém versões anteriores, por isso os arquivos excluídos não podem ser restaurados.",
     noVersions: "O versionamento está desativado. Ative-o, ou o bucket não terá versões do S3 para manter.",
   },
   events: {

@@ -73,7 +73,8 @@ export const en = {
     labelHelp: "Optional. Helps you identify this client.",
     wrongPassword: "Incorrect user or password.",
     wrongToken: "Incorrect admin token.",
-    closedRegistration: "Registration is closed on this cluster. Ask an operator to add you as a user or a client.",
+    closedRegistration:
+      "Registration is closed on this cluster. Ask its administrator to add you as a user or a client.",
     storage:
       "You stay signed in, in all tabs of this browser, for 12 hours or until you sign out. Your password is not stored.",
   },
@@ -107,9 +108,10 @@ export const en = {
   problems: {
     unreachable: "This node is not responding.",
     digest: "The data was corrupted in transit. Try again.",
-    overQuota: "This would exceed your quota. Delete files or earlier versions, or ask an operator to raise it.",
+    overQuota:
+      "This would exceed your quota. Delete files or earlier versions, or ask the cluster's administrator to raise it.",
     proxySize:
-      "A proxy in front of the server refused an upload of this size. Ask its operator to raise the limit (in nginx, client_max_body_size).",
+      "A proxy in front of the server refused an upload of this size. Ask its administrator to raise the limit (in nginx, client_max_body_size).",
     uploadCutOff:
       "The upload was cut off, although the server responds. A proxy may limit the size of uploads (in nginx, client_max_body_size).",
     unexpected: "Something went wrong.",

@@ -33,10 +33,10 @@ export const filesEn = {
     title: "First steps",
     skip: "Skip these steps",
     done: "Done",
-    bucket: { title: "Create a bucket", help: "A top-level folder for your files." },
+    bucket: { title: "Create a bucket", help: "A bucket holds your files and folders." },
     application: { title: "Connect an application", help: "Give it the S3 endpoint and its own key." },
     getKey: "Get a key",
-    backup: { title: "Back up", help: "Keep a copy in another S3 store." },
+    backup: { title: "Back up", help: "Keep a copy in another S3 service." },
   },
   file: {
     download: "Download",
@@ -53,7 +53,7 @@ export const filesEn = {
     changed: "Modified",
     encrypted: "Encrypted",
     withClusterKey: "With the cluster's key",
-    withCustomerKey: "With a customer's key: only an S3 program that has it can read the file",
+    withCustomerKey: "With a key given at upload (SSE-C): only an S3 program that has it can read the file",
     placement: "Replicas",
     remedies: {
       wait: "The cluster will restore the missing replicas by itself.",
@@ -164,7 +164,7 @@ export const filesEn = {
     undo: "Undo",
     rename: "Rename",
     renameTitle: (name: string) => `Rename ${name}`,
-    renameDetail: "An existing file with the new name will not be replaced. The history follows the new name.",
+    renameDetail: "An existing file with the new name will not be replaced. Earlier versions follow the new name.",
     newName: "New name",
     move: "Move",
     moveTitle: (files: number, size: string) =>

@@ -33,7 +33,7 @@ export const filesPt: FilesText = {
     title: "Primeiros passos",
     skip: "Pular estes passos",
     done: "Feito",
-    bucket: { title: "Crie um bucket", help: "Uma pasta de primeiro nível para seus arquivos." },
+    bucket: { title: "Crie um bucket", help: "Um bucket guarda seus arquivos e pastas." },
     application: { title: "Conecte um aplicativo", help: "Dê a ele o endpoint S3 e uma chave própria." },
     getKey: "Obter chave",
     backup: { title: "Faça backup", help: "Mantenha uma cópia em outro serviço S3." },
@@ -53,7 +53,7 @@ export const filesPt: FilesText = {
     changed: "Modificado",
     encrypted: "Criptografado",
     withClusterKey: "Com a chave do cluster",
-    withCustomerKey: "Com a chave de um cliente: só um programa S3 que a tenha pode ler o arquivo",
+    withCustomerKey: "Com uma chave fornecida no envio (SSE-C): só um programa S3 que a tenha pode ler o arquivo",
     placement: "Réplicas",
     remedies: {
       wait: "O cluster vai restaurar sozinho as réplicas que faltam.",
@@ -169,7 +169,7 @@ export const filesPt: FilesText = {
     rename: "Renomear",
     renameTitle: (name) => `Renomear ${name}`,
     renameDetail:
-      "Se já existir um arquivo com o novo nome, ele não será substituído. O histórico acompanha o novo nome.",
+      "Se já existir um arquivo com o novo nome, ele não será substituído. As versões anteriores acompanham o novo nome.",
     newName: "Novo nome",
     move: "Mover",
     moveTitle: (files, size) =>

@@ -95,7 +95,7 @@ export const historyEn = {
     restoreAll: "Restore all",
     restoreSome: (rows: number) => `Restore ${count(rows)} selected`,
     restoreTitle: (time: string) => `Restore to ${time}?`,
-    restoreDetail: "Files that this replaces or removes stay in the history, so you can undo it.",
+    restoreDetail: "Files that this replaces or removes stay as earlier versions, so you can undo it.",
     nothingToRestore: "Nothing here can be restored to that time.",
     movedNote: "A moved file is copied back, and also stays under its new name unless you select that too.",
     planned: {

@@ -97,7 +97,7 @@ export const historyPt: HistoryText = {
     restoreAll: "Restaurar tudo",
     restoreSome: (rows) => `Restaurar ${counted("selecionado", "selecionados")(rows)}`,
     restoreTitle: (time) => `Restaurar para ${time}?`,
-    restoreDetail: "Os arquivos substituídos ou removidos ficam no histórico, por isso é possível desfazer.",
+    restoreDetail: "Os arquivos substituídos ou removidos ficam como versões anteriores, por isso é possível desfazer.",
     nothingToRestore: "Nada aqui pode ser restaurado para esse momento.",
     movedNote:
       "Um arquivo movido é copiado de volta e também fica com o novo nome, a menos que você selecione os dois.",

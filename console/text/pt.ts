@@ -72,7 +72,7 @@ export const pt: Text = {
     wrongPassword: "Usuário ou senha incorretos.",
     wrongToken: "Token de administrador incorreto.",
     closedRegistration:
-      "O cadastro está fechado neste cluster. Peça a um operador que adicione você como usuário ou cliente.",
+      "O cadastro está fechado neste cluster. Peça ao administrador que adicione você como usuário ou cliente.",
     storage:
       "Sua sessão vale em todas as abas deste navegador, por 12 horas ou até você sair. Sua senha não é armazenada.",
   },
@@ -106,9 +106,10 @@ export const pt: Text = {
   problems: {
     unreachable: "Este nó não está respondendo.",
     digest: "Os dados foram corrompidos na transferência. Tente novamente.",
-    overQuota: "Isto excederia sua cota. Exclua arquivos ou versões anteriores, ou peça a um operador que a aumente.",
+    overQuota:
+      "Isto excederia sua cota. Exclua arquivos ou versões anteriores, ou peça ao administrador do cluster que a aumente.",
     proxySize:
-      "Um proxy na frente do servidor recusou um envio deste tamanho. Peça ao operador para aumentar o limite (no nginx, client_max_body_size).",
+      "Um proxy na frente do servidor recusou um envio deste tamanho. Peça ao administrador dele para aumentar o limite (no nginx, client_max_body_size).",
     uploadCutOff:
       "O envio foi interrompido, embora o servidor responda. Um proxy pode estar limitando o tamanho dos envios (no nginx, client_max_body_size).",
     unexpected: "Algo deu errado.",

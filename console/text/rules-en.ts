@@ -13,7 +13,7 @@ export const rulesEn = {
   settingsOf: (folder: string) => `Settings of ${folder}`,
   scope: "They apply to this folder and its subfolders.",
   readOnly:
-    "You are signed in with a key that is limited to a folder, a permission or a period, so you can see these settings but not change them. To change them, sign in as an administrator.",
+    "You are signed in with a key that has limited rights or expires, so you can see these settings but not change them. To change them, sign in as an administrator.",
   change: "Change",
   apply: "Apply",
   publicAccess: "Public access",
@@ -21,8 +21,8 @@ export const rulesEn = {
   reset: "Reset",
   resetHelp:
     "Removes these rules, so that the folder inherits them again. Encryption, the lock and public access stay as they are.",
-  noRemotes: "An operator must add a remote first",
-  lockTopLevel: "Can be set only on a top-level folder",
+  noRemotes: "The cluster's administrator must add a remote first",
+  lockTopLevel: "Can be set only on a bucket",
   except: (folders: string) => `Set separately in ${folders}`,
   trash: (period: string) => `Those from before S3 versioning stay for ${period}`,
   others: (amount: number) => `${count(amount)} more`,
@@ -80,7 +80,7 @@ export const rulesEn = {
     },
     remote: {
       title: "Remote",
-      help: "Keeps one of each file's replicas, encrypted, in a store outside the cluster.",
+      help: "Keeps one of each file's replicas, encrypted, in an S3 service outside the cluster.",
       set: "Keep one replica on",
     },
     endUploadsAfterDays: {
@@ -95,7 +95,7 @@ export const rulesEn = {
     },
     lock: {
       title: "Lock",
-      help: "Protects files against mistakes and ransomware (S3 Object Lock). If a locked file is deleted or replaced, it stays in the history until its lock ends.",
+      help: "Protects files against mistakes and ransomware (S3 Object Lock). If a locked file is deleted or replaced, it stays as an earlier version until its lock ends.",
       set: "Lock each new file for",
     },
   },
@@ -121,9 +121,9 @@ export const rulesEn = {
   },
   leftBehind: {
     found: (example: string) =>
-      `Whoever may read this folder can also read old versions of files that were moved or deleted, alone or with their bucket, such as ${example}.`,
+      `Whoever may read this folder can also read earlier versions of files that were moved or deleted, alone or with their bucket, such as ${example}.`,
     unchecked:
-      "Whoever may read this folder can also read its old versions. Not all could be checked for files that were moved or deleted.",
+      "Whoever may read this folder can also read its earlier versions. Not all could be checked for files that were moved or deleted.",
     advice: "To delete those for good:",
   },
   fields: {
@@ -172,16 +172,16 @@ export const rulesEn = {
   },
   cautions: {
     expiry: (age: string, restorable: string | undefined) =>
-      `From now on, files are deleted without asking after ${age}. ${restorable === undefined ? "This folder keeps no history, so they cannot be restored." : `You can restore them from the trash for ${restorable}.`}`,
+      `From now on, files are deleted without asking after ${age}. ${restorable === undefined ? "This folder keeps no earlier versions, so they cannot be restored." : `You can restore them from the trash for ${restorable}.`}`,
     "no-history": "From now on, a file that is replaced or deleted cannot be restored.",
     encryption:
-      "From now on, new files are encrypted, and are lost if the operator loses the key. Existing files stay as they are.",
+      "From now on, new files are encrypted, and are lost if the cluster's administrator loses the encryption key. Existing files stay as they are.",
     "no-encryption": "From now on, new files are stored unencrypted. Existing files do not change.",
     "one-replica": "A file with 1 replica is lost if its disk fails.",
     "lock-stays":
       "The lock can never be turned off, only stopped for new files. It also turns on S3 versioning for good: earlier versions count towards your quota, and are kept for 100 years unless you limit them afterwards.",
     governance: "A locked file cannot be moved or erased. A key that may write can end its lock early, through S3.",
-    compliance: "Until its lock ends, nobody can move or erase a locked file: neither you nor an operator.",
+    compliance: "Until its lock ends, nobody can move or erase a locked file: neither you nor any administrator.",
   },
 };
 export type RulesText = typeof rulesEn;

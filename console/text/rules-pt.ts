@@ -15,7 +15,7 @@ export const rulesPt: RulesText = {
   settingsOf: (folder) => `Configurações de ${folder}`,
   scope: "Valem para esta pasta e suas subpastas.",
   readOnly:
-    "Você entrou com uma chave limitada a uma pasta, uma permissão ou um período, por isso pode ver estas configurações, mas não alterá-las. Para alterá-las, entre como administrador.",
+    "Você entrou com uma chave que tem direitos limitados ou expira, por isso pode ver estas configurações, mas não alterá-las. Para alterá-las, entre como administrador.",
   change: "Alterar",
   apply: "Aplicar",
   publicAccess: "Acesso público",
@@ -23,8 +23,8 @@ export const rulesPt: RulesText = {
   reset: "Redefinir",
   resetHelp:
     "Remove estas regras, e a pasta volta a herdá-las. A criptografia, o bloqueio e o acesso público ficam como estão.",
-  noRemotes: "Um operador precisa adicionar um remoto antes",
-  lockTopLevel: "Só pode ser definido em uma pasta de primeiro nível",
+  noRemotes: "O administrador do cluster precisa adicionar um remoto antes",
+  lockTopLevel: "Só pode ser definido em um bucket",
   except: (folders) => `Definido à parte em ${folders}`,
   trash: (period) => `As de antes do versionamento do S3 ficam por ${period}`,
   others: (amount) => `mais ${count(amount)}`,
@@ -82,7 +82,7 @@ export const rulesPt: RulesText = {
     },
     remote: {
       title: "Remoto",
-      help: "Mantém uma das réplicas de cada arquivo, criptografada, em um armazenamento fora do cluster.",
+      help: "Mantém uma das réplicas de cada arquivo, criptografada, em um serviço S3 fora do cluster.",
       set: "Manter uma réplica em",
     },
     endUploadsAfterDays: {
@@ -97,7 +97,7 @@ export const rulesPt: RulesText = {
     },
     lock: {
       title: "Bloqueio",
-      help: "Protege os arquivos contra enganos e ransomware (S3 Object Lock). Se um arquivo bloqueado for excluído ou substituído, ele fica no histórico até o fim do bloqueio.",
+      help: "Protege os arquivos contra enganos e ransomware (S3 Object Lock). Se um arquivo bloqueado for excluído ou substituído, ele fica como versão anterior até o fim do bloqueio.",
       set: "Bloquear cada arquivo novo por",
     },
   },
@@ -120,9 +120,9 @@ export const rulesPt: RulesText = {
   },
   leftBehind: {
     found: (example) =>
-      `Quem pode ler esta pasta também pode ler versões antigas de arquivos que foram movidos ou excluídos, sozinhos ou com seu bucket, como ${example}.`,
+      `Quem pode ler esta pasta também pode ler versões anteriores de arquivos que foram movidos ou excluídos, sozinhos ou com seu bucket, como ${example}.`,
     unchecked:
-      "Quem pode ler esta pasta também pode ler suas versões antigas. Não foi possível procurar arquivos movidos ou excluídos em todas.",
+      "Quem pode ler esta pasta também pode ler suas versões anteriores. Não foi possível procurar arquivos movidos ou excluídos em todas.",
     advice: "Para excluí-las de vez:",
   },
   fields: {
@@ -169,18 +169,18 @@ export const rulesPt: RulesText = {
   },
   cautions: {
     expiry: (age, restorable) =>
-      `A partir de agora, os arquivos são excluídos sem aviso após ${age}. ${restorable === undefined ? "Esta pasta não mantém histórico, então eles não podem ser restaurados." : `Você pode restaurá-los da lixeira por ${restorable}.`}`,
+      `A partir de agora, os arquivos são excluídos sem aviso após ${age}. ${restorable === undefined ? "Esta pasta não mantém versões anteriores, então eles não podem ser restaurados." : `Você pode restaurá-los da lixeira por ${restorable}.`}`,
     "no-history": "A partir de agora, um arquivo substituído ou excluído não pode ser restaurado.",
     encryption:
-      "A partir de agora, os arquivos novos são criptografados, e se perdem se o operador perder a chave. Os arquivos existentes ficam como estão.",
+      "A partir de agora, os arquivos novos são criptografados, e se perdem se o administrador do cluster perder a chave de criptografia. Os arquivos existentes ficam como estão.",
     "no-encryption":
       "A partir de agora, os arquivos novos são gravados sem criptografia. Os arquivos existentes não mudam.",
     "one-replica": "Um arquivo com 1 réplica é perdido se o disco dele falhar.",
     "lock-stays":
       "O bloqueio nunca pode ser desativado, só interrompido para arquivos novos. Ele também ativa o versionamento do S3 para sempre: as versões anteriores contam na sua cota e são mantidas por 100 anos, a menos que você as limite depois.",
     governance:
-      "Um arquivo bloqueado não pode ser movido nem excluído. Uma chave com permissão de escrita pode encerrar o bloqueio antes, pelo S3.",
+      "Um arquivo bloqueado não pode ser movido nem excluído. Uma chave com direito de escrita pode encerrar o bloqueio antes, pelo S3.",
     compliance:
-      "Até o fim do bloqueio, ninguém pode mover nem excluir um arquivo bloqueado: nem você, nem um operador.",
+      "Até o fim do bloqueio, ninguém pode mover nem excluir um arquivo bloqueado: nem você, nem um administrador.",
   },
 };

@@ -80,7 +80,7 @@ export const usersEn = {
     "Their sessions, keys and shared links stop working. Their files stay. They can sign in again through the provider: to prevent that, disable them instead.",
 
   yours: "Your rights",
-  yoursHelp: "The owner of these files can change your rights.",
+  yoursHelp: "An administrator can change your rights.",
   noRightsTitle: "You have no rights yet",
   noRightsDetail: "Ask the person who added you to give you a folder. It will then appear here.",
 };

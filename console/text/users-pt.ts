@@ -82,7 +82,7 @@ export const usersPt: typeof usersEn = {
     "As sessões, as chaves e os links compartilhados deixam de funcionar. Os arquivos permanecem. A pessoa pode entrar de novo pelo provedor: para impedir isso, desative-a em vez de removê-la.",
 
   yours: "Seus direitos",
-  yoursHelp: "O dono destes arquivos pode alterar seus direitos.",
+  yoursHelp: "Um administrador pode alterar seus direitos.",
   noRightsTitle: "Você ainda não tem direitos",
   noRightsDetail: "Peça uma pasta à pessoa que adicionou você. Ela aparecerá aqui.",
 };

@@ -5,7 +5,7 @@ export const exitCodes = {
   failed: { code: 1, meaning: "a failure that has no exit code of its own" },
   usage: { code: 2, meaning: "invalid usage, or no cluster or client is selected" },
   notFound: { code: 3, meaning: "the file does not exist in the cluster or, for `put` and `check`, locally" },
-  refused: { code: 4, meaning: "the credentials are wrong, or the command is for operators only" },
+  refused: { code: 4, meaning: "the credentials are wrong, or the command is for the cluster's administrators" },
   conflict: { code: 5, meaning: "a precondition failed: the file or the cluster is not in the expected state" },
   unavailable: {
     code: 6,

@@ -17,7 +17,7 @@ test("Console: a client creates and removes a key, and an operator removes a cli
   await page.getByRole("link", { name: "Access" }).click();
 
   await t.test("a new key's secret is shown once, and the key works until it is removed", async () => {
-    await page.getByText("No access keys yet.").waitFor();
+    await page.getByText("No keys yet.").waitFor();
     await page.getByRole("button", { name: "Create key" }).click();
     const dialog = page.getByRole("dialog");
     await dialog.getByLabel("Name").fill("phone");
@@ -35,7 +35,7 @@ test("Console: a client creates and removes a key, and an operator removes a cli
     await visitor.assertAccessible();
     await page.getByRole("button", { name: "Remove key phone?" }).click();
     await page.getByRole("dialog").getByRole("button", { name: "Remove" }).click();
-    await page.getByText("No access keys yet.").waitFor();
+    await page.getByText("No keys yet.").waitFor();
     assert.equal((await read()).status, 401);
   });
 

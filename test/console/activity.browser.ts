@@ -127,7 +127,7 @@ test("Console: an administrator finds out afterwards why requests failed", async
     const carla = await ConsoleUser.open(browser, api);
     await carla.signInAsClient({ clientId: "carla", secret: password });
     await carla.page.goto(`${api}/console#/activity`);
-    await carla.page.getByText("Only administrators and operators can see the requests.").waitFor();
+    await carla.page.getByText("Only administrators can see the requests.").waitFor();
     assert.equal(await carla.page.getByRole("link", { name: "Activity" }).count(), 0);
     carla.assertNoErrors();
   });

@@ -193,7 +193,7 @@ test("Console: the owner manages the policies of users, groups and buckets", asy
     assert.deepEqual(connection, [server.s3Url, "us-east-1"]);
     await inspect("key-created");
     await submit("I have saved it");
-    await assertHolds("Access keys", "tablet", { id, secret });
+    await assertHolds("Keys", "tablet", { id, secret });
 
     await click("Add user");
     await dialog.getByLabel("Name").fill("uncle");
@@ -223,7 +223,7 @@ test("Console: the owner manages the policies of users, groups and buckets", asy
     await submit("Remove");
     assert.ok((await api.policies.list()).every(({ name }) => name !== "user-uncle"));
     await page.reload();
-    await row("Access keys", "tablet").getByText("in the last hour").waitFor();
+    await row("Keys", "tablet").getByText("in the last hour").waitFor();
     await inspect("access");
   });
 

@@ -64,7 +64,7 @@ test("Console: a folder's settings show what is inherited, and each change shows
   await shows(lock, "The lock can never be turned off");
   await lock.getByRole("checkbox").check();
   await lock.getByLabel("Who can end a lock early").selectOption("compliance");
-  await shows(lock, "neither you nor an operator");
+  await shows(lock, "neither you nor any administrator");
   assert.ok(await lock.getByRole("button", { name: "Apply" }).isDisabled());
   await lock.getByRole("checkbox").check();
   await lock.getByRole("button", { name: "Apply" }).click();

@@ -72,11 +72,8 @@ test("Console: the owner manages users, who see only what they may use", async (
     assert.equal(await ana.page.getByText("taxes").count(), 0);
     await ana.goTo("Access");
     await ana.page.getByText("photos/: read only").waitFor();
-    assert.deepEqual(await ana.page.getByRole("main").getByRole("heading").allTextContents(), [
-      "Access keys",
-      "Your rights",
-    ]);
-    await ana.page.getByText("No access keys yet.").waitFor();
+    assert.deepEqual(await ana.page.getByRole("main").getByRole("heading").allTextContents(), ["Keys", "Your rights"]);
+    await ana.page.getByText("No keys yet.").waitFor();
     assert.deepEqual(await ana.page.getByRole("main").getByRole("button").allTextContents(), [
       "Create key",
       "Copy",
@@ -114,7 +111,7 @@ test("Console: the owner manages users, who see only what they may use", async (
     );
     await ana.page.getByRole("row", { name: "hers" }).getByRole("button").click();
     await ana.page.getByRole("dialog").getByRole("button", { name: "Remove" }).click();
-    await ana.page.getByText("No access keys yet.").waitFor();
+    await ana.page.getByText("No keys yet.").waitFor();
     await ana.page.getByRole("button", { name: "ana", exact: true }).click();
   });
 

@@ -32,16 +32,16 @@ function isAdmin({ admin, can, folder, endsAt, rights }: ClientKey): boolean {
 export function addKey(program: Command): void {
   const key = program
     .command("key")
-    .summary("create, list and remove limited access keys")
+    .summary("create, list and remove keys for programs")
     .description(
-      "Manages access keys for programs and people that should not have the client's full-access secret. A user manages keys for their own programs, which never have more rights than the user.",
+      "Manages keys, so that programs need neither a password nor the client's secret. A user manages keys for their own programs, which never have more rights than the user.",
     );
   clusterCommand(
     key
       .command("add [label]")
       .summary("create a key; its secret is shown only once")
       .description(
-        "Creates a key and prints its id and, unless you chose it, its secret. Use them in place of the client's id and secret, also for S3.",
+        "Creates a key and prints its id and, unless you chose it, its secret. S3 programs take them as access key and secret key, and deposito login as user and password.",
       )
       .addOption(
         new Option("--can <right>", "read: read-only; add: create new files only; write: also replace and delete")
@@ -100,7 +100,7 @@ export function addKey(program: Command): void {
       .command("ls")
       .summary("list the keys")
       .description(
-        "Lists the client's keys, without their secrets. A user sees their own keys, and a restricted key only its own permissions.",
+        "Lists the client's keys, without their secrets. A user sees their own keys. A key that is not an administrator's key sees only its own rights.",
       ),
   ).run(async (session) => {
     const { output, signal } = session;
@@ -130,7 +130,7 @@ export function addKey(program: Command): void {
       .command("remove <key>")
       .summary("remove a key")
       .description(
-        "Removes a key by its id. The key and its service accounts stop working, and their requests in flight are aborted.",
+        "Removes a key by its id. The key and the keys that belong to it stop working, and their requests in flight are aborted.",
       ),
   ).run(async (session, id: string) => {
     await session.client().removeKey(id, { signal: session.signal });

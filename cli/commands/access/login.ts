@@ -41,7 +41,7 @@ export function addLogin(program: Command): void {
       .summary("log in to a cluster and save the credentials in a profile")
       .description(
         "Registers a new client, or logs in as an existing one, and saves the secret in a profile that only you can read. That profile becomes " +
-          "the current one. If registration is closed, asks for an id or reads DEPOSITO_CLIENT_ID. The root key also logs in as operator. " +
+          "the current one. If registration is closed, asks for an id or reads DEPOSITO_CLIENT_ID. The root user and the administrators of its client also log in as operators, who manage the cluster. " +
           "Without a URL, uses the current profile and keeps its client; --operator adds the admin token to it. Without a profile, " +
           "uses the server on this machine. Passwords and secrets are read from " +
           "DEPOSITO_CLIENT_SECRET and DEPOSITO_ADMIN_TOKEN or from a prompt, never from the command line.",

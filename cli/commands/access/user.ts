@@ -116,7 +116,7 @@ export function addUser(program: Command): void {
     user
       .command("remove <user>")
       .summary("remove a user; the files stay")
-      .description("Removes a user with their sessions and service accounts. The files stay.")
+      .description("Removes a user with their sessions and keys. The files stay.")
       .option("--remove-keys", removeKeysHelp)
       .option("-f, --force", "skip the confirmation"),
     { "--force": "always", "--remove-keys": "always" },

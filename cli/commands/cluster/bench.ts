@@ -34,7 +34,7 @@ export function addBench(program: Command): void {
       .summary("measure upload and download performance from this machine")
       .description(
         "Deposits files of random bytes for a fixed time, retrieves them for the same time, then removes them. Reports throughput and p50, p99 and " +
-          "maximum latency. The results also depend on this machine, the network and the load from other clients.",
+          "maximum latency. The results also depend on this machine, the network and the load from other programs.",
       )
       .option("-s, --seconds <seconds>", "the duration of each phase", integerParser(1, 600), 5)
       .option("--parallel <count>", "the number of concurrent requests", integerParser(1, 1024), 16)

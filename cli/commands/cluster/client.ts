@@ -35,8 +35,10 @@ const quotaOption = [
 export function addClient(program: Command): void {
   const client = program
     .command("client")
-    .summary("manage client accounts: quotas, secrets, disabling and removal")
-    .description("Lists and manages the cluster's clients (accounts). Requires the admin token or the root key.");
+    .summary("manage clients (accounts): quotas, secrets, disabling and removal")
+    .description(
+      "Lists and manages the cluster's clients (accounts). Requires an administrator of the cluster, or the admin token.",
+    );
   clusterCommand(
     client
       .command("add [label]")

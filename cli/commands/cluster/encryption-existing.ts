@@ -17,7 +17,7 @@ export function addExistingFiles(encryption: Command): void {
       .command("existing")
       .summary("count or encrypt the files that are still plain")
       .description(
-        "Counts the files and older versions that are plain where a rule or the store's setting encrypts new ones. " +
+        "Counts the files and earlier versions that are plain where a rule or the cluster's setting encrypts new ones. " +
           "It exits with 1 if the job could not encrypt some of them.",
       )
       .option("--start", "encrypt them in the background; they keep their ids, times, ETags and locks")

@@ -27,7 +27,7 @@ export function addInvite(program: Command): void {
       .description(
         "Prints one line to run on a new machine. Its token works once. On a server's own machine, no login is needed: " +
           "dir is the directory of deposito server, and may be omitted if you are not logged in. Elsewhere, log in " +
-          "as an operator, or give --endpoint and set DEPOSITO_ROOT_USER and DEPOSITO_ROOT_PASSWORD.",
+          "as an administrator of the cluster, or give --endpoint and set DEPOSITO_ROOT_USER and DEPOSITO_ROOT_PASSWORD.",
       )
       .option("--expires <duration>", "how long the token works, such as 30m or 7d (default: 1h)", durationParser(7))
       .option("--moved", "print the line with which the other machines find this one after all addresses have changed"),

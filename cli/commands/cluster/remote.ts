@@ -63,10 +63,10 @@ const settingRules = {
 export function addRemote(program: Command): void {
   const remote = program
     .command("remote")
-    .summary("back up, or keep replicas, on other S3 stores")
+    .summary("back up, or keep replicas, on other S3 services")
     .description(
-      "A remote is a bucket of any S3 store. It holds encrypted replicas of the folders whose rule names it, and " +
-        "backups of the metadata. Clients can list the names; all else is for operators.",
+      "A remote is a bucket of any S3 service. It holds encrypted replicas of the folders whose rule names it, and " +
+        "backups of the metadata. Every client can list the names; all else is for the cluster's administrators.",
     );
   const add = remote
     .command("add")
@@ -85,7 +85,10 @@ export function addRemote(program: Command): void {
     "--detach": { needs: ["--backup"] },
   }).run(addOne);
   clusterCommand(
-    remote.command("ls").summary("list the remotes").description("Lists the remotes. Clients see only their names."),
+    remote
+      .command("ls")
+      .summary("list the remotes")
+      .description("Lists the remotes. Only the cluster's administrators see more than the names."),
   ).run(list);
   const set = remote
     .command("set <name>")
@@ -130,9 +133,12 @@ export function addRemote(program: Command): void {
 
 function withSettings(command: Command, defaultRegion: string): Command {
   return command
-    .option("--region <name>", `the store's region${defaultRegion}`)
+    .option("--region <name>", `the S3 service's region${defaultRegion}`)
     .addOption(addressingOption())
-    .option("--store-ca <file>", "the CA certificate to verify the store with; system means the system's authorities")
+    .option(
+      "--store-ca <file>",
+      "the CA certificate to verify the S3 service with; system means the system's authorities",
+    )
     .option("--limit-rate <size>", "each node's bytes per second, such as 10MiB; 0 means no limit", parseByteSize)
     .option("--scrub-requests <count>", "the requests that the scrub may send in a day", integerParser(0))
     .option("--scrub-bytes <size>", "the bytes that the scrub may read in a day, such as 1GiB", parseByteSize)

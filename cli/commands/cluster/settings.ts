@@ -21,8 +21,10 @@ export function addSettings(program: Command): void {
   clusterCommand(
     program
       .command("settings")
-      .summary("show or change the store's settings")
-      .description("Shows the settings of the whole store. Changing one requires the admin token or the root key.")
+      .summary("show or change the cluster's settings")
+      .description(
+        "Shows the settings of the whole cluster. Changing one requires an administrator of the cluster, or the admin token.",
+      )
       .option(
         "--idle-uploads <time>",
         "abort an S3 multipart upload that has received no part for this long, such as 7d, unless its bucket has its own period; 0 means never",

@@ -42,7 +42,10 @@ export function addStatus(program: Command): void {
         "--files",
         "show the problems, and list your unsafe files by name; operators also see those of other clients, without names",
       )
-      .option("--jobs", "for operators: list each node's background jobs; exits with 6 if a node does not respond")
+      .option(
+        "--jobs",
+        "for the cluster's administrators: list each node's background jobs; exits with 6 if a node does not respond",
+      )
       .option("--check", "exit with 8 if a file is lost, or with 6 if any other problem is critical or a warning")
       .option("-w, --watch", "keep running and refresh on every change")
       .option("--interval <seconds>", "with --watch: the maximum time between refreshes", integerParser(1, 3600), 2),

@@ -29,7 +29,7 @@ export function addWebhook(program: Command): void {
       "Defines a webhook, and prints the ARN to which buckets subscribe. For an existing name it replaces the URL, the token and the limit, and keeps the backlog.",
     )
       .option("--token-file <file>", "read the bearer token from this file, or with - from standard input")
-      .option("--client <id>", "the client whose buckets may subscribe (default: as before, or that of the root key)")
+      .option("--client <id>", "the client whose buckets may subscribe (default: as before, or the root user's client)")
       .option("--limit <events>", "lose events once more than this many wait (default: 100000)", integerParser(1, 1e9)),
     { "--token-file": "always", "--client": "always", "--limit": "always" },
   ).action((name: string, url: string, options: Options) => inSession(options, (run) => add(run, name, url, options)));
@@ -49,7 +49,7 @@ export function addWebhook(program: Command): void {
     command(
       "resume <name>",
       "send a webhook's events again",
-      "Ends a pause. A restored or copied store sends nothing until you run this.",
+      "Ends a pause. A restored or copied cluster sends nothing until you run this.",
     ),
   ).action(named((session, name) => setPaused(session, name, false)));
   withCommonOptions(

@@ -32,8 +32,8 @@ export function addMb(program: Command): void {
       .command("mb <bucket>")
       .summary("make a bucket")
       .description(
-        "Makes a bucket: a top-level folder that S3 lists, even while it is empty. As in S3, it has no trash of its own " +
-          "unless you ask for one. If the bucket exists, this only lengthens its trash; deposito rule set shortens it.",
+        "Makes a bucket, which S3 lists even while it is empty. As in S3, it has no trash of its own " +
+          "unless you ask for one. If the bucket exists, this only lengthens its trash period; deposito rule set shortens it.",
       )
       .option("--trash", `keep deleted and replaced files for ${defaultTrashDays} days`)
       .addOption(
@@ -48,7 +48,9 @@ export function addRb(program: Command): void {
     program
       .command("rb <bucket>")
       .summary("remove an empty bucket")
-      .description("Removes an empty bucket with its rules and settings. Files in its trash keep their period."),
+      .description(
+        "Removes an empty bucket with its rules and settings. Its deleted files stay until their trash period ends.",
+      ),
   ).run((session, bucket: string) => rb(session, nameOf(bucket)));
 }
 
@@ -67,7 +69,7 @@ export function addBucket(program: Command): void {
       .command("set <bucket>")
       .summary("change a bucket's settings")
       .description(
-        "Changes the settings that are given. That needs the right to configure the bucket, and for the quota full access.\n" +
+        "Changes the settings that are given. That needs the right to configure the bucket, and only an administrator can change the quota.\n" +
           "A shorter --idle-uploads also aborts the uploads that are idle already, and deletes their parts.",
       )
       .addOption(

@@ -23,9 +23,10 @@ export function addDu(program: Command): void {
       .summary("show what uses the space")
       .description(
         "Shows the count and size of each folder's current files, also with their replicas. The table ends with the total.\n" +
-          "In a terminal or with --all, adds the earlier versions and unfinished uploads of buckets, and for the root " +
-          "user what else the disks hold.\n" +
-          "Without a folder, also shows how much of the client's quota is used.",
+          "In a terminal or with --all, adds the earlier versions, the trash among them, and the unfinished uploads. " +
+          "Those are counted only for whole buckets.\n" +
+          "Without a folder, also shows how much of the client's quota is used. In a terminal or with --all, the " +
+          "cluster's administrators then also see what else the disks hold.",
       )
       .option("--all", "show more than current files also in a pipe, and with --json"),
     { "--all": "always" },

@@ -28,7 +28,7 @@ export function addHistory(program: Command): void {
       .description(
         "Lists a file's versions, moves and deletions, newest first, also under its earlier names. --json prints only the versions.\n" +
           "A name that ends with / lists the versions of all files in that folder.\n" +
-          "Use deposito rule to keep noncurrent versions, and deposito revert to restore one.",
+          "Use deposito rule to keep earlier versions, and deposito revert to restore one.",
       )
       .option("--deleted", "list only the deleted files in a folder"),
     { "--deleted": "always" },

@@ -22,9 +22,9 @@ export function addPurge(program: Command): void {
     program
       .command("purge")
       .argument("<folder>", "the folder, or / for all files", parseFolder)
-      .summary("delete a folder's trash and old versions")
+      .summary("delete a folder's trash and earlier versions")
       .description(
-        "Permanently deletes the trash and the old versions in a folder. Current files and locked versions stay.",
+        "Permanently deletes the trash and the earlier versions in a folder. Current files and locked versions stay.",
       )
       .option("--left-behind", "only the versions of files that were moved, renamed or deleted")
       .option("-f, --force", "skip the confirmation"),

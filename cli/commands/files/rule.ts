@@ -89,7 +89,7 @@ export function addRule(program: Command): void {
       )
       .option(
         "--versions <time>",
-        "keep replaced and deleted files for this long, such as 7d; 0 keeps none. This is the period of S3 versions while versioning is enabled, and otherwise that of the trash",
+        "keep replaced and deleted files for this long, such as 7d; 0 keeps none. This sets the trash period or, while S3 versioning is enabled, how long S3 versions stay",
         validateDuration,
       )
       .option(
@@ -109,7 +109,7 @@ export function addRule(program: Command): void {
       )
       .option(
         "--lock <mode=days>",
-        "turn on Object Lock for a top-level folder, for good: governance=30d or compliance=30d locks each new file, on-request does not",
+        "turn on Object Lock for a bucket, for good: governance=30d or compliance=30d locks each new file, on-request does not",
         parseLock,
       )
       .option(...dryRun)
@@ -142,7 +142,7 @@ export function addRule(program: Command): void {
       .summary("remove the rules of a folder")
       .description(
         "Removes the rules of a folder, so that the rules of its parent folders apply again. A lock stays, and so does encryption unless you name it. " +
-          "Versions that exist keep their period. If files or uploads would expire earlier, it asks or needs --force.",
+          "Earlier versions that exist stay as long as before. If files or uploads would expire earlier, it asks or needs --force.",
       )
       .option(...dryRun)
       .option(...force),

@@ -28,7 +28,7 @@ export function addInit(program: Command): void {
       .summary("generate the configuration for a multi-machine cluster")
       .description(
         "Writes the configuration for a cluster with one node per machine, a secrets file that only you can read, and the files that start the " +
-          "nodes. Give each machine's address as the other machines and the clients reach it. Prompts for anything missing, and never overwrites " +
+          "nodes. Give each machine's address as the other machines and your programs reach it. Prompts for anything missing, and never overwrites " +
           "a file.",
       )
       .option("--cluster <name>", "the cluster's display name", "deposito")

@@ -5,7 +5,7 @@ import { count } from "../../format.ts";
 export const setUpBackupEn = {
   title: "Set up backup",
   detail:
-    "Keeps an extra, encrypted copy of all files in an empty bucket of another S3 store. A folder is left out only if its settings say so.",
+    "Keeps an extra, encrypted copy of all files in an empty bucket of another S3 service. A folder is left out only if its rules say so.",
   repeatDetail: "To see the recovery key again, repeat the address and key with which the backup was set up.",
   show: "Show",
   address: "Address of the bucket",

@@ -6,7 +6,7 @@ import type { setUpBackupEn } from "./set-up-en.ts";
 export const setUpBackupPt: typeof setUpBackupEn = {
   title: "Configurar backup",
   detail:
-    "Mantém uma cópia extra e criptografada de todos os arquivos em um bucket vazio de outro serviço S3. Uma pasta só fica de fora se as configurações dela pedirem.",
+    "Mantém uma cópia extra e criptografada de todos os arquivos em um bucket vazio de outro serviço S3. Uma pasta só fica de fora se as regras dela pedirem.",
   repeatDetail: "Para rever a chave de recuperação, repita o endereço e a chave com que o backup foi configurado.",
   show: "Mostrar",
   address: "Endereço do bucket",

@@ -3,7 +3,7 @@
 import { count } from "../../format.ts";
 
 export const activityEn = {
-  forbidden: "Only administrators and operators can see the requests.",
+  forbidden: "Only administrators can see the requests.",
   silent: (nodes: string) => `No answer from ${nodes}. Requests that went there are missing from this page.`,
   lastHour: "Last hour",
   charts: { requests: "Requests", errors: "Errors", receivedBytes: "Received", sentBytes: "Sent" },

@@ -4,7 +4,7 @@ import { count } from "../../format.ts";
 import type { activityEn } from "./activity-en.ts";
 
 export const activityPt: typeof activityEn = {
-  forbidden: "Só administradores e operadores podem ver as requisições.",
+  forbidden: "Só administradores podem ver as requisições.",
   silent: (nodes) => `Sem resposta de ${nodes}. As requisições enviadas para lá não aparecem nesta página.`,
   lastHour: "Última hora",
   charts: { requests: "Requisições", errors: "Erros", receivedBytes: "Recebido", sentBytes: "Enviado" },

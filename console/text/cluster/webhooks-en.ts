@@ -14,7 +14,7 @@ export const webhooksEn = {
   more: "More settings",
   limit: "Most events that may wait",
   client: "Client whose buckets may subscribe",
-  rootClient: "The root key's client",
+  rootClient: "The root user's client",
   sameClient: "As before",
   replace: "Replace webhook",
   replaces: (name: string) =>

@@ -16,7 +16,7 @@ export const webhooksPt: typeof webhooksEn = {
   more: "Mais configurações",
   limit: "Máximo de eventos na fila",
   client: "Cliente cujos buckets podem se inscrever",
-  rootClient: "O cliente da chave raiz",
+  rootClient: "O cliente do usuário root",
   sameClient: "Como antes",
   replace: "Substituir webhook",
   replaces: (name) =>
