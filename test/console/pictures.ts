@@ -1,14 +1,19 @@
 /**
- * Takes the README's screenshots of the console, on a real cluster. This is not a test; run it with
+ * Takes the screenshots of the README and the guide, on real servers. This is not a test; run it with
  * `npm run test:console -- --pictures`.
  */
 
+import { randomBytes } from "node:crypto";
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
+import type { Locator } from "playwright-core";
+import { presetActions } from "../../client/base/rights.ts";
 import { DepositoClient } from "../../client/index.ts";
+import { S3Port } from "../minio-import/support/s3-port.ts";
 import { startCluster } from "../support/cluster.ts";
 import { ConsoleUser, openBrowser } from "./support/console-user.ts";
+import { root, startServer } from "./support/root-server.ts";
 import { depositSamples, sampleDocuments, samplePhotos } from "./support/sample-files.ts";
 
 const folder = join(import.meta.dirname, "../../docs/pictures");
@@ -45,4 +50,71 @@ test("Pictures: a folder of photos with one file open, light and dark", async (t
     await page.mouse.move(0, 0);
     await page.screenshot({ path: join(folder, `console-${colorScheme}.png`), animations: "disabled" });
   }
+});
+
+/** Saves the part of the page that `elements` cover, with `margin` pixels around it. */
+async function take(name: string, elements: Locator, margin = 12): Promise<void> {
+  const page = elements.page();
+  await page.mouse.move(0, 0);
+  await page.evaluate(() => document.querySelector<HTMLElement>(":focus")?.blur());
+  await elements.first().scrollIntoViewIfNeeded(); // also waits until a dialog has stopped moving
+  const clip = await elements.evaluateAll((all, around) => {
+    const edges = (side: "left" | "top" | "right" | "bottom") => all.map((each) => each.getBoundingClientRect()[side]);
+    const [x, y] = [Math.min(...edges("left")) - around, Math.min(...edges("top")) - around];
+    return { x, y, width: Math.max(...edges("right")) + around - x, height: Math.max(...edges("bottom")) + around - y };
+  }, margin);
+  await page.screenshot({ path: join(folder, `${name}.png`), clip, animations: "disabled" });
+}
+
+test("Pictures: the guide's server, from its first steps to a failed request", async (t) => {
+  const browser = await openBrowser(t);
+  const admin = { clientId: "admin", secret: root.secret };
+  // The dialog of a new key shows this address. The server itself listens on a free port.
+  const variables = { DEPOSITO_ROOT_USER: admin.clientId, MINIO_SERVER_URL: "http://127.0.0.1:9000" };
+  const { api, s3Port } = await startServer(t, variables);
+  const client = new DepositoClient({ endpoints: [api], ...admin });
+  const user = await ConsoleUser.open(browser, api, { colorScheme: "light", viewport: { width: 1000, height: 1000 } });
+  const { page } = user;
+  const dialog = page.getByRole("dialog");
+  await user.signInAsClient(admin);
+  await take("first-steps", page.getByRole("region", { name: "First steps" }));
+
+  await client.createBucket("photos");
+  await page.getByRole("button", { name: "Get a key" }).click();
+  await dialog.getByLabel("Name", { exact: true }).fill("gallery");
+  await dialog.getByLabel("Folder 1", { exact: true }).fill("photos/");
+  await dialog.getByRole("button", { name: "Create key" }).click();
+  await dialog.getByText("Set up an S3 program").waitFor();
+  await take("new-key", dialog, 0);
+  const [clientId = "", secret = ""] = await dialog.locator("dd code").allInnerTexts();
+  await dialog.getByRole("button", { name: "I have saved it" }).click();
+
+  await client.rules.set({ folder: "photos/", keepVersionsDays: 30 });
+  for (const name of ["cat", "cat", "cat", "dog", "beach", "garden", "lake"])
+    await client.put(`photos/${name}.jpg`, randomBytes(3e6));
+  await user.goTo("Buckets");
+  await page.getByRole("row", { name: /photos.*Earlier versions/ }).waitFor();
+  await take("buckets", page.locator(".buckets h1, .buckets table"));
+
+  const offsite = await startServer(t, { DEPOSITO_BUCKETS: "backup" });
+  await page.getByRole("button", { name: "Set up backup" }).click();
+  await dialog.getByLabel("Address of the bucket").fill(`http://127.0.0.1:${offsite.s3Port}/backup`);
+  await dialog.getByLabel("Access key").fill(root.id);
+  await dialog.getByLabel("Secret key").fill(root.secret);
+  await dialog.getByRole("button", { name: "Test and start" }).click();
+  await dialog.getByRole("button", { name: /saved/ }).click();
+  await dialog.getByText(/^Backed up until/).waitFor();
+  await page.reload();
+  await page.getByRole("row", { name: /photos.*Backed up/ }).waitFor();
+  await take("backup", page.locator(".backup-summary, .buckets table"));
+
+  const ana = { clientId: "ana", secret: "a long password" };
+  const rights = [{ prefix: "photos/", actions: presetActions.read }];
+  await client.addUser({ name: ana.clientId, password: ana.secret, rights });
+  const s3 = new S3Port(s3Port);
+  await s3.send("GET", "/fotos/cat.jpg", { as: { clientId, secret } });
+  await s3.send("DELETE", "/photos/cat.jpg", { as: ana });
+  await user.goTo("Activity");
+  await page.getByRole("row", { name: /ana.*AccessDenied/ }).waitFor();
+  await take("activity", page.locator(".activity .section-head, table.failures"));
 });
