@@ -176,15 +176,25 @@ test("Chart: under Helm, the set-up's hook has a fixed name, and its log does no
   assert.equal(job.getIn(["spec", "ttlSecondsAfterFinished"]), undefined);
 });
 
-test("Chart: only a Secret depends on a user's password, and nothing on chance", { skip }, async () => {
-  const render = async (password: string) => {
-    const secrets = { rootKey: { existingSecret: "root" }, clusterSecrets: { existingSecret: "cluster" } };
-    const values = JSON.stringify({ ...secrets, users: [{ name: "app", policies: ["readonly"], password }] });
-    const { code, output } = await (await thePlane()).helm(["template", chartFolder, "--values=-"], values);
-    assert.equal(code, 0, output);
-    return output.replaceAll(btoa(password), "");
+async function render(values: object): Promise<string> {
+  const all = { ...values, rootKey: { existingSecret: "root" }, clusterSecrets: { existingSecret: "cluster" } };
+  const { code, output } = await (await thePlane()).helm(["template", chartFolder, "--values=-"], JSON.stringify(all));
+  assert.equal(code, 0, output);
+  return output;
+}
+
+test("Chart: two renderings differ only if there is a set-up to repeat", { skip }, async () => {
+  assert.equal(await render({}), await render({}));
+  const values = { buckets: [{ name: "photos" }] };
+  assert.notEqual(await render(values), await render(values));
+});
+
+test("Chart: with stableJobNames, nothing depends on chance, and only a Secret on a password", { skip }, async () => {
+  const renderWith = async (password: string) => {
+    const text = await render({ stableJobNames: true, users: [{ name: "app", policies: ["readonly"], password }] });
+    return text.replaceAll(btoa(password), "");
   };
-  assert.equal(await render("first-password"), await render("second-password"));
+  assert.equal(await renderWith("first-password"), await renderWith("second-password"));
 });
 
 for (const program of ["helm", "helm3"])
@@ -210,6 +220,7 @@ for (const program of ["helm", "helm3"])
     assert.equal(await countSetUps(), 1);
     await assert.rejects(deploy("first-password", "2Gi"), /Forbidden/);
     await helm(["rollback", "store", "1"]);
+    if (program === "helm3") await helm(["upgrade", "store", chartFolder, "--reuse-values", "--force"]);
     await deploy("first-password");
     assert.equal(await countSetUps(), 1);
 
@@ -230,8 +241,7 @@ for (const program of ["helm", "helm3"])
 
 test("Chart: the values can give every container a limit, as a quota demands", { skip }, async () => {
   const resources = { limits: { cpu: 2 } };
-  const values = JSON.stringify({ buckets: [{ name: "photos" }], resources, jobResources: resources });
-  const { output } = await (await thePlane()).helm(["template", chartFolder, "--values=-"], values);
+  const output = await render({ buckets: [{ name: "photos" }], resources, jobResources: resources });
   assert.equal(output.match(/"limits":{"cpu":2/g)?.length, output.match(/ image: /g)?.length ?? assert.fail(output));
 });
 

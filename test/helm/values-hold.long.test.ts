@@ -85,45 +85,51 @@ test("Chart: a rollback withdraws what the values granted, and ends the hook of 
   }),
 );
 
-test("Chart: applied without pruning, earlier values hold again, and a late Job changes nothing", { skip }, (t) =>
-  inNamespace(t, "applied", async ({ namespace, kubelet }) => {
-    const secret = "sixteen-or-more-characters";
-    await namespace.createSecret("keys", {
-      rootUser: "admin",
-      rootPassword: secret,
-      joinSecret: `join-${secret}`,
-      adminToken: `admin-${secret}`,
-    });
-    const render = async (values: object) => {
-      const all = { ...values, rootKey: { existingSecret: "keys" }, clusterSecrets: { existingSecret: "keys" } };
-      const text = await namespace.helm(["template", chartFolder, "--skip-tests", "--values=-"], JSON.stringify(all));
-      return parseAllDocuments(text).map((document) => document.toJS() as Manifest);
-    };
-    const deploy = async (objects: readonly Manifest[]) => {
-      await applyObjects(namespace, objects);
-      for (const name of jobsOf(objects).filter((job) => !kubelet.unschedulable.has(job)))
-        await waitUntil(`${name} ends`, async () => {
-          const job = (await namespace.list<Job>("jobs")).find(({ metadata }) => metadata.name === name);
-          return name.includes("confirm") ? job === undefined : job?.status.succeeded === 1;
-        });
-    };
+for (const names of ["random", "stable"])
+  test(`Chart: applied with ${names} names, earlier values hold again, and a late Job changes nothing`, { skip }, (t) =>
+    inNamespace(t, `applied-${names}`, async ({ namespace, kubelet }) => {
+      const secret = "sixteen-or-more-characters";
+      await namespace.createSecret("keys", {
+        rootUser: "admin",
+        rootPassword: secret,
+        joinSecret: `join-${secret}`,
+        adminToken: `admin-${secret}`,
+      });
+      const render = async (values: object) => {
+        const all = {
+          ...values,
+          stableJobNames: names === "stable",
+          rootKey: { existingSecret: "keys" },
+          clusterSecrets: { existingSecret: "keys" },
+        };
+        const text = await namespace.helm(["template", chartFolder, "--skip-tests", "--values=-"], JSON.stringify(all));
+        return parseAllDocuments(text).map((document) => document.toJS() as Manifest);
+      };
+      const deploy = async (objects: readonly Manifest[]) => {
+        await applyObjects(namespace, objects);
+        for (const name of jobsOf(objects).filter((job) => !kubelet.unschedulable.has(job)))
+          await waitUntil(`${name} ends`, async () => {
+            const job = (await namespace.list<Job>("jobs")).find(({ metadata }) => metadata.name === name);
+            return names === "stable" && name.includes("confirm") ? job === undefined : job?.status.succeeded === 1;
+          });
+      };
 
-    await deploy(await render(first.values));
-    assert.deepEqual(await accessTo(kubelet), first.access);
-    // The late Job's pod names this Secret, so it still gets the withdrawn password.
-    await namespace.createSecret("app", { password: "second-password" });
-    const users = [{ name: "app", existingSecret: { name: "app", key: "password" }, policies: ["readonly"] }];
-    const objects = await render({ ...second.values, users });
-    const late = jobsOf(objects).find((name) => name.includes("confirm")) ?? assert.fail();
-    kubelet.unschedulable.add(late);
-    await deploy(objects);
-    assert.deepEqual(await accessTo(kubelet), second.access);
-    await deploy(await render(first.values));
-    kubelet.unschedulable.clear();
-    await waitUntil("the late Job stops", () => kubelet.logs().includes("the values have changed"));
-    assert.deepEqual(await accessTo(kubelet), first.access);
-  }),
-);
+      await deploy(await render(first.values));
+      assert.deepEqual(await accessTo(kubelet), first.access);
+      // The late Job's pod names this Secret, so it still gets the withdrawn password.
+      await namespace.createSecret("app", { password: "second-password" });
+      const users = [{ name: "app", existingSecret: { name: "app", key: "password" }, policies: ["readonly"] }];
+      const objects = await render({ ...second.values, users });
+      const late = jobsOf(objects).find((name) => name.includes("confirm")) ?? assert.fail();
+      kubelet.unschedulable.add(late);
+      await deploy(objects);
+      assert.deepEqual(await accessTo(kubelet), second.access);
+      await deploy(await render(first.values));
+      kubelet.unschedulable.clear();
+      await waitUntil("the late Job stops", () => kubelet.logs().includes("the values have changed"));
+      assert.deepEqual(await accessTo(kubelet), first.access);
+    }),
+  );
 
 for (const release of ["0.6.0", "0.7.0"] as const)
   test(

@@ -107,6 +107,8 @@ resources:
   requests: { cpu: 500m, memory: 1Gi }
 # For the pods of the Jobs and of `helm test`. It adds to requests of 100m and 128Mi, and a memory limit of 512Mi.
 jobResources: {}
+# Makes `helm template` name the set-up's Jobs the same each time. Apply its hooks too, or a change can be missed.
+stableJobNames: false
 # The ids under which all pods run. Set each to null where the platform assigns them.
 podSecurityContext: { runAsUser: 1000, runAsGroup: 1000, fsGroup: 1000 }
 podLabels: {}

@@ -117,6 +117,11 @@ helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
 helm.sh/hook-output-log-policy: hook-failed,hook-succeeded
 {{- end }}
 
+{{/* Empty under `helm template`, where the chart can look nothing up. */}}
+{{- define "deposito.reachesCluster" -}}
+{{ if lookup "batch/v1" "Job" .Release.Namespace "" }}true{{ end }}
+{{- end }}
+
 {{/*
 A Job that runs a script. Takes name, annotations, retries and keepSeconds, and all that `deposito.scriptPod` takes.
 Kubernetes cannot change a Job, so its name has a hash of its pod, and of `otherInputs`. A fixedName replaces that name.
@@ -130,11 +135,12 @@ Kubernetes cannot change a Job, so its name has a hash of its pod, and of `other
 {{- /* A Job that has failed never runs again, so the next attempt needs another name. */}}
 {{- range lookup "batch/v1" "Job" .root.Release.Namespace $name | dig "status" "conditions" list }}
 {{- if eq .type "Failed" }}{{ $name = printf "%s-%.8s" $stem (append $inputs $.root.Release.Revision | toJson | sha256sum) }}{{ end }}
-{{- end -}}
+{{- end }}
+{{- $name = .fixedName | default $name -}}
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: {{ .fixedName | default $name }}
+  name: {{ $name }}
   namespace: {{ quote .root.Release.Namespace }}
   labels:
     {{- $labels | nindent 4 }}
@@ -146,6 +152,13 @@ spec:
   activeDeadlineSeconds: 86400
   {{- if hasKey . "keepSeconds" }}
   ttlSecondsAfterFinished: {{ .keepSeconds }}
+  {{- end }}
+  {{- if and (include "deposito.reachesCluster" .root) (not (hasKey .annotations "helm.sh/hook")) }}
+  {{- /* `helm upgrade --force` replaces the Job by this text, which fails if Kubernetes has generated its selector. */}}
+  {{- $labels = printf "%s\njob-name: %s" $labels $name }}
+  manualSelector: true
+  selector:
+    matchLabels: { job-name: {{ $name }} }
   {{- end }}
   template:
     metadata:

@@ -66,6 +66,10 @@ data:
 {{- if or .Values.buckets .Values.policies .Values.users .Values.withdrawRemoved }}
 {{- /* It retries, because the pod that answers may be stopped by the same upgrade. */}}
 {{- $job := dict "root" . "script" "set-up" "args" (list $checksum) "passwords" $passwords "otherInputs" $passwordVersions "retries" 3 }}
+{{- /* Under `kubectl apply`, earlier Jobs stay and changed passwords cannot be seen. Only a new name is sure to run. */}}
+{{- if not (or (include "deposito.reachesCluster" .) .Values.stableJobNames) }}
+{{- $_ := set $job "otherInputs" (randAlphaNum 16) }}
+{{- end }}
 ---
 {{- /*
 An ordinary Job runs while Helm waits for an application that needs its bucket. It stays for a day, because Helm cannot
@@ -76,19 +80,21 @@ wait for an object that is gone. Argo CD runs it at each sync, as its hook. Flux
 ---
 {{- /*
 Helm does not wait for an ordinary Job. This hook repeats the set-up, so that Helm succeeds only once the values hold.
-Under Helm, a failed one stays with its log. Otherwise it goes at once, so that each `kubectl apply` creates it again.
+Under Helm, a failed one stays with its log. Otherwise it goes soon, so that the next `kubectl apply` creates it again.
 
 A hook outlives an upgrade that timed out, and could undo the rollback. Helm deletes it only for a hook of the same name.
 `kubectl apply` cannot replace a Job, so the name is fixed only if Helm itself reaches the cluster.
 */}}
 {{- $hook := include "deposito.hook" "post-install,post-upgrade,post-rollback" | fromYaml }}
 {{- $confirm := merge (dict "name" "confirm" "annotations" $hook) $job }}
-{{- if lookup "batch/v1" "Job" .Release.Namespace "" }}
+{{- if include "deposito.reachesCluster" . }}
 {{- $_ := set $confirm "fixedName" (printf "%s-set-up" $name) }}
-{{- else }}
+{{- else if .Values.stableJobNames }}
 {{- $_ := set $confirm "keepSeconds" 0 }}
 {{- /* Argo CD waits for the first Job, and could miss the end of this one. */}}
 {{- $_ := set $hook "argocd.argoproj.io/hook" "Skip" }}
+{{- else }}
+{{- $_ := set $confirm "keepSeconds" 60 }}
 {{- end }}
 {{ include "deposito.job" $confirm }}
 {{- end }}
