@@ -41,25 +41,47 @@ const threeVoters = `eventually status_is '[.nodes[] | select(.membership == "vo
 const threeDisks = `export DEPOSITO_SERVER_DIR=/mnt/a; deposito server /mnt/a /mnt/b /mnt/c; ${threeVoters}`;
 
 export const pages: Readonly<Record<string, Page>> = {
-  "README.md": {
+  "docs/guide/01-install.md": {
+    startsServer: true,
+    before: {
+      export: "export DEPOSITO_SERVER_DIR=",
+      "deposito login": `export DEPOSITO_CLIENT_SECRET="$DEPOSITO_ROOT_PASSWORD"
+        unset DEPOSITO_ROOT_USER DEPOSITO_ROOT_PASSWORD`,
+    },
+    after: {
+      "deposito login": `unset DEPOSITO_CLIENT_SECRET; deposito invite; ${storedCat}; holds photos/cat.jpg miaow`,
+    },
+    cannotRun: {
+      "npm pack": "it needs a registry; `npm run packed` packs and installs the same file",
+      "npm run release": "it needs a registry; `npm run packed` builds and runs the same archive",
+      mkdir: "it needs root and systemd",
+      docker: "it needs Docker; test/image/ runs the same compose file",
+    },
+  },
+  "docs/guide/05-https.md": {
     startsServer: true,
     placeholders: {
-      // `npm run packed` builds and installs the package.
-      "npm run build && npm install --global .": "",
+      // The subject would be taken for a path.
+      "-subj /CN": "-subj \\/CN",
+      "https://s3.example.org": "https://127.0.0.1:9000",
     },
     before: {
-      "npm run build": "unset DEPOSITO_ROOT_USER DEPOSITO_ROOT_PASSWORD; export DEPOSITO_SERVER_DIR=",
-      "deposito login": `${cat}
-        printed() { sed -En "s/^ *$1 +([^ ]+).*/\\1/p" server-0.log; }
-        export DEPOSITO_CLIENT_ID=$(printed "Root user") DEPOSITO_CLIENT_SECRET=$(printed "Root password")`,
+      "deposito server": "scheme=https; export CURL_CA_BUNDLE=certs/public.crt DEPOSITO_SERVER_DIR=",
+      "deposito login": 'export DEPOSITO_CLIENT_SECRET="$DEPOSITO_ROOT_PASSWORD"',
+      echo: "stop 0; scheme=http; DEPOSITO_SERVER_DIR=/data",
     },
-    after: { "deposito login": "holds photos/cat.jpg miaow" },
+    after: {
+      "deposito login": `unset DEPOSITO_CLIENT_SECRET; ${storedCat}; holds photos/cat.jpg miaow`,
+      echo: "[[ $(deposito share photos/cat.jpg) == *https://127.0.0.1:9000/* ]]",
+    },
+    cannotRun: { "#!/bin/sh": "certbot runs it, as root" },
+  },
+  "README.md": {
     runBy: { "npm start": tour, "C=$(node": tour, date: tour, curl: tour, kill: tour },
   },
   "docs/reference/access.md": {
     placeholders: {
       "deposito user can ana get docs/taxes/": "exits 5 deposito user can ana get docs/taxes/",
-      "deposito cat": "exits 4 deposito cat",
     },
     before: {
       // With `readwrite`, only the page's Deny can be the cause of a refusal.
@@ -83,7 +105,7 @@ export const pages: Readonly<Record<string, Page>> = {
         s3 403 'docs/taxes/new?uploads=' -X POST; s3 403 'docs/taxes/2025.pdf?versionId=null'
         s3 403 docs/copy -X PUT -H x-amz-copy-source:docs/taxes/2025.pdf
         api 403 "\${versioning[@]}"; exits 22 curl -s "$link"
-        for command in 'mv docs/taxes/2025.pdf docs/moved' 'publish docs/'; do
+        for command in 'cat docs/taxes/2025.pdf' 'mv docs/taxes/2025.pdf docs/moved' 'publish docs/'; do
           DEPOSITO_CLIENT_ID=ana DEPOSITO_CLIENT_SECRET='her password' exits 4 deposito $command
         done
         s3 200 docs/plan.txt; s3 200 docs/new -T docs/plan.txt; holds docs/taxes/2025.pdf private
@@ -100,22 +122,61 @@ export const pages: Readonly<Record<string, Page>> = {
         s3 200 'home?prefix=ana%2F'; shows notes.txt; s3 403 home; s3 403 home/ben/notes.txt -T docs/plan.txt`,
     },
   },
+  "docs/guide/06-backup.md": {
+    placeholders: { "bucket --backup": "bucket --backup > added.txt" },
+    before: {
+      "export AWS_ACCESS_KEY_ID=… AWS_SECRET_ACCESS_KEY=… ": `${remote}; ${storedCat}`,
+      "export AWS_ACCESS_KEY_ID=… AWS_SECRET_ACCESS_KEY=…\n":
+        "sed -n 's|^recovery key: ||p' added.txt > key.txt; stop 0; rm -r /data",
+      "deposito login": 'export DEPOSITO_CLIENT_SECRET="$DEPOSITO_ROOT_PASSWORD"',
+    },
+    after: {
+      "deposito remote backup": `status_is '.backup.state == "complete"'`,
+      "deposito login": "cmp photos/cat.jpg copy/photos/cat.jpg",
+      // The first recovery key must open a backup that the restored server has made.
+      "deposito node prune": `is_resumed() { [[ $(deposito status) != *rules-paused* ]]; }; eventually is_resumed
+        echo woof | deposito put - --name photos/dog.jpg; eventually status_is '.remotes[0].files == 2'
+        deposito remote backup offsite; stop 0; rm -r /data
+        deposito restore /data --from-remote https://s3.example.com/bucket --recovery-key-file key.txt --read-only
+        deposito server /data; holds photos/dog.jpg woof`,
+    },
+  },
+  "docs/guide/07-grow.md": {
+    placeholders: {
+      "deposito invite": "deposito invite > invitation.txt",
+      "deposito server /data --join dep1cCF9…": "join 1",
+    },
+    before: {
+      "deposito server /data /mnt": `${storedCat}
+        DEPOSITO_CLIENT_SECRET="$DEPOSITO_ROOT_PASSWORD" deposito login http://127.0.0.1:9001 --user admin
+        stop 0; unset DEPOSITO_ROOT_USER DEPOSITO_ROOT_PASSWORD; DEPOSITO_SERVER_DIR=`,
+      "deposito invite": `join() { start $1 server /mnt/$1 --machine m$1 --join "$(sed -n 's|.*--join ||p' invitation.txt)"; }`,
+      "deposito status --check": `deposito invite > invitation.txt; join 2
+        eventually status_is .failureCost.costsNothing; eventually deposito status --check`,
+      "deposito get": "stop 0",
+    },
+    after: {
+      "deposito status\n": `is_safe() { [[ $(deposito status) == *"2 of 2 replicas"*"any one disk costs nothing"* ]]; }
+        eventually is_safe`,
+      "deposito get": "cmp photos/cat.jpg check/photos/cat.jpg; echo woof | deposito put - --name photos/dog.jpg",
+    },
+  },
   "docs/how-to/backup.md": {
     before: { "export AWS": `${remote}; ${storedCat}` },
-    after: { "export AWS": `status_is '.backup.state == "complete"'`, "deposito backup": "[ -s metadata.backup ]" },
+    after: { "deposito remote remove": "holds photos/cat.jpg miaow", "deposito backup": "[ -s metadata.backup ]" },
     runBy: { "#!/bin/sh": rclone, "rclone copy": rclone, "deposito ls": rclone },
   },
   "docs/reference/command-line.md": {
     startsServer: true,
     before: {
-      "deposito login": `export DEPOSITO_SERVER_DIR=/mnt/a; deposito server /mnt/a /mnt/b /mnt/c
+      mkdir: `export DEPOSITO_SERVER_DIR=/mnt/a; deposito server /mnt/a /mnt/b /mnt/c
         ${threeVoters}
-        export DEPOSITO_CLIENT_ID=admin DEPOSITO_CLIENT_SECRET="$DEPOSITO_ROOT_PASSWORD"`,
+        export DEPOSITO_CLIENT_ID=admin DEPOSITO_CLIENT_SECRET="$DEPOSITO_ROOT_PASSWORD"
+        deposito login http://127.0.0.1:9001`,
     },
     after: {
       mkdir: "cmp photos/cat.jpg copy/photos/cat.jpg",
       "deposito replicas": `deposito stat photos/cat.jpg --json | jq -e '.state == "safe" and .replicas == 3'`,
-      "deposito rule": "holds photos/cat.jpg miaow",
     },
   },
   "docs/reference/comparison.md": {
@@ -123,22 +184,12 @@ export const pages: Readonly<Record<string, Page>> = {
   },
   "docs/reference/configuration.md": {
     startsServer: true,
-    placeholders: { "10.0.0.": "127.0.0." },
-    after: {
-      echo: `${storedCat}; eventually jq -es 'any(.name == "photos/cat.jpg")' audit.log`,
-      "deposito init": "[ -s deposito-cluster/deposito@.service ]",
-    },
-    cannotRun: { "#!/bin/sh": "certbot runs it, as root", useradd: "it needs root and systemd" },
+    after: { echo: `${storedCat}; eventually jq -es 'any(.name == "photos/cat.jpg")' audit.log` },
   },
-  "docs/how-to/disks.md": {
+  "docs/how-to/cluster-file.md": {
     startsServer: true,
-    before: {
-      "deposito server": "export DEPOSITO_SERVER_DIR=/mnt/a",
-      "deposito backup": `stop 0; rm -r /mnt/a /mnt/b; deposito server /mnt/a /mnt/b
-        eventually status_is '.nodes | length == 2'; ${storedCat} --replicas 2
-        stop 0; rm -r /mnt/a; export DEPOSITO_SERVER_DIR=/mnt/b`,
-    },
-    after: { "deposito backup": "holds photos/cat.jpg miaow" },
+    placeholders: { "10.0.0.": "127.0.0." },
+    after: { "deposito init": "[ -s deposito-cluster/deposito@.service ]" },
   },
   "docs/how-to/encryption.md": {
     startsServer: true,
@@ -160,25 +211,51 @@ export const pages: Readonly<Record<string, Page>> = {
       "mc event rm": "[[ $(mc event ls store/photos) != *thumbs* ]]",
     },
   },
-  "docs/reference/from-minio.md": {
+  "docs/guide/08-from-minio.md": {
     startsServer: true,
-    placeholders: { "old:9000": "127.0.0.1:9000", "new:9000": "127.0.0.1:$(port 1 0)", " --console-address :9001": "" },
+    placeholders: { " --console-address :9001": "" },
     before: {
       "export MINIO": [
         "unset DEPOSITO_ROOT_USER DEPOSITO_ROOT_PASSWORD",
-        "(export MINIO_ROOT_USER=my-app MINIO_ROOT_PASSWORD=my-password MINIO_UPDATE=off",
+        "(export MINIO_ROOT_USER=admin MINIO_ROOT_PASSWORD='a long password' MINIO_UPDATE=off",
         "minio server /data --address 127.0.0.1:9000 --console-address 127.0.0.1:9001) & real=$!",
-        "eventually mc alias set real http://127.0.0.1:9000 my-app my-password",
+        "eventually mc alias set real http://127.0.0.1:9000 admin 'a long password'",
         `${cat}; eventually mc mb real/photos; mc cp photos/cat.jpg real/photos`,
-        "eventually mc admin user add real anna her-password; mc admin service stop real; wait $real",
+        "eventually mc admin user add real ana her-password; mc admin service stop real; wait $real",
       ].join("\n"),
-      "mc alias": "start 1 server /mnt/new",
+      "deposito login": 'export DEPOSITO_CLIENT_SECRET="$MINIO_ROOT_PASSWORD"',
     },
     after: {
-      "export DEPOSITO": "mc admin user info real anna",
+      "deposito login": "unset DEPOSITO_CLIENT_SECRET; mc admin user info real ana",
       "deposito import /data --remove-minio --force": "[ ! -e /data/.minio.sys ]; holds photos/cat.jpg miaow",
-      "mc alias": "DEPOSITO_SERVER_DIR=/mnt/new holds photos/cat.jpg miaow",
     },
+  },
+  "docs/guide/09-monitor.md": {
+    before: { "deposito status": storedCat },
+    after: {
+      report: '[[ $report == *"1 of 1 replicas present"* ]]',
+      "deposito backup": "[ -s /data/.deposito/upgrade.backup ]",
+    },
+  },
+  "docs/guide/10-troubleshooting.md": {
+    before: {
+      "deposito trace": `${asAna}; ${storedCat}
+        echo its-secret | deposito key add --id gallery --can read --folder photos/ --secret-file -
+        s3 403 photos/dog.jpg -X PUT -d woof -u gallery:its-secret; exits 5 deposito user can gallery put photos/dog.jpg`,
+    },
+    after: {
+      "deposito trace": '[[ $(deposito trace) == *photos/dog.jpg*"may only read"*"gallery from"* ]]',
+      "deposito key": "api 401 files/photos/cat.jpg -u gallery:its-secret",
+    },
+  },
+  "docs/reference/from-minio.md": {
+    startsServer: true,
+    placeholders: { "old:9000": "127.0.0.1:9000", "new:9000": "127.0.0.1:$(port 1 0)" },
+    before: {
+      "mc alias": `export DEPOSITO_ROOT_USER=my-app DEPOSITO_ROOT_PASSWORD=my-password
+        deposito server /data; ${storedCat}; start 1 server /mnt/new`,
+    },
+    after: { "mc alias": "DEPOSITO_SERVER_DIR=/mnt/new holds photos/cat.jpg miaow" },
   },
   "docs/reference/http-api.md": {
     after: { "tar -c": "holds backup/photos/cat.jpg miaow; [ -s photos.zip ]" },
@@ -196,15 +273,30 @@ export const pages: Readonly<Record<string, Page>> = {
   "docs/reference/library.md": { cannotRun: { npm: "it needs a registry; `npm run packed` installs the same file" } },
   "docs/how-to/nodes.md": {
     startsServer: true,
-    placeholders: { "store-3": '"$third"', n3: '"$third"', n4: '"$(node_id /mnt/a)"' },
-    before: { "deposito what-if": `${threeDisks}; third=$(node_id /mnt/c)` },
-    after: { "deposito node remove": "eventually status_is '.nodes | length == 2'" },
+    placeholders: {
+      "'http://10.0.0.{1...3}:9000/data'": peers,
+      "store-3": '"$third"',
+      n3: '"$third"',
+      n4: '"$(node_id /mnt/0)"',
+    },
+    before: { export: `export DEPOSITO_SERVER_DIR=/mnt/0; for each in 1 2; do launch $each server ${peers}; done` },
+    after: {
+      export: `${threeVoters}; third=$(node_id /mnt/2)`,
+      "deposito node remove": "eventually status_is '.nodes | length == 2'",
+    },
   },
-  "docs/reference/periods.md": {
-    before: { "mc version": `${storedCat}; ${alias("store")}; deposito rule set photos/ --versions 30d` },
-    after: { "mc version": '[[ $(deposito rule ls) == *"90 d (trash: 30 d)"* ]]' },
+  "docs/guide/04-space.md": {
+    before: {
+      "deposito rule set photos/ --versions": storedCat,
+      "deposito du": "echo film | deposito put - --name photos/video.mp4; deposito rm photos/video.mp4",
+    },
+    after: {
+      "deposito rm": "holds photos/cat.jpg miaow",
+      "deposito du": '[[ $(deposito du --all) == *" 5 B  Earlier versions"* ]]',
+      "deposito purge": '[[ $(deposito du --all) == *" 0 B  Earlier versions"* ]]; holds photos/cat.jpg miaow',
+      "deposito rule set photos/ --uploads": '[[ $(deposito rule ls) == *"30 d"*" 1 d"* ]]',
+    },
   },
-  "docs/how-to/programs.md": { runBy: { "send()": "test/cluster/manual-examples.test.ts" } },
   "docs/how-to/public-files.md": {
     before: {
       "deposito publish photos/\n": storedCat,
@@ -226,13 +318,11 @@ export const pages: Readonly<Record<string, Page>> = {
         for each in 0 2; do launch $each server ${peers}; done; start 1 server ${peers}
         ${threeVoters}; ${storedCat} --replicas 3; old=$(node_id /mnt/0); stop 0; rm -r /mnt/0`,
       "deposito status": `eventually status_is "all(.nodes[]; .id != \\"$old\\")"; eventually deposito status --check`,
-      "export AWS": `stop 0; stop 1; stop 2; ${remote}; DEPOSITO_SERVER_DIR=/data; deposito server /data
-        ${storedCat}; export AWS_ACCESS_KEY_ID=… AWS_SECRET_ACCESS_KEY=…
-        deposito remote add offsite https://s3.example.com/bucket/prefix --json | jq -r .recoveryKey > key.txt
-        deposito rule set / --remote offsite; eventually status_is '.remotes[0].files == 1'
-        deposito remote backup offsite; stop 0; rm -r /data`,
-      "deposito login": 'export DEPOSITO_CLIENT_SECRET="$DEPOSITO_ROOT_PASSWORD"',
-      "deposito backup": `unset DEPOSITO_CLIENT_SECRET; stop 0; stop 1; rm -r .config /data
+      "deposito backup /mnt/b": `stop 0; rm -r /mnt/a /mnt/b; deposito server /mnt/a /mnt/b
+        eventually status_is '.nodes | length == 2'; ${storedCat} --replicas 2
+        stop 0; rm -r /mnt/a; export DEPOSITO_SERVER_DIR=/mnt/b`,
+      "deposito backup /data": `stop 0; stop 1; stop 2; DEPOSITO_SERVER_DIR=/data
+        export AWS_ACCESS_KEY_ID=… AWS_SECRET_ACCESS_KEY=…
         deposito server /data; ${storedCat}; stop 0`,
       "rclone copy --metadata other": `start 1 server /mnt/other; echo woof > dog.jpg
         DEPOSITO_SERVER_DIR=/mnt/other deposito put dog.jpg --prefix pets/
@@ -241,49 +331,51 @@ export const pages: Readonly<Record<string, Page>> = {
     },
     after: {
       "mkdir /mnt/b": `${threeVoters}; holds photos/cat.jpg miaow`,
-      "deposito login": "cmp photos/cat.jpg copy/photos/cat.jpg",
+      "deposito backup /mnt/b": "holds photos/cat.jpg miaow",
       "deposito restore": "deposito server /data; holds photos/cat.jpg miaow",
       "rclone copy --metadata --ignore": "holds pets/dog.jpg woof",
     },
   },
-  "docs/how-to/remotes.md": {
-    before: { "export AWS": `${remote}; ${storedCat}` },
-    after: { "deposito remote remove": "holds photos/cat.jpg miaow" },
-  },
   "docs/reference/rules.md": {
     startsServer: true,
     before: {
-      "deposito rule set photos/": `deposito server /data /mnt/b /mnt/c
+      "deposito rule set logs/": `deposito server /data /mnt/b /mnt/c
         ${threeVoters}; ${storedCat}`,
     },
     after: {
-      "deposito rm": "holds photos/cat.jpg miaow",
       "deposito rule set backups/": '[[ $(echo new | deposito put - --name backups/new) == *"3 replicas"* ]]',
       "deposito rule remove": "[[ $(deposito rule ls) != *logs/* ]]",
     },
   },
   "docs/reference/s3.md": {
-    before: { restic: "export RESTIC_PASSWORD=of-the-repository" },
+    before: { restic: "export RESTIC_PASSWORD=of-the-repository AWS_ACCESS_KEY_ID=… AWS_SECRET_ACCESS_KEY=…" },
+  },
+  "docs/guide/02-first-bucket.md": {
+    placeholders: { "--folder photos/": "--folder photos/ > key.txt", THE_SECRET: "$(sed -n 2p key.txt)" },
+    after: {
+      "echo miaow": "holds photos/cat.jpg miaow",
+      "export AWS": `${asAna}; holds photos/dog.jpg woof; exits 5 deposito user can gallery put docs/dog.jpg
+        deposito key remove gallery; deposito key add --id gallery --can read --folder photos/`,
+    },
+  },
+  "docs/guide/03-people.md": {
+    placeholders: { "deposito user can": "exits 5 deposito user can" },
+    before: { "deposito user add": `${asAna}; ${storedCat}` },
+    after: {
+      "deposito user add": `echo her password | deposito user set ana --password-file -
+        s3 200 photos/cat.jpg; s3 403 photos/new -T photos/cat.jpg`,
+      "deposito user set ana --write": "s3 200 photos/new -T photos/cat.jpg",
+      "deposito policy": `api 201 files/docs/new -T photos/cat.jpg; api 403 files/music/new -T photos/cat.jpg
+        deposito user add ben --read photos; deposito group set family --member ben
+        for member in ana ben; do deposito user can $member put docs/new; done`,
+      "deposito user set ana --admin": "api 201 files/music/new -T photos/cat.jpg",
+      "deposito user set ana --no-admin": "api 403 files/music/new -T photos/cat.jpg",
+    },
   },
   "docs/how-to/secrets.md": {
     before: { "aws sts": "export AWS_ACCESS_KEY_ID=… AWS_SECRET_ACCESS_KEY=… AWS_DEFAULT_REGION=us-east-1" },
   },
-  "docs/reference/server.md": {
-    startsServer: true,
-    after: { export: "curl -s http://127.0.0.1:9000/site" },
-  },
-  "docs/how-to/three-machines.md": {
-    startsServer: true,
-    placeholders: { "'http://10.0.0.{1...3}:9000/data'": peers, "10.0.0.1": "127.0.0.1" },
-    before: {
-      export: `export DEPOSITO_SERVER_DIR=; for each in 1 2; do launch $each server ${peers}; done`,
-      "deposito login": 'export DEPOSITO_CLIENT_SECRET="$DEPOSITO_ROOT_PASSWORD"',
-    },
-    after: { "deposito login": threeVoters },
-    cannotRun: { "tar -xzf": "it installs a release's archive, as root" },
-  },
   "docs/reference/upgrade.md": {
     placeholders: { "deposito-$pod": '"$(node_id /data)"' },
-    cannotRun: { "docker compose exec": "it needs Docker", "docker compose up": "it needs Docker" },
   },
 };

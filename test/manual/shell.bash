@@ -22,11 +22,11 @@ launch() {
   servers[machine]=$!
 }
 
-# start MACHINE ARGUMENT…: launches a server, and returns when it serves.
+# start MACHINE ARGUMENT…: launches a server, and returns when it serves. For TLS, set `scheme` to https.
 start() {
   launch "$@"
-  until curl -so /dev/null "http://127.0.0.1:$(port "$1" 1)/readyz" &&
-    curl -so /dev/null "http://127.0.0.1:$(port "$1" 0)/minio/health/live"; do
+  until curl -so /dev/null "${scheme:-http}://127.0.0.1:$(port "$1" 1)/readyz" &&
+    curl -so /dev/null "${scheme:-http}://127.0.0.1:$(port "$1" 0)/minio/health/live"; do
     kill -0 "${servers[$1]}" || return
     sleep 0.2
   done
