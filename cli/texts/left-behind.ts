@@ -8,6 +8,10 @@ export const englishLeftBehind = {
   advice: (command: string) => `To delete those for good: ${command}`,
   purgeCount: (folder: string, count: number) =>
     `this permanently deletes ${count} old ${count === 1 ? "version" : "versions"} in ${folder}`,
+  abortCount: (folder: string, count: number, size: string) =>
+    `this aborts ${count} unfinished ${count === 1 ? "upload" : "uploads"} (${size}) in ${folder}. A program that is still uploading may have to start again`,
+  aborted: (folder: string, count: number) => `unfinished uploads aborted in ${folder}: ${count}`,
+  newerUploads: (count: number) => `uploads that stay, because they began or got a part after the count: ${count}`,
   confirm: "Continue?",
   purged: (folder: string, count: number) => `old versions deleted in ${folder}: ${count}`,
 };
@@ -20,6 +24,10 @@ export const portugueseLeftBehind: typeof englishLeftBehind = {
   advice: (command) => `Para excluí-las de vez: ${command}`,
   purgeCount: (folder, count) =>
     `isto exclui permanentemente ${count} ${count === 1 ? "versão antiga" : "versões antigas"} em ${folder}`,
+  abortCount: (folder, count, size) =>
+    `isto cancela ${count} ${count === 1 ? "upload incompleto" : "uploads incompletos"} (${size}) em ${folder}. Um programa que ainda esteja enviando pode ter de recomeçar`,
+  aborted: (folder, count) => `uploads incompletos cancelados em ${folder}: ${count}`,
+  newerUploads: (count) => `uploads mantidos, porque começaram ou receberam uma parte após a contagem: ${count}`,
   confirm: "Continuar?",
   purged: (folder, count) => `versões antigas excluídas em ${folder}: ${count}`,
 };

@@ -289,12 +289,15 @@ export const pages: Readonly<Record<string, Page>> = {
     before: {
       "deposito rule set photos/ --versions": storedCat,
       "deposito du": "echo film | deposito put - --name photos/video.mp4; deposito rm photos/video.mp4",
+      "deposito purge photos/ --uploads": `curl -s 'http://127.0.0.1:9000/photos/film.mp4?uploads=' -X POST --aws-sigv4 aws:amz:us-east-1:s3 -H x-amz-content-sha256:UNSIGNED-PAYLOAD -u "admin:$DEPOSITO_ROOT_PASSWORD"
+        [[ $(deposito purge photos/ --uploads 2>&1 || true) == *"aborts 1 "* ]]`,
     },
     after: {
       "deposito rm": "holds photos/cat.jpg miaow",
       "deposito du": '[[ $(deposito du --all) == *" 5 B  Earlier versions"* ]]',
-      "deposito purge": '[[ $(deposito du --all) == *" 0 B  Earlier versions"* ]]; holds photos/cat.jpg miaow',
-      "deposito rule set photos/ --uploads": '[[ $(deposito rule ls) == *"30 d"*" 1 d"* ]]',
+      "deposito purge photos/ --force":
+        '[[ $(deposito du --all) == *" 0 B  Earlier versions"* ]]; holds photos/cat.jpg miaow',
+      "deposito purge photos/ --uploads": '[[ $(deposito purge photos/ --uploads) == *": 0" ]]',
     },
   },
   "docs/how-to/public-files.md": {

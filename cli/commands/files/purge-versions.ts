@@ -1,6 +1,7 @@
-/** `deposito purge`: permanently deletes the noncurrent versions in a folder, and keeps its files. */
+/** `deposito purge`: permanently deletes the noncurrent versions or the unfinished uploads in a folder, and keeps its files. */
 
 import type { Command } from "commander";
+import { sizeText } from "../../../client/display/sizes.ts";
 import type { FileVersion } from "../../../client/index.ts";
 import type { PartialMark } from "../../../client/wire.ts";
 import { clusterCommand } from "../../cluster-command.ts";
@@ -14,6 +15,7 @@ import { inParallel } from "../../transfer/in-parallel.ts";
 
 interface PurgeOptions extends CommonOptions {
   readonly leftBehind?: boolean;
+  readonly uploads?: boolean;
   readonly force?: boolean;
 }
 
@@ -22,14 +24,38 @@ export function addPurge(program: Command): void {
     program
       .command("purge")
       .argument("<folder>", "the folder, or / for all files", parseFolder)
-      .summary("delete a folder's trash and earlier versions")
+      .summary("delete earlier versions or unfinished uploads")
       .description(
         "Permanently deletes the trash and the earlier versions in a folder. Current files and locked versions stay.",
       )
       .option("--left-behind", "only the versions of files that were moved, renamed or deleted")
+      .option("--uploads", "abort the unfinished S3 uploads instead, including running ones; versions stay")
       .option("-f, --force", "skip the confirmation"),
-    { "--left-behind": "always", "--force": "always" },
-  ).run(purge);
+    { "--left-behind": "always", "--uploads": { conflicts: ["--left-behind"] }, "--force": "always" },
+  ).run((session, prefix: string, options: PurgeOptions) =>
+    (options.uploads ? abortUploads : purge)(session, prefix, options),
+  );
+}
+
+/** @throws {CommandError} `usage` if there is no terminal to ask on */
+async function isConfirmed(session: Session, effect: string): Promise<boolean> {
+  const { texts } = session.output;
+  if (!canPrompt(session)) throw new CommandError("usage", effect, texts.needsForceHint);
+  return await confirm(session, `${effect}. ${texts.users.leftBehind.confirm}`);
+}
+
+/** An upload that begins or gets a part after the count stays. */
+async function abortUploads(session: Session, prefix: string, { force }: PurgeOptions): Promise<void> {
+  const { output, signal } = session;
+  const texts = output.texts.users.leftBehind;
+  const { space } = session.client();
+  const folder = prefix || "/";
+  const plan = await space.plan({ kind: "uploads", prefix }, { signal });
+  const effect = texts.abortCount(folder, plan.count, sizeText(plan.bytes, output.texts.locale));
+  if (force !== true && plan.count > 0 && !(await isConfirmed(session, effect))) return;
+  const { count, bytes, newer } = plan.count > 0 ? await space.free(plan, { signal }) : plan;
+  output.result({ folder: prefix, uploads: count, bytes, newer }, texts.aborted(folder, count));
+  if (newer > 0) output.note(texts.newerUploads(newer));
 }
 
 async function purge(session: Session, prefix: string, { leftBehind, force }: PurgeOptions): Promise<void> {
@@ -42,11 +68,8 @@ async function purge(session: Session, prefix: string, { leftBehind, force }: Pu
   const onPartial = (mark: PartialMark) => session.reportPartial(prefix, mark, { deletes: true });
   for await (const { name, version } of versions.list({ prefix, leftBehind, signal, onPartial }))
     chosen.push({ name, version });
-  if (force !== true && chosen.length > 0) {
-    const effect = texts.purgeCount(folder, chosen.length);
-    if (!canPrompt(session)) throw new CommandError("usage", effect, output.texts.needsForceHint);
-    if (!(await confirm(session, `${effect}. ${texts.confirm}`))) return;
-  }
+  if (force !== true && chosen.length > 0 && !(await isConfirmed(session, texts.purgeCount(folder, chosen.length))))
+    return;
   let deleted = 0;
   await inParallel(chosen, new AdaptiveConcurrency(), ({ name, version }) =>
     session.attempt(name, async () => {
