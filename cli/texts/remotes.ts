@@ -39,6 +39,7 @@ export const englishRemotes = {
   nothingToChangeHint: "deposito remote set --help lists the settings",
   scrub: (requests: number, size: string) => `${requests} requests, ${size}`,
   backedUp: (name: string, time: string, size: string) => `${name}: backed up the metadata of ${time}, ${size}`,
+  waitHint: (name: string) => `To include the waiting files: deposito remote backup ${name} --wait`,
   backupNeedsKey: (key: string) => `a restore needs the encryption key ${key}: keep it as long as this backup`,
   checked: (files: number) => `${filesEn(files)} checked`,
   verified: (name: string, files: number, size: string, damaged: number) =>
@@ -144,6 +145,7 @@ export const portugueseRemotes: typeof englishRemotes = {
   nothingToChangeHint: "deposito remote set --help lista as configurações",
   scrub: (requests, size) => `${requests} requisições, ${size}`,
   backedUp: (name, time, size) => `${name}: backup dos metadados de ${time} gravado, ${size}`,
+  waitHint: (name) => `Para incluir os arquivos que aguardam: deposito remote backup ${name} --wait`,
   backupNeedsKey: (key) =>
     `uma restauração precisa da chave de criptografia ${key}: guarde-a enquanto guardar este backup`,
   checked: (files) => counted(files, "arquivo verificado", "arquivos verificados"),

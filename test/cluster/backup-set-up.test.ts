@@ -118,3 +118,17 @@ test("Backup set-up: only the same request gets the key again, put needs no stor
   await untilPlaces(client, "files/a 1/1, files/c 1/1, files/out/b 1/1");
   assert.deepEqual(await client.rules.list(), rules);
 });
+
+test("remote backup: it says what a restore brings back, and --wait includes a file that was just stored", async (t) => {
+  const { client, run, setUp } = await start(t);
+  await client.put("files/a", "a");
+  await run(setUp);
+  await client.put("files/b", "b");
+  // The upload may win the race against the command.
+  assert.match((await run(["remote", "backup", "offsite"])).stderr, /1 file waits.*offsite --wait|^Backed up until/s);
+  await client.put("files/c", "c");
+  const { stdout, stderr } = await run(["remote", "backup", "offsite", "--wait"]);
+  assert.match(stdout, /^offsite: backed up the metadata of .*\n$/);
+  assert.match(stderr, /^Backed up until \S+ \d\d:\d\d:\d\d\./m);
+  assert.equal(await places(client), "files/a 1/1+, files/b 1/1+, files/c 1/1+");
+});

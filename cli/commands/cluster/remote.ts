@@ -21,7 +21,7 @@ import { durationParser } from "../../options/duration.ts";
 import { canPrompt, confirm } from "../../output/confirm.ts";
 import { loadCaCertificates } from "../../profile/certificate-authority.ts";
 import type { CommonOptions, Session } from "../../session.ts";
-import { followBackup } from "./remote-backup.ts";
+import { addRemoteBackup, followBackup } from "./remote-backup.ts";
 import { readRegion, readRemoteCredentials } from "./remote-credentials.ts";
 import { addRemoteRemove } from "./remote-remove.ts";
 
@@ -115,18 +115,7 @@ export function addRemote(program: Command): void {
         "Reads every backup and replica on the remote, whatever the scrub's budget. Exits with 7 if any is damaged.",
       ),
   ).run(verify);
-  clusterCommand(
-    remote
-      .command("backup <name>")
-      .summary("back up the metadata to a remote now")
-      .description("Writes an encrypted backup of the metadata to the remote, and reads it back."),
-  ).run(async (session, name: string) => {
-    const { output, signal } = session;
-    const backup = await session.operator().remotes.backUp(name, { signal });
-    const size = sizeText(backup.bytes, output.texts.locale);
-    output.result(backup, output.texts.remotes.backedUp(backup.name, timeText(backup.at), size));
-    if (backup.encryptionKey !== undefined) output.note(output.texts.remotes.backupNeedsKey(backup.encryptionKey));
-  });
+  addRemoteBackup(remote);
   addRemotePrune(remote);
   addRemoteRemove(remote);
 }
