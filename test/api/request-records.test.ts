@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { DepositoClient } from "../../client/index.ts";
 import type { RequestRecordJson } from "../../client/requests-wire.ts";
 import { documentOf } from "../service/policy/statements.ts";
 import { recordingLogger } from "../support/recording-logger.ts";
@@ -10,7 +11,7 @@ import { adminToken, basicOf, startApi } from "./support/running-api.ts";
 
 const { logger, lines } = recordingLogger("warn");
 const limits = { failedAuthenticationsPerMinute: 10_000 };
-const { cluster, service, http, client } = await startApi({
+const { cluster, service, http, client, port } = await startApi({
   logger,
   limits,
   allowsUndocumented: true,
@@ -119,6 +120,21 @@ test("Records: the reason names the bucket, right, statement or quota, also wher
     s3.request("PUT", "/media/b", { as, body: "x".repeat(99) }),
     /507 \w+: the client may store 77 bytes/,
   );
+});
+
+test("Records: only the record says that a user is disabled or a key has expired", async () => {
+  const owner = new DepositoClient({ endpoints: [`http://127.0.0.1:${port}`], ...client });
+  const user = await newUser("former");
+  await owner.setUser("former", { disabled: true });
+  const { key, secret } = await service.addKey(cluster.grant, { label: undefined, can: "read", folder: "", endsAt: 1 });
+  for (const [as, reason] of [
+    [user, /: this user is disabled$/],
+    [{ clientId: key.keyId, secret }, /: this key expired at \d/],
+  ] as const)
+    for (const sent of [s3.request("GET", "/media/a", { as }), http.get("/v1/files/a").auth(as.clientId, as.secret)]) {
+      await assertRecord(sent, reason);
+      assert.doesNotMatch((await sent).text, /this user is disabled|expired at/);
+    }
 });
 
 test("Records: a limit gives its reason", async () => {

@@ -29,9 +29,19 @@ export interface RequestDescriber {
 export interface RequestRecorderOptions extends Pick<ApiOptions, "clock" | "self" | "requests"> {
   readonly protocol: RequestDescriber;
   /** Omitted while the node is starting, as is `httpMetrics`. */
-  readonly service?: Pick<Service, "clientOfId"> | undefined;
+  readonly service?: Pick<Service, "clientOfId" | "whyInactive"> | undefined;
   readonly httpMetrics?: HttpMetrics | undefined;
 }
+
+interface ClaimedKey {
+  readonly client: ClientId;
+  readonly key: string;
+  /** Replaces the reason that the sender was told. */
+  readonly reason: string | undefined;
+}
+
+/** The sender of an expired or disabled key gets the same response as for an unknown key. */
+const unknownKeyCodes: ReadonlySet<string> = new Set(["InvalidAccessKeyId", "InvalidClientTokenId", "unauthenticated"]);
 
 /** Probes, scrapes, the console's files, and the calls that watch requests. */
 const routineRoute = /^(?:\/(?:livez|readyz|stopz|metrics|console|v1\/requests\/)|s3 GET \/minio\/)/;
@@ -80,7 +90,7 @@ export class RequestRecorder {
 
     const sender = requester ?? claimed;
     const name = failure?.name ?? (accountRoute.test(route) ? undefined : filesOf(exchange)[0]?.name);
-    const reason = failure && reasonOf(failure, exchange, name !== undefined);
+    const reason = claimed?.reason ?? (failure && reasonOf(failure, exchange, name !== undefined));
     requests.add({
       at: isoTime(clock.wallMs()),
       requestId,
@@ -115,12 +125,14 @@ export class RequestRecorder {
   }
 
   /** The key that the request named, if it exists. An id that nobody has may be a secret in the wrong field. */
-  #claimedKey(exchange: Exchange): { readonly client: ClientId; readonly key: string } | undefined {
+  #claimedKey(exchange: Exchange): ClaimedKey | undefined {
     const key = exchange.response.locals.tokenParent ?? this.#options.protocol.claimedIdOf(exchange);
     if (key === undefined) return undefined;
     try {
       const client = this.#options.service?.clientOfId(key);
-      return client === undefined ? undefined : { client, key };
+      if (client === undefined) return undefined;
+      const isToldUnknown = unknownKeyCodes.has(exchange.response.locals.failure?.code ?? "");
+      return { client, key, reason: isToldUnknown ? this.#options.service?.whyInactive(key) : undefined };
     } catch (error) {
       asExpectedError(error); // an unreadable catalog costs the record only its caller
       return undefined;

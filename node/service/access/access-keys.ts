@@ -39,7 +39,7 @@ import { forbidden, requireFullAccess } from "../request/permissions.ts";
 import { proposeAs } from "../request/propose.ts";
 import { proposeSetting, type SettingContext } from "../request/propose-once.ts";
 import type { RequestContext } from "../types.ts";
-import { clientOfId, newSecret, type RegisterClientContext } from "./authentication.ts";
+import { clientOfId, newSecret, type RegisterClientContext, whyInactive } from "./authentication.ts";
 import { clientNotFound } from "./client-admin.ts";
 import { KeyUseRecorder } from "./key-use-recorder.ts";
 import {
@@ -133,6 +133,8 @@ export function keyOperations(options: Options) {
     isKnownId: (id: string) => clientOfId(options, id) !== undefined,
     /** The client to which a known id belongs. */
     clientOfId: (id: string) => clientOfId(options, id),
+    /** Why a known id cannot sign in with any secret. For administrators only: the sender has proven nothing. */
+    whyInactive: (id: string) => whyInactive(options, id),
     /** The client that has the root key, according to the local catalog. */
     rootClientId: (): ClientId | undefined => readRootKey(options.replication.catalog)?.clientId,
     /** Records that a request was admitted, to update `usedAt`. */

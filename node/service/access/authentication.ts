@@ -14,6 +14,7 @@ import { readBucketsWithPolicy } from "../../catalog/folders/bucket-policies.ts"
 import { isRecentCommand } from "../../catalog/journal/recent-commands.ts";
 import type { ClientRecord } from "../../catalog/model/types.ts";
 import { readKeyByPublicId } from "../../catalog/tables/access-keys.ts";
+import { readRights } from "../../catalog/tables/key-rights.ts";
 import { readClient, readLevel } from "../../catalog/tables/read-rows.ts";
 import type { ServiceOptions } from "../options.ts";
 import { type Credentials, Grant, hashSecret, type Proof, readSecretRow, type SecretRow } from "../request/grant.ts";
@@ -169,6 +170,22 @@ export function clientOfId(
     if (hasCode(error, "no-quorum")) return undefined;
     throw error;
   }
+}
+
+/** Implements `Service.whyInactive`, with the conditions of `readSecretRow`. */
+export function whyInactive(
+  { replication: { catalog }, clock }: Pick<ServiceOptions, "replication" | "clock">,
+  id: string,
+): string | undefined {
+  const key = readKeyByPublicId(catalog, id);
+  const clientId = key?.clientId ?? parseClientId(id);
+  if (clientId !== undefined && readClient(catalog, clientId)?.isDisabled) return "the client is disabled";
+  if (key === undefined) return undefined;
+  const subject = key.isUser ? "this user" : "this key";
+  if (key.isDisabled) return `${subject} is disabled`;
+  if (key.endsAt !== undefined && key.endsAt <= clock.wallMs())
+    return `${subject} expired at ${new Date(key.endsAt).toISOString()}`;
+  return readRights(catalog, key) === undefined ? "the owner of this key is disabled or removed" : undefined;
 }
 
 /** Gives the client a new secret. The old one is invalid once this returns. `grant` is omitted for operators. */
