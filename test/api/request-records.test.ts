@@ -101,7 +101,7 @@ test("Records: the reason names the bucket, right, statement or quota, also wher
   await assertRecord(s3.request("HEAD", `/media/pay/${"a".repeat(900)}`, { as }), /Denied: .{0,590}\(NoPay\).* web/);
   await assertRecord(http.get("/v1/files/media/pay/a").set(as.basic), /\(NoPay\).* web/);
   for (const hidden of [http.get("/v1/files/other/a"), http.delete("/v1/files/other/a")]) {
-    await assertRecord(hidden.set(as.basic), /404 file-not-found: this key may not/);
+    await assertRecord(hidden.set(as.basic), /404 file-not-found: this user may not .*ask an administrator/);
     assert.doesNotMatch((await hidden).text, /may not/);
   }
   await s3.request("PUT", "/site");

@@ -154,7 +154,7 @@ export function bucketOperations(options: FolderOptions, barrier: SharedBarrier)
     /** A dry run of `set`: counts the uploads that would be aborted now. @throws {DepositoError} `forbidden` */
     async plan(grant: Grant, bucket: string, change: BucketChange): Promise<{ readonly uploads: number }> {
       requireBucketOptions(grant, bucket, change);
-      if (!grant.may("list", bucket)) throw missingRight("list", bucket);
+      if (!grant.may("list", bucket)) throw missingRight(grant, "list", bucket);
       const nowMs = options.clock.wallMs();
       let uploads = 0;
       for await (const upload of uploadsTo(catalog, grant.clientId, bucket))

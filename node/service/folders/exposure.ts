@@ -70,7 +70,7 @@ export async function exposuresOf(
   prefix: string,
   isAborted: () => boolean = () => false,
 ): Promise<readonly Exposure[]> {
-  if (!grant.covers(prefix) || grant.isWhollyDenied(prefix)) throw missingRight("list", prefix);
+  if (!grant.covers(prefix) || grant.isWhollyDenied(prefix)) throw missingRight(grant, "list", prefix);
   const { catalog } = options.replication;
   const { clientId } = grant;
   const bucket = bucketOf(prefix);

@@ -81,7 +81,7 @@ export function publicationOperations(options: FolderOptions, barrier: SharedBar
   };
   return {
     async list(grant) {
-      if (grant.folders.length === 0) throw missingRight("list", "any folder");
+      if (grant.folders.length === 0) throw missingRight(grant, "list", "any folder");
       const all = (await allFolders(catalog, grant.clientId)).flatMap((folder) => publicationOf(folder) ?? []);
       return await filterPaced(
         grant.pacer,

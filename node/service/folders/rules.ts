@@ -125,7 +125,7 @@ export function ruleOperations(options: FolderOptions) {
       const { clientId } = grant;
       const kept = await checkChange(options, grant, folder, change, { acceptsEarlierExpiry: true });
       // The plan counts the files and their bytes.
-      if (!grant.may("list", folder)) throw missingRight("list", folder);
+      if (!grant.may("list", folder)) throw missingRight(grant, "list", folder);
       const expiresEarlier = await checkChange(options, grant, folder, change, {}).then(
         () => false,
         (error: unknown) => hasCode(error, "precondition-failed") || Promise.reject(error),
@@ -251,7 +251,7 @@ async function checkChange(
   const retention = readFolder(catalog, grant.clientId, folder)?.rules?.retention ?? null;
   const changesRetention = change.retention !== undefined && !isDeepStrictEqual(change.retention, retention);
   if (changesRetention && !grant.may("lock", folder, { action: "s3:PutBucketObjectLockConfiguration", isPrefix: true }))
-    throw missingRight("lock", folder);
+    throw missingRight(grant, "lock", folder);
   const members = options.replication.members();
   const bucket = bucketOf(folder);
   const enclosing = [...new Set(["", bucket])].flatMap((each) => bucketRules(options, grant, each));
@@ -436,7 +436,7 @@ async function planReplacement(
 ): Promise<ChangePlan> {
   const { clientId } = grant;
   requireConfigure(grant, bucket, rulesAction);
-  if (!grant.may("list", bucket)) throw missingRight("list", bucket);
+  if (!grant.may("list", bucket)) throw missingRight(grant, "list", bucket);
   const { kept } = await buildRulesCommand(options, grant, bucket, change, requestOfReplacement(context));
   const rules = await allRules(options, grant);
   const before = { rules, kept: readKeptPeriods(options.replication.catalog, clientId) };

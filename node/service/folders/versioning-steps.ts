@@ -66,7 +66,7 @@ export async function planVersioning(
   { isAborted }: Pick<SettingContext, "isAborted">,
 ): Promise<RulesPlan & { readonly history: HistoryLimits }> {
   const { bucket: folder } = request;
-  if (!grant.may("list", folder)) throw missingRight("list", folder);
+  if (!grant.may("list", folder)) throw missingRight(grant, "list", folder);
   const { before, after } = rehearse(options, grant, request);
   const plan = await planRules(options, { clientId: grant.clientId, folder, before, after, isAborted });
   return { ...plan, history: historyLimitsOf(rulesFor(after.rules, folder)) };

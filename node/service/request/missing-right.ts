@@ -10,7 +10,7 @@ import type { Grant } from "./grant.ts";
 const verbs: Readonly<Record<Action, string>> = {
   list: "list",
   get: "read",
-  add: "deposit",
+  add: "upload",
   put: "change",
   delete: "delete",
   lock: "change the lock of",
@@ -18,10 +18,19 @@ const verbs: Readonly<Record<Action, string>> = {
   configure: "configure",
 };
 
+function mayNot({ key }: Pick<Grant, "key">, action: Action, name: string): string {
+  return `this ${key?.isUser ? "user" : "key"} may not ${verbs[action]} ${name || "all files"}`;
+}
+
 /** `name` may also be a prefix. */
-export function missingRight(action: Action, name: string, inPolicy?: string): DepositoError {
-  const advice = `ask the owner for the right "${action}" there${inPolicy === undefined ? "" : `, or for ${inPolicy}`}`;
-  return new DepositoError("forbidden", `this key may not ${verbs[action]} ${name || "all files"}: ${advice}`);
+export function missingRight(
+  grant: Pick<Grant, "key">,
+  action: Action,
+  name: string,
+  inPolicy?: string,
+): DepositoError {
+  const advice = `ask an administrator for the right "${action}" there${inPolicy === undefined ? "" : `, or for ${inPolicy}`}`;
+  return new DepositoError("forbidden", `${mayNot(grant, action, name)}: ${advice}`);
 }
 
 export function forbiddenAction(action: S3Action, name: string, { statement }: Decision): DepositoError {
@@ -33,17 +42,10 @@ export function forbiddenAction(action: S3Action, name: string, { statement }: D
  * Builds a refusal that names the `Deny` that applies, or else the missing right and, for a key with policies, its S3
  * actions.
  */
-export function lackOf(
-  { access, hasDocuments }: Grant,
-  action: Action,
-  name: string,
-  details?: Details,
-): DepositoError {
+export function lackOf(grant: Grant, action: Action, name: string, details?: Details): DepositoError {
+  const { access, hasDocuments } = grant;
   const { statement } = access.decide(action, name, details);
   if (statement?.effect === "Deny")
-    return new DepositoError(
-      "forbidden",
-      `this key may not ${verbs[action]} ${name || "all files"}: ${statement.source} denies it`,
-    );
-  return missingRight(action, name, hasDocuments ? access.actionsFor(action, details).join(" and ") : undefined);
+    return new DepositoError("forbidden", `${mayNot(grant, action, name)}: ${statement.source} denies it`);
+  return missingRight(grant, action, name, hasDocuments ? access.actionsFor(action, details).join(" and ") : undefined);
 }

@@ -124,7 +124,7 @@ export function requireAttributes(
   if (retention !== undefined) requireLock("s3:PutObjectRetention");
   if (isHeld !== undefined) requireLock("s3:PutObjectLegalHold");
   if (isPublic === true && !inheritsAcl && !isHidden(name) && !grant.may("configure", name, { attributes }))
-    throw missingRight("configure", name);
+    throw missingRight(grant, "configure", name);
 }
 
 /**
@@ -157,7 +157,7 @@ function maySee(grant: Grant, name: FileName): boolean {
  * @throws {DepositoError} `forbidden`
  */
 export function requireMaySee(grant: Grant, name: FileName): void {
-  if (!maySee(grant, name)) throw missingRight("get", name);
+  if (!maySee(grant, name)) throw missingRight(grant, "get", name);
 }
 
 /** @throws as `requireMaySee` */

@@ -144,7 +144,7 @@ function scopeOf(
 ): (Pick<VersionsRequest, "of"> & Pick<HistorySource, "catalog">) | undefined {
   if ("name" in of) {
     if (grant.may("list", of.name, { isPrefix: false })) return { of, catalog };
-    throw missingRight("list", of.name);
+    throw missingRight(grant, "list", of.name);
   }
   const scope = scanScope(catalog, grant, of.prefix);
   return scope && { of: { prefix: scope.prefix }, catalog: scope.catalog };

@@ -45,7 +45,7 @@ export function s3VersionOperations(options: RetrieveOptions & VersionOptions) {
      * @throws {DepositoError} as `requireLookup`, which explains `purpose`
      */
     async find(grant: Grant, name: FileName, id: VersionId, purpose?: Action): Promise<S3Entry | undefined> {
-      if (grant.anonymous !== undefined && purpose === "delete") throw missingRight("delete", name);
+      if (grant.anonymous !== undefined && purpose === "delete") throw missingRight(grant, "delete", name);
       requireVersionAccess(grant, name, purpose, {
         isVersion: true,
         isCurrent: purpose === undefined && isCurrent(grant, name, id),
