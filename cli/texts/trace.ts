@@ -2,6 +2,7 @@
 
 export const englishTrace = {
   none: "No recent failure matches. To see requests as they end: deposito trace --follow",
+  callerHint: "--caller takes a user's name or a key's id, not its label: deposito key ls shows the ids",
   following: "Showing requests as they end. Press Ctrl-C to stop.",
   origin: (caller: string | null, address: string, node: string, requestId: string) =>
     `${caller ?? "unknown caller"} from ${address}, node ${node}, request ${requestId}`,
@@ -14,6 +15,7 @@ export const englishTrace = {
 
 export const portugueseTrace: typeof englishTrace = {
   none: "Nenhuma falha recente corresponde. Para ver as requisições ao terminarem: deposito trace --follow",
+  callerHint: "--caller recebe o nome de um usuário ou o id de uma chave, não o rótulo: deposito key ls mostra os ids",
   following: "Mostrando as requisições ao terminarem. Pressione Ctrl-C para parar.",
   origin: (caller, address, node, requestId) =>
     `${caller ?? "autor desconhecido"} de ${address}, nó ${node}, requisição ${requestId}`,

@@ -55,7 +55,7 @@ export const englishUsers = {
   can: {
     answers: { allowed: "allowed", refused: "refused", depends: "depends" },
     reasons: englishReasons,
-    listHint: "deposito user ls shows the users, and deposito key ls the keys",
+    listHint: "deposito user ls shows the users. For a key, give its id, not its label: deposito key ls shows both",
     forbiddenHint: "ask about your own name, or log in with an administrator's key",
   },
   group: (name: string) => `group ${name}`,
@@ -114,7 +114,8 @@ export const portugueseUsers: typeof englishUsers = {
   can: {
     answers: { allowed: "permitido", refused: "recusado", depends: "depende" },
     reasons: portugueseReasons,
-    listHint: "deposito user ls mostra os usuários, e deposito key ls as chaves",
+    listHint:
+      "deposito user ls mostra os usuários. Para uma chave, informe o id, não o rótulo: deposito key ls mostra ambos",
     forbiddenHint: "pergunte sobre o seu próprio nome, ou faça login com uma chave de administrador",
   },
   group: (name) => `grupo ${name}`,

@@ -33,7 +33,7 @@ export function addTrace(program: Command): void {
       .option("-f, --follow", "show requests as they end, the successful ones too, until Ctrl-C")
       .option("--errors", "only failed requests (the default without --follow)")
       .option("--bucket <name>", "only requests for this bucket", (name) => name.replace(/(?<=.)\/$/, ""))
-      .option("--caller <name>", "only requests of this user or key")
+      .option("--caller <name>", "only requests of this user, or of the key with this id")
       .option("--request-id <id>", "only the request with this id")
       .option("--min-duration <time>", "only requests that took at least this long, such as 500ms", parseDuration),
     {
@@ -71,6 +71,7 @@ async function listFailures(session: Session, filter: RequestFilter): Promise<vo
   for (const node of silentNodes) warnOfSilence(node, output);
   if (silentNodes.length > 0) session.setExitReason("unavailable");
   else if (failures.length === 0) output.note(trace.none);
+  if (failures.length === 0 && filter.caller !== undefined) output.note(trace.callerHint);
 }
 
 async function follow(session: Session, filter: RequestFilter): Promise<void> {
@@ -83,6 +84,7 @@ async function follow(session: Session, filter: RequestFilter): Promise<void> {
       const page: LiveRequestsJson = await session.clusterView().liveRequests(query, { signal });
       const { requests, missed, silentNodes } = page;
       if (previous === undefined) output.note(trace.following);
+      if (previous === undefined && filter.caller !== undefined) output.note(trace.callerHint);
       if (missed > 0) output.warning({ warning: "missedRequests", count: missed }, trace.missed(missed));
       for (const node of silentNodes) if (!previous?.silentNodes.includes(node)) warnOfSilence(node, output);
       for (const request of requests) output.result(request, linesOf(request, output));

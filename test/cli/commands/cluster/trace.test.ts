@@ -74,3 +74,9 @@ test("Command line: trace --follow continues at its cursor, reports each gap onc
   assert.match(stdout, /403 {2}PutObject/);
   assert.match(`${code} ${stderr}`, /^4 Showing.*\n.*node n2 are missing.*\n.*not shown: 7\nerror: .*\nhint: log in/);
 });
+
+test("Command line: trace says that --caller takes no label while nothing matches", async () => {
+  const nothing = { failures: [], requests: [], missed: 0, cursor: "a", silentNodes: [] };
+  for (const flags of ["--caller gallery", "--caller gallery --follow"])
+    assert.match((await trace(flags, nothing)).stderr, /id, not its label: deposito key ls/);
+});
