@@ -7,6 +7,7 @@ import { randomBytes } from "node:crypto";
 import { existsSync } from "node:fs";
 import { createServer } from "node:net";
 import { join, resolve } from "node:path";
+import { counted } from "../../client/display/counted.ts";
 import { encodeSecret } from "../../node/base/encode-secret.ts";
 import { DepositoError } from "../../node/base/errors.ts";
 import { loadConfig, type NodeConfig } from "../../node/config/config.ts";
@@ -164,7 +165,7 @@ function requireSameLayout(dataDir: string, file: ClusterFile, { nodes, basePort
   const firstPort = file.nodes[0]?.api.port;
   if ((nodes ?? file.nodes.length) === file.nodes.length && (basePort ?? firstPort) === firstPort) return;
   throw new Error(
-    `${dataDir} holds a cluster of ${file.nodes.length} nodes with base port ${firstPort}.\n` +
+    `${dataDir} holds a cluster of ${counted(file.nodes.length, "node")} with base port ${firstPort}.\n` +
       "Start it without --nodes and --base-port, or choose another folder with --data.",
   );
 }

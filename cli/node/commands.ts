@@ -4,6 +4,7 @@
  */
 
 import { existsSync } from "node:fs";
+import { counted } from "../../client/display/counted.ts";
 import { importer } from "../../node/importer.ts";
 import { exitCodes } from "../../node/process/exit-codes.ts";
 import type { LendFlags, ServerFlags } from "../../node/server/flags.ts";
@@ -124,7 +125,7 @@ function describeAccess({ header, access }: Pick<node.Restored, "header" | "acce
 
 function describeBackup({ clusterName, applied, changes, totals, madeAt }: node.Restored["header"]): string {
   const position = `up to term ${applied.term}, entry ${applied.index}`;
-  return `cluster ${clusterName} ${position}; ${totals.files} files, made ${madeAt}; ${changes === undefined ? "changes are not counted" : `${changes} changes`}`;
+  return `cluster ${clusterName} ${position}; ${counted(totals.files, "file")}, made ${madeAt}; ${changes === undefined ? "changes are not counted" : counted(changes, "change")}`;
 }
 
 /** An indented line continues the note before it. */

@@ -3,6 +3,7 @@
  * translation implements. The `--help` texts are declared with each command instead.
  */
 
+import { counted } from "../../client/display/counted.ts";
 import type { TextLanguage } from "../../client/display/problems/types.ts";
 import { stateLabels } from "../../client/display/state-labels.ts";
 import { englishBuckets } from "./buckets.ts";
@@ -68,7 +69,7 @@ export const english = {
   syncSummary: (copied: number, same: number) =>
     `${copied === 1 ? "1 file" : `${copied} files`} copied, ${same} unchanged`,
   syncPlanSummary: (copied: number, removed: number, same: number) =>
-    `would copy ${copied} and remove ${removed} files; ${same} unchanged`,
+    `would copy ${copied} and remove ${counted(removed, "file")}; ${same} unchanged`,
   syncCounts: {
     removed: (count: number) => `${count} removed`,
     recounted: (count: number) => `${count} with a changed replica count`,
@@ -208,8 +209,9 @@ export const english = {
     `changing the replica count of ${files === 1 ? "1 file" : `${files} files`}: ${copied} to copy, ${freed} to free`,
   plainFiles: englishPlainFiles,
   wouldKeepCount: (files: number) =>
-    `${files} files would keep their replica count, because it was set explicitly or predates rules`,
-  wouldAffectNone: (files: number) => `none of the ${files} files would change now`,
+    `${counted(files, "file would keep its", "files would keep their")} replica count, because it was set explicitly or predates rules`,
+  wouldAffectNone: (files: number) =>
+    files === 1 ? "the only file would not change now" : `none of the ${files} files would change now`,
   wouldDeleteVersions: (count: number, size: string) =>
     `would permanently delete ${count === 1 ? "1 version" : `${count} versions`}, ${size}`,
   wouldShortenVersions: (count: number) =>

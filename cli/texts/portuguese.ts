@@ -1,5 +1,6 @@
 /** The Brazilian Portuguese translation of the command line's messages in `english.ts`. */
 
+import { counted } from "../../client/display/counted.ts";
 import { stateLabels } from "../../client/display/state-labels.ts";
 import { portugueseBuckets } from "./buckets.ts";
 import { portugueseEncryptionKeys } from "./encryption-keys.ts";
@@ -68,7 +69,8 @@ export const portuguese: Texts = {
   would: { copy: "copiaria", recount: "mudaria as réplicas", remove: "removeria" },
   syncSummary: (copied, same) =>
     `${copied === 1 ? "1 arquivo copiado" : `${copied} arquivos copiados`}, ${same} sem mudança`,
-  syncPlanSummary: (copied, removed, same) => `copiaria ${copied} e removeria ${removed} arquivos; ${same} sem mudança`,
+  syncPlanSummary: (copied, removed, same) =>
+    `copiaria ${copied} e removeria ${counted(removed, "arquivo")}; ${same} sem mudança`,
   syncCounts: {
     removed: (count) => `${count} ${count === 1 ? "removido" : "removidos"}`,
     recounted: (count) => `${count} com número de réplicas alterado`,
@@ -210,8 +212,9 @@ export const portuguese: Texts = {
     `alterando o número de réplicas de ${files === 1 ? "1 arquivo" : `${files} arquivos`}: ${copied} a copiar, ${freed} a liberar`,
   plainFiles: portuguesePlainFiles,
   wouldKeepCount: (files) =>
-    `${files} arquivos manteriam o número de réplicas, que foi definido explicitamente ou é anterior às regras`,
-  wouldAffectNone: (files) => `nenhum dos ${files} arquivos seria alterado agora`,
+    `${counted(files, "arquivo manteria", "arquivos manteriam")} o número de réplicas, que foi definido explicitamente ou é anterior às regras`,
+  wouldAffectNone: (files) =>
+    files === 1 ? "o único arquivo não seria alterado agora" : `nenhum dos ${files} arquivos seria alterado agora`,
   wouldDeleteVersions: (count, size) =>
     `excluiria permanentemente ${count === 1 ? "1 versão" : `${count} versões`}, ${size}`,
   wouldShortenVersions: (count) =>

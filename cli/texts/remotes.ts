@@ -1,6 +1,7 @@
 /** The texts of `deposito remote`, and those of `deposito rule` about remotes, in both languages. */
 
-const counted = (count: number, one: string, many: string) => `${count} ${count === 1 ? one : many}`;
+import { counted } from "../../client/display/counted.ts";
+
 const filesEn = (count: number) => counted(count, "file", "files");
 const filesPt = (count: number) => counted(count, "arquivo", "arquivos");
 const versionsEn = (count: number) => counted(count, "file or version", "files and versions");

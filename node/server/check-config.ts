@@ -5,6 +5,7 @@
 
 import { existsSync, statSync } from "node:fs";
 import { dirname } from "node:path";
+import { counted } from "../../client/display/counted.ts";
 import { durationText } from "../../client/display/format.ts";
 import { shellQuote } from "../../client/display/shell-quote.ts";
 import { sizeText } from "../../client/display/sizes.ts";
@@ -117,7 +118,7 @@ function describeCluster({
     nodes.some(({ role }) => role === "auto")
       ? `cluster ${cluster}: chooses its voters, and serves while a majority of them are running`
       : `cluster ${cluster}: serves while ${majority} of ${idsOf(voters)} are running`,
-    `new files: ${defaultReplicas} replicas, up to ${sizeText(limits.maxFileBytes, "en")}`,
+    `new files: ${counted(defaultReplicas, "replica")}, up to ${sizeText(limits.maxFileBytes, "en")}`,
     `new clients: ${keepVersionsDays === 0 ? "replaced and deleted files are not kept" : `can restore replaced and deleted files for ${keepVersionsDays} days`}`,
     `registration: ${registration === "open" ? "anyone who reaches a node" : "operators only"}`,
     `a full disk: accepts no new data below ${sizeText(limits.minFreeBytes, "en")} of free space`,

@@ -115,7 +115,7 @@ test("Salvage: a damaged row costs one file, which is named and can be written o
   await assert.rejects(salvage(server), { code: "data-directory-in-use" });
   await server.stop();
   await assert.rejects(salvage(server), /needs no salvage/);
-  assert.match(await salvage(server, { blobsTo: server.folder }), /has the 1 blobs/);
+  assert.match(await salvage(server, { blobsTo: server.folder }), /has the 1 blob /);
   assert.equal(readFileSync(join(server.folder, blobId), "utf8"), name);
 });
 
@@ -200,7 +200,7 @@ test("Salvage: a key whose revocation both the log and the catalog have lost sta
   await server.stop();
   await server.start();
 
-  assert.match(report, /lost: \d+ log entries.*may have returned.*access is closed/s);
+  assert.match(report, /lost: \d+ log entr(?:y|ies).*may have returned.*access is closed/s);
   assert.deepEqual(await accessOf(server), [false, false]);
   assert.deepEqual(await unreadable(server), []);
   const user = { id: "reader", secret: "the reader's password" };

@@ -20,7 +20,7 @@ test("Server recovery: the commands back up a running server and restore it, by 
   await server.s3("PUT", "/files/a", { body: "bytes" });
   await server.client().addKey({ can: "read" });
   const file = join(temporaryFolder(t), "backup");
-  assert.match((await runDeposito(["backup", server.directory, "--out", file], {})).stdout, /1 files/);
+  assert.match((await runDeposito(["backup", server.directory, "--out", file], {})).stdout, /; 1 file,/);
   await server.s3("PUT", "/later");
   const request = { directory: server.directory, from: file, others: [], secrets: {}, logger: silentLogger };
   await assert.rejects(restoreServer({ ...request, replace: true }), { code: "data-directory-in-use" });

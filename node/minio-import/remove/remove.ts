@@ -73,7 +73,7 @@ export async function removeMinio(settings: ServerSettings, options: RemoveOptio
       if (++count % filesPerProgressLine === 0) print([`Deleting MinIO's files: ${count.toLocaleString("en")}`]);
     },
   });
-  print([`Deleted ${count.toLocaleString("en")} files of MinIO.`]);
+  print([`Deleted ${count.toLocaleString("en")} ${count === 1 ? "file" : "files"} of MinIO.`]);
   // A stale disk may have a deleted bucket, and one that has lost its format was not read at all.
   const leftOver: string[] = [];
   for (const directory of directories) if (await hasBareBuckets(directory)) leftOver.push(directory);

@@ -4,6 +4,7 @@
  */
 
 import { basename } from "node:path";
+import { counted } from "../../../client/display/counted.ts";
 import type { ReadRows } from "../../backup/read.ts";
 import type { BackupSurvey } from "../../backup/survey.ts";
 import { DepositoError } from "../../base/errors.ts";
@@ -45,8 +46,8 @@ function describe({ self }: LockedNode, { expected, absent, elsewhere }: Counts,
   const condition = `They come back only if ${sources} has them`;
   const finding =
     sources === ""
-      ? `this disk cannot bring back ${absent} of the backup's ${expected} files and versions: their data was not found in ${self.dataDir}`
-      : `${self.dataDir} lacks the data of ${absent} of the ${expected} files and versions that the backup has on ${self.id}. ${condition}`;
+      ? `this disk cannot bring back ${absent} of the backup's ${counted(expected, "file or version", "files and versions")}: their data was not found in ${self.dataDir}`
+      : `${self.dataDir} lacks the data of ${absent} of the ${counted(expected, "file or version", "files and versions")} that the backup has on ${self.id}. ${condition}`;
   return [
     absent > 0 &&
       `${finding}. Deleting or encrypting a file removes its earlier data from all nodes, so use a newer backup if there is one`,

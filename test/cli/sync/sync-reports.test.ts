@@ -26,7 +26,7 @@ test("Sync: a dry run lists what the real run copies, counts it, and changes not
   assert.match(up.stderr, /^would copy 2 and remove 0 files; 2 unchanged$/m);
   const down = await sync("x/", "./here", "-n", "-c", "--delete");
   assert.deepEqual(down.lines, ["would copy  here/changed", "would remove  here/new"]);
-  assert.match(down.stderr, /^would copy 1 and remove 1 files; 2 unchanged$/m);
+  assert.match(down.stderr, /^would copy 1 and remove 1 file; 2 unchanged$/m);
   assert.deepEqual(await Array.fromAsync(client.list()), records);
   assert.deepEqual([existsSync(join(here, leftover)), statSync(join(here, "touched")).mtimeMs], [true, 1000]);
 });

@@ -5,6 +5,7 @@
  */
 
 import { randomBytes, randomUUID } from "node:crypto";
+import { counted } from "../../../../client/display/counted.ts";
 import {
   type ClientId,
   type ClusterId,
@@ -70,9 +71,10 @@ export async function mendCatalog(source: Source, remains: CatalogRemains, log: 
   const isAccessDoubtful = hasGaps && (await reportGaps(source, remains));
   const catalog = hasGaps ? await rebuilt(remains.catalog) : remains.catalog;
   const tail = log.last - readMeta(catalog).applied.index;
-  if (hasGaps && tail > 0) report(`doubtful: the last ${tail} log entries, as far as they depend on lost rows`);
+  if (hasGaps && tail > 0)
+    report(`doubtful: the last ${counted(tail, "log entry", "log entries")}, as far as they depend on lost rows`);
   const lostEntries = await replay(catalog, log);
-  if (lostEntries > 0) report(`lost: ${lostEntries} log entries`);
+  if (lostEntries > 0) report(`lost: ${counted(lostEntries, "log entry", "log entries")}`);
   // A truncated log looks whole. Only a current hard state says where the log ended.
   const mayLackChanges = lostEntries > 0 || remains.applied === undefined || !source.isStateCurrent;
   if (mayLackChanges) report("doubtful: recent changes may be undone, so deleted or replaced files may have returned");

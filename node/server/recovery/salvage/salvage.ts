@@ -3,6 +3,7 @@
 import { appendFileSync } from "node:fs";
 import { copyFile, link, mkdir, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
+import { counted } from "../../../../client/display/counted.ts";
 import { writeBackup } from "../../../backup/write.ts";
 import { isDoubtful, type Remains } from "../../../catalog/salvage/remains.ts";
 import { membersKey } from "../../../catalog/tables/keys.ts";
@@ -83,7 +84,7 @@ async function salvageLocked(options: SalvageOptions, layout: Layout, scratch: S
   await supplyIdentity(source, remains, { id: self.id, clusterName, lastIndex: log.last });
   if (out === undefined && !canStart) await refuseWithPeers(options, remains);
   const catalog = await mendCatalog(source, remains, log);
-  report(`${currentFileTotals(readMeta(catalog).totals).files} files can be salvaged`);
+  report(`${counted(currentFileTotals(readMeta(catalog).totals).files, "file")} can be salvaged`);
   if (options.dryRun === true) return undefined;
   if (blobsTo !== undefined)
     await writeUnnamedBlobs({ ...options, boots: state?.boots ?? 0 }, catalog, blobsTo, report);

@@ -2,6 +2,7 @@
 
 import { mkdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { counted } from "../../../../client/display/counted.ts";
 import { DepositoError } from "../../../base/errors.ts";
 import type { CatalogView } from "../../../catalog/model/types.ts";
 import { readBlob } from "../../../catalog/tables/read-rows.ts";
@@ -35,5 +36,5 @@ export async function writeUnnamedBlobs(
   } finally {
     await store.close();
   }
-  report(`${folder} has the ${count} blobs that no file names. Those of encrypted files stay encrypted`);
+  report(`${folder} has the ${counted(count, "blob")} that no file names. Those of encrypted files stay encrypted`);
 }
