@@ -1,6 +1,6 @@
 /** `deposito share`: prints a presigned S3 URL that lets anyone download one file until it expires, or ends such links. */
 
-import type { Command } from "commander";
+import { type Command, Option } from "commander";
 import { durationText } from "../../../client/display/format.ts";
 import { shellQuote } from "../../../client/display/shell-quote.ts";
 import { exitCodes } from "../../../node/process/exit-codes.ts";
@@ -30,11 +30,10 @@ export function addShare(program: Command): void {
       .description(
         "Prints a presigned URL that lets anyone download the file until the link expires. Requires a node with S3 enabled.",
       )
-      .option(
-        "--expires <time>",
-        "how long the link is valid, such as 30m or 12h; at most 7d",
-        durationParser(maxDays),
-        86_400,
+      .addOption(
+        new Option("--expires <time>", "how long the link is valid, such as 30m or 12h; at most 7d")
+          .argParser(durationParser(maxDays))
+          .default(86_400, "1d"),
       )
       .option("--end-all", "end all links that you have made, without changing your password or secret"),
     { "--expires": "always", "--end-all": { conflicts: ["--expires"], only: withoutName } },

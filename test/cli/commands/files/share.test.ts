@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DepositoClient } from "../../../../client/index.ts";
 import { startApi } from "../../../api/support/running-api.ts";
+import { runCommand } from "../../../support/run-deposito.ts";
 import { startCliUser } from "../../support/cli-user.ts";
 
 test("Command line: if no node has S3 enabled, share fails with a hint for the operator", async () => {
@@ -28,4 +29,8 @@ test("Command line: a link uses the configured S3 URL, such as that of a proxy",
   const client = new DepositoClient({ endpoints: [`http://127.0.0.1:${port}`], ...owner });
   await client.put("a.txt", "a");
   assert.match(await client.share("a.txt", { seconds: 60 }), /^https:\/\/s3\.example\.org\/all-files\/a\.txt\?/);
+});
+
+test("Command line: share --help gives the default with its unit", async () => {
+  assert.match((await runCommand(["share", "--help"], {})).stdout, /\(default:\s+1d\)/);
 });
