@@ -562,6 +562,7 @@ export const english = {
     blobs: (count: number, size: string) =>
       `${count === 1 ? "1 blob" : `${count.toLocaleString("en")} blobs`} (${size})`,
     nothing: "nothing is set aside",
+    rulesResume: "The folder rules resume, unless another restored node still pauses them.",
     wouldDelete: (blobs: string) => `would delete ${blobs}`,
     deleting: (blobs: string) => `deleting ${blobs} in the background`,
     risk: "They may be the only copies of files that were written after the restored backup, even of locked ones.",

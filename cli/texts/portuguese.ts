@@ -559,6 +559,7 @@ export const portuguese: Texts = {
   nodePrune: {
     blobs: (count, size) => `${count === 1 ? "1 blob" : `${count.toLocaleString("pt")} blobs`} (${size})`,
     nothing: "nada foi posto de lado",
+    rulesResume: "As regras das pastas voltam a valer, a menos que outro nó restaurado ainda as suspenda.",
     wouldDelete: (blobs) => `apagaria ${blobs}`,
     deleting: (blobs) => `apagando ${blobs} em segundo plano`,
     risk: "Podem ser as únicas cópias de arquivos gravados depois do backup restaurado, mesmo de arquivos bloqueados.",

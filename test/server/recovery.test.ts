@@ -71,5 +71,7 @@ test("Server recovery: a period that the backup brings back deletes nothing befo
   assert.match((await run("status")).stdout, /replica count changes by folder rules pause until .*node prune n1/s);
   assert.match((await run("rule set files/ --replicas 1")).stderr, /folder rules pause until .*node prune n1/s);
   await server.until("the node is pruned", async () => (await run("node prune n1")).code === 0);
+  assert.match((await run("node prune n1")).stderr, /rules resume/);
+  assert.doesNotMatch((await run("node prune n1 --dry-run")).stderr, /rules resume/);
   await server.until("the file expires", async () => !(await isListed()));
 });

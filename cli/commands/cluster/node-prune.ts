@@ -42,6 +42,7 @@ async function prune(session: Session, ids: readonly string[], { dryRun = false,
     const result = dryRun ? plan : await operator.pruneNode(plan.id, { signal });
     output.result({ ...result, dryRun }, describe(session, result, dryRun));
   }
+  if (!dryRun) output.note(texts.rulesResume);
 }
 
 function describe({ output }: Session, { id, blobs, bytes }: NodePruning, isPlan: boolean): string {
