@@ -88,6 +88,7 @@ test("Backup set-up: every client's files keep their replicas as one node grows 
     assert.equal(await (await read(restored.client(), name)).text(), name);
   assert.ok(large.equals(await (await read(restored.client({ id, secret }), "theirs")).bytes()));
   await until("every file is on the new disk", async () => !(await places(restored.client())).includes(" 0/"));
+  assert.doesNotMatch(restored.logged.join("\n"), /replicas on this disk cannot be read/);
 });
 
 test("Backup set-up: only the same request gets the key again, put needs no store, and a removal leaves no trace", async (t) => {

@@ -114,7 +114,14 @@ export class LostReplicaReporter {
     for (const [how, replicas] of Map.groupBy(lost, (replica) => replica.how)) {
       this.#metrics.lost(how, replicas.length);
       const fields = { how, replicas: replicas.length, blob: replicas[0]?.blobId };
-      this.#options.logger.warn(fields, "replicas on this disk cannot be read; repairing them");
+      // A restored disk has no tally until its first comparison with the catalog has ended.
+      const isRefill = how === "gone" && this.#options.setAside.tally === undefined;
+      this.#options.logger.warn(
+        fields,
+        isRefill
+          ? "restored files are not on this disk yet; fetching them from remotes or other nodes"
+          : "replicas on this disk cannot be read; repairing them",
+      );
     }
   }
 
