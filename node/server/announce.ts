@@ -53,7 +53,7 @@ export function readyLines(
     ...(config.console === false
       ? []
       : ["  Open the console, and sign in: User is the root user, and Password the root password."]),
-    `  Use S3:         mc alias set deposito ${s3[0]} ${user} ROOT_PASSWORD`,
+    `  Use S3:         AWS_ACCESS_KEY_ID=${user} AWS_SECRET_ACCESS_KEY=ROOT_PASSWORD aws --endpoint-url ${s3[0]} s3 ls`,
     `  Use the CLI:    deposito login ${direct[0]} --user ${user}`,
     ...(lacksTrash ? ["  Then turn on a trash for all folders:  deposito rule set / --versions 30d"] : []),
     settings.peerList === undefined

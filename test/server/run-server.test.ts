@@ -34,6 +34,7 @@ test("Server: the first request that S3 accepts finds the root key and all bucke
   assert.equal(await server.statusOf(`${server.apiUrl}/metrics`), 401);
   assert.deepEqual(readdirSync(server.directory), [".deposito"]);
   assert.equal(statSync(join(server.directory, ".deposito")).mode & 0o077, 0);
+  assert.ok(server.printed.join().includes(`aws --endpoint-url ${server.s3Url} s3 ls`));
   assert.ok(![...server.printed, ...server.logged].join().includes(root.secret));
 });
 
