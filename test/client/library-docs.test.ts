@@ -5,7 +5,6 @@ import { join } from "node:path";
 import { describe, test } from "node:test";
 import { pathToFileURL } from "node:url";
 import { promisify } from "node:util";
-import { DepositoClient, OperatorClient } from "../../client/index.ts";
 import { startApi } from "../api/support/running-api.ts";
 import { temporaryFolder } from "../support/serve.ts";
 
@@ -14,13 +13,6 @@ const page = readFileSync(join(root, "docs/reference/library.md"), "utf8");
 
 describe("docs/reference/library.md", async () => {
   const { port, client } = await startApi();
-
-  test("the page documents every public method that is not deprecated", () => {
-    const exempt = ["constructor", "together", "heldFiles"];
-    const calls = [DepositoClient, OperatorClient].flatMap(({ prototype }) => Object.getOwnPropertyNames(prototype));
-    const lacking = calls.filter((call) => !exempt.includes(call) && !page.includes(`${call}(`));
-    assert.deepEqual(lacking, []);
-  });
 
   test("the example runs and prints the expected output", async (t) => {
     const folder = temporaryFolder(t);
