@@ -12,10 +12,9 @@ else {
   let args: readonly string[] = process.argv.slice(2);
   if (args[0]?.startsWith("-")) args = (await import("../cli/node/server-command.ts")).withServerFirst(args);
   const [command, ...rest] = args;
-  if (command === "serve" || command === "server" || command === "lend") {
+  if (command === "serve" || command === "server" || command === "lend")
     (await import("./process/v8-flags.ts")).setV8Flags();
-    (await import("./process/exit-signals.ts")).stopWithSupervisor();
-  }
+  if (process.send !== undefined) (await import("./process/exit-signals.ts")).stopWithSupervisor();
   // The pool size limits how many files are synced in parallel. It cannot be changed after the first file operation.
   if (command === "get" || command === "sync") process.env["UV_THREADPOOL_SIZE"] ??= "16";
   // The image starts as root. A command that opens a node's folder becomes its owner later (`server/root/`). `reset` and

@@ -19,11 +19,11 @@ export function onExitSignal(handler: (signal: NodeJS.Signals) => void): () => v
   };
 }
 
-/** Set by `NodeProcess` for its child: `disk` for one of several disks, and otherwise `node`. */
+/** Set by `NodeProcess` for its child: `disk` for one of several disks, and otherwise `node`. `reexec.ts` sets `command`. */
 export const supervisedVariable = "DEPOSITO_SUPERVISED";
 
 /**
- * In the child of a `NodeProcess`, raises SIGTERM when the IPC channel closes. It closes however the supervisor exits,
+ * In a supervised child, raises SIGTERM when the IPC channel closes. It closes however the supervisor exits,
  * even by SIGKILL, and also while this program is still loading.
  */
 export function stopWithSupervisor(): void {
@@ -31,4 +31,6 @@ export function stopWithSupervisor(): void {
   const stop = () => void process.kill(process.pid, "SIGTERM");
   if (process.connected) process.once("disconnect", stop);
   else stop();
+  // A command ends when its work is done, which the listener must not prevent.
+  if (process.env[supervisedVariable] === "command") process.channel?.unref();
 }

@@ -25,7 +25,12 @@ export async function reexecOnBundledNode(): Promise<void> {
       `Node ${minNodeVersion} or newer is required (24.7 to serve mc admin user add), but this is ${version}`,
     );
   const { spawn } = await import("node:child_process");
-  const child = spawn(node, process.argv.slice(1), { stdio: "inherit" });
+  const { supervisedVariable } = await import("./exit-signals.ts");
+  // SIGKILL cannot be forwarded, so the child watches the channel.
+  const child = spawn(node, process.argv.slice(1), {
+    stdio: ["inherit", "inherit", "inherit", "ipc"],
+    env: { ...process.env, [supervisedVariable]: "command" },
+  });
   const signals: readonly NodeJS.Signals[] = ["SIGINT", "SIGTERM", "SIGHUP"];
   const forward = (signal: NodeJS.Signals) => void child.kill(signal);
   for (const signal of signals) process.on(signal, forward);
