@@ -3,14 +3,14 @@ import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { startCluster } from "../support/cluster.ts";
 
-test("Metrics: every metric has a help text, and the manual, alerts and dashboard name only metrics that exist", async (t) => {
+test("Metrics: the manual documents every metric, and the manual, alerts and dashboard name only metrics that exist", async (t) => {
   const cluster = await startCluster(t, { nodes: 1 });
   const text = await cluster.metricsOf("n1");
   const manual = readFileSync(new URL("../../docs/metrics.md", import.meta.url), "utf8");
   const exported = new Set(text.matchAll(/^# TYPE (deposito_\w+) /gm).map(([, name]) => name));
   const documented = new Set(manual.matchAll(/`(deposito_\w+)/g).map(([, name]) => name));
   assert.ok(exported.size > 60, `${exported.size} metrics`);
-  const lacking = [...exported].filter((name) => !new RegExp(`^# HELP ${name} .`, "m").test(text));
+  const lacking = [...exported].filter((name) => !documented.has(name));
   const gone = [...documented].filter((name) => !exported.has(name));
   assert.deepEqual({ lacking, gone }, { lacking: [], gone: [] });
   for (const file of ["alerts.yaml", "dashboard.json"]) {

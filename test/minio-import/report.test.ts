@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import type { ProblemKind } from "../../node/minio-import/problems.ts";
+import { type ProblemKind, problemKinds } from "../../node/minio-import/problems.ts";
 import { parseSkips, Report } from "../../node/minio-import/report.ts";
 
 /** The flag that the report asks for; undefined if the start goes on. */
@@ -27,4 +28,12 @@ test("Import report: a kind of release 0.5.0 accepts what it did then, and nothi
     "log-target",
   ] as const)
     assert.equal(askedFor(released, "replication", kind), `${released},${kind}`);
+});
+
+test("Import report: the manual lists every kind, with the consequence that the report prints", () => {
+  const page = readFileSync(new URL("../../docs/reference/import-problems.md", import.meta.url), "utf8");
+  const section = page.split(/^#+ /m).find((text) => text.startsWith("Kinds of problems")) ?? "";
+  const rows = [...section.matchAll(/^\| `(\S+)` \| .+ \| (.+) \|$/gm)];
+  const listed = rows.map(([, kind, consequence]) => [kind, consequence?.replaceAll("`", "")]);
+  assert.deepEqual(listed, Object.entries(problemKinds));
 });
