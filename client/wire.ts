@@ -412,16 +412,18 @@ export type NewKey = z.input<typeof newKey>;
 /** The body of `POST /v1/keys`. */
 export const keyRequest = newKey
   .extend({
-    can: keySettings.can.optional(),
+    can: z.enum([...keySettings.can.options, "custom"]).meta({
+      description: `${keySettings.can.description}; \`custom\`: what \`rights\` gives`,
+    }),
     rights: z.array(right).min(1).max(maxFolders).readonly().optional().meta({
       description:
-        "Rights that differ by folder, in place of `can` and the folders. The key is then a service account of the caller",
+        "With `can: custom`: rights that differ by folder, in place of `folder` or `folders`. The key is then a service account of the caller",
     }),
     denied: z.array(z.string()).max(maxFolders).readonly().optional().meta({
       description: "With `rights`: the folders without any access. The limits of `PolicyFolders` then apply to both",
     }),
   })
-  .meta({ id: "NewKey", description: "Either `can` or `rights`" });
+  .meta({ id: "NewKey" });
 export type KeyRequest = z.input<typeof keyRequest>;
 
 const keyId = z

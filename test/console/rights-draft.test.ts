@@ -70,7 +70,7 @@ test("Rights form: only rows with one preset make a plain key", () => {
     { "": "full" },
     { logs: "read" },
   ];
-  for (const chosen of others) assert.equal(keyRightsOf(rowsFor(chosen)).can, undefined);
+  for (const chosen of others) assert.equal(keyRightsOf(rowsFor(chosen)).can, "custom");
 });
 
 test("Rights list: a denial reads as no access only if it leaves nothing", () => {

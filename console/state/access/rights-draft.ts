@@ -87,7 +87,9 @@ export function keyRightsOf(rows: readonly RightRow[]): Pick<KeyRequest, "can" |
   const all = rightsOf(rows);
   const can = (["read", "add", "write"] as const).find((each) => all.every(({ actions }) => levelOf(actions) === each));
   const folders = all.map(({ prefix }) => prefix || allFiles);
-  return can !== undefined && folders.every((folder) => folder.endsWith("/")) ? { can, folders } : foldersOf(rows);
+  return can !== undefined && folders.every((folder) => folder.endsWith("/"))
+    ? { can, folders }
+    : { can: "custom", ...foldersOf(rows) };
 }
 
 /** A group's rights are a policy. So are a key's, once they deny a folder. */

@@ -551,7 +551,8 @@ const clients = [
   ),
   route(
     "POST /v1/keys",
-    ({ bucket }) => withJson({ rights: [{ prefix: `${bucket}/`, actions: ["get"] }], denied: [`${bucket}/closed/`] }),
+    ({ bucket }) =>
+      withJson({ can: "custom", rights: [{ prefix: `${bucket}/`, actions: ["get"] }], denied: [`${bucket}/closed/`] }),
     { name: "by folder" },
   ),
   route("DELETE /v1/keys/{id}", async (account) => {

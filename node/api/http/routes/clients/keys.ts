@@ -76,10 +76,13 @@ export function keyRoutes({ service, config, clock }: ApiOptions): readonly Rout
 /** @throws {DepositoError} `invalid-body`, `invalid-name` */
 function rightsIn(body: z.output<typeof keyRequest>): Pick<NewKey, "can" | "folder" | "otherFolders" | "byFolder"> {
   const { can, folder, folders, admin, rights, denied } = body;
-  if (can !== undefined && rights === undefined && denied === undefined) return { can, ...foldersIn(body) };
-  if (rights !== undefined && can === undefined && folder === "" && folders === undefined && admin !== true)
+  if (can !== "custom" && rights === undefined && denied === undefined) return { can, ...foldersIn(body) };
+  if (rights !== undefined && can === "custom" && folder === "" && folders === undefined && admin !== true)
     return { ...usesRightsOnly, byFolder: { rights, denied: denied ?? [] } };
-  throw new DepositoError("invalid-body", "give either can (with folder, folders or admin), or rights (with denied)");
+  throw new DepositoError(
+    "invalid-body",
+    'can: "custom" needs rights, and takes no folder, folders or admin. Other values of can take no rights or denied',
+  );
 }
 
 function foldersIn(body: z.output<typeof keyRequest>): Pick<AccessKey, "folder" | "otherFolders"> {

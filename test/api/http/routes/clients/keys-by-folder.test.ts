@@ -27,7 +27,7 @@ test("Keys: rights by folder", async (t) => {
       { prefix: "one/", actions: presetActions.add },
       { prefix: "two/", actions: presetActions.write },
     ];
-    const key = await api.addKey({ rights: given });
+    const key = await api.addKey({ can: "custom", rights: given });
     assert.deepEqual(key.rights, given);
     assert.deepEqual(await statuses(key, "PUT"), [412, 412, 200]);
   });
@@ -40,26 +40,27 @@ test("Keys: rights by folder", async (t) => {
     });
     const key = await server
       .client({ id: "ana", secret: "a long password" })
-      .addKey({ rights, denied: ["one/closed/"] });
+      .addKey({ can: "custom", rights, denied: ["one/closed/"] });
     assert.deepEqual([key.user, key.denied], ["ana", ["one/closed/"]]);
     assert.deepEqual(await statuses(key, "GET"), [200, 403, 403]);
     assert.deepEqual(await statuses(key, "PUT"), [403, 403, 403]);
   });
 
   await t.test("all rights do not make an administrator", async () => {
-    const { keyId: id, secret } = await api.addKey({ rights });
-    await assert.rejects(server.client({ id, secret }).addKey({ rights }), { status: 403 });
+    const { keyId: id, secret } = await api.addKey({ can: "custom", rights });
+    await assert.rejects(server.client({ id, secret }).addKey({ can: "custom", rights }), { status: 403 });
   });
 
   await t.test("a limit that would be ignored is refused", async () => {
     const requests: KeyRequest[] = [
-      {},
+      {} as KeyRequest,
+      { can: "custom" },
       { can: "read", denied: ["one/"] },
-      { rights, can: "read" },
-      { rights, folder: "one/" },
-      { rights, folders: ["one/"] },
-      { rights, admin: true },
-      { rights: [{ prefix: "", actions: presetActions.add }], denied: ["one/"] },
+      { can: "read", rights },
+      { can: "custom", rights, folder: "one/" },
+      { can: "custom", rights, folders: ["one/"] },
+      { can: "custom", rights, admin: true },
+      { can: "custom", rights: [{ prefix: "", actions: presetActions.add }], denied: ["one/"] },
     ];
     for (const request of requests) await assert.rejects(api.addKey(request), { status: 400 }, JSON.stringify(request));
   });
