@@ -42,8 +42,9 @@ export async function compareCommands(
   assertAllAccepted(release, differences);
 }
 
+/** A here-document stays with its command. */
 function linesOf(commands: string): string[] {
-  const lines = commands.replaceAll(/\\\n\s*/g, "").split("\n");
+  const lines = commands.replaceAll(/\\\n\s*/g, "").match(/^.*(?<!<)<< ?(['"]?)(\w+)\1.*\n(?:.*\n)*?\2$|^.+/gm) ?? [];
   return lines.map((line) => line.trim()).filter((line) => line !== "");
 }
 
