@@ -30,6 +30,7 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
       /^sequences on [\w ]+: (?:tar|zip|planRevert|revert|purgeFolder) by [\w ]+ with (?:random rights|rights elsewhere) \(open\): 200 became 403 forbidden$/,
       /^sequences on [\w ]+: revertFile by the key "\w+" outside its folders: 200 became 403 forbidden$/,
       /^sequences on [\w ]+: (?:acl|makePrivate)OfVersion by a user with random rights \(open\): 404 NoSuchKey became 403 AccessDenied$/,
+      /^sequences on an upgraded store: aclOfVersion by a key with random rights \(open\): 404 NoSuchKey became 403 AccessDenied$/,
     ],
   },
   {
@@ -52,6 +53,8 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
     changelog: "A trash expired S3 versions",
     matches: [
       /^sequences on [\w ]+: after versioning by owner, reading (?:rules: changed folders\[\]\.keepVersionsDays|buckets: changed buckets\[\]\.trashDays)$/,
+      // A trash no longer conflicts with the destination's versioning, so its rule stays for the next reason: files.
+      /^sequences on a new store: rename by owner: changed reason$/,
     ],
   },
   {
@@ -158,7 +161,10 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
     from: ["0.5.0"],
     reason: "It listed a bucket as public because of an ACL that it was told to ignore.",
     changelog: "Under `IgnorePublicAcls`, the public ACL of an upload is dropped",
-    matches: [/^sequences on a new store: after copyPublic by owner, reading public-folders: changed folders$/],
+    matches: [
+      /^sequences on a new store: after copyPublic by owner, reading public-folders: changed folders$/,
+      /^sequences on a new store: after completeUpload by owner, reading the ACL: changed AccessControlPolicy\.AccessControlList\.Grant$/,
+    ],
   },
   // No comparison sends the requests of the remaining entries.
   {
