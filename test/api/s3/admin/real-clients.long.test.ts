@@ -57,7 +57,7 @@ test("mc admin: the real mc manages users, policies and service accounts", {
   await sh("mc admin user add store ana 'a password'; mc admin policy attach store example readonly --user ana");
   await alias("ana", "ana", "a password");
   assert.match(await sh("mc mb ana/example-1; mc cp policy.json ana/example-1; mc ls ana/example-1"), /policy\.json/);
-  await assert.rejects(sh("mc rm ana/example-1/policy.json"), /this key may|Access Denied/);
+  await assert.rejects(sh("mc rm ana/example-1/policy.json"), /this (?:key|user) may|Access Denied/);
   await assert.rejects(sh("mc admin user ls ana"), /may not make admin calls/);
   assert.match(await sh("mc admin user disable store ana; mc admin user ls store"), /disabled +ana +example,readonly/);
   assert.match(await sh("mc admin user enable store ana; mc admin user info store ana"), /Status: enabled/);
