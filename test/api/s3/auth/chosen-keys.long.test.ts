@@ -144,7 +144,8 @@ test("Chosen keys: a node that has not hashed the secret yet accepts many first 
 test("Chosen keys: only a chosen id and a second folder need level 4", async () => {
   const levels: number[] = [];
   cluster.node(0).replication.intercept = (command, propose) => {
-    if (command.type === "add-key") levels.push(levelOfCommand(command));
+    // Only a cluster at level 8 records the maker.
+    if (command.type === "add-key") levels.push(levelOfCommand({ ...command, madeBy: undefined }));
     return propose();
   };
   for (const key of [{ keyId: "app" }, { folders: ["a/", "b/"] }, { folders: ["a/"] }, {}]) await addKey(key);
