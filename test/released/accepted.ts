@@ -74,6 +74,7 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
     changelog: "S3 ignored parameters and checksum headers that an operation does not read",
     matches: [
       /^request s3 (?:PUT|POST) .*, presigned, with query x-amz-checksum-(?:crc32|sha256): 20[04] became 400 BadDigest$/,
+      /^request s3 POST \S+\?uploadId, with header x-amz-checksum-type: 200 became 400 BadDigest$/,
       /^request s3 (?:PUT \S+ \(copy.*\)|POST \S+\?uploads), (?:with header|presigned, with query) x-amz-checksum-(?:crc32|sha256): 200 became 400 InvalidRequest$/,
     ],
   },
