@@ -1,6 +1,6 @@
 /** What the console and the command line say about plain files, and about the job that encrypts them. */
 
-const counted = (count: number, one: string, many: string) => `${count} ${count === 1 ? one : many}`;
+import { counted } from "./counted.ts";
 
 const en = {
   none: "no file or version is plain where encryption is on",
