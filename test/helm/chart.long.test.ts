@@ -239,6 +239,35 @@ for (const program of ["helm", "helm3"])
     assert.equal(await countSetUps(), 5);
   });
 
+test("Chart: values that return after a refused upgrade are set up again", { skip }, async () => {
+  const namespace = await createNamespace("returning");
+  const deploy = (isPublic: boolean, size: string) =>
+    namespace.apply({ buckets: [{ name: "photos", public: isPublic }], persistence: { size } }, "--no-hooks");
+  const jobs = async () => (await namespace.list<KubernetesObject>("jobs")).map(({ metadata }) => metadata.uid);
+  await deploy(false, "1Gi");
+  await assert.rejects(deploy(true, "2Gi"), /Forbidden/);
+  const earlier = await jobs();
+
+  await deploy(false, "1Gi");
+
+  assert.equal((await jobs()).filter((job) => !earlier.includes(job)).length, 1);
+});
+
+test("Chart: rendered against the cluster, a changed password gets a new Job", { skip }, async () => {
+  const namespace = await createNamespace("server-side");
+  const valuesWith = (password: string) => ({ users: [{ name: "app", policies: ["readonly"], password }] });
+  await namespace.apply(valuesWith("first-password"), "--no-hooks");
+  const [earlier = assert.fail()] = await namespace.list<KubernetesObject>("jobs");
+
+  const text = await namespace.helm(
+    ["template", "store", chartFolder, "--dry-run=server", "--no-hooks", "--values=-"],
+    JSON.stringify(valuesWith("second-password")),
+  );
+
+  const job = parseAllDocuments(text).find((object) => object.get("kind") === "Job") ?? assert.fail(text);
+  assert.notEqual(job.getIn(["metadata", "name"]), earlier.metadata.name);
+});
+
 test("Chart: the values can give every container a limit, as a quota demands", { skip }, async () => {
   const resources = { limits: { cpu: 2 } };
   const output = await render({ buckets: [{ name: "photos" }], resources, jobResources: resources });

@@ -132,9 +132,14 @@ Kubernetes cannot change a Job, so its name has a hash of its pod, and of `other
 {{- $stem := printf "%s-%s" (include "deposito.name" .root | trunc 39) .name }}
 {{- $inputs := list $labels $pod .otherInputs }}
 {{- $name := printf "%s-%.8s" $stem (toJson $inputs | sha256sum) }}
+{{- $stored := lookup "batch/v1" "Job" .root.Release.Namespace $name }}
 {{- /* A Job that has failed never runs again, so the next attempt needs another name. */}}
-{{- range lookup "batch/v1" "Job" .root.Release.Namespace $name | dig "status" "conditions" list }}
+{{- range $stored | dig "status" "conditions" list }}
 {{- if eq .type "Failed" }}{{ $name = printf "%s-%.8s" $stem (append $inputs $.root.Release.Revision | toJson | sha256sum) }}{{ end }}
+{{- end }}
+{{- /* `helm template --dry-run=server` renders revision 1 every time, so an equal name proves nothing there. */}}
+{{- if and $stored (eq .root.Release.Revision 1) (not .root.Values.stableJobNames) }}
+{{- $name = printf "%s-%s" $stem (randAlphaNum 8 | lower) }}
 {{- end }}
 {{- $name = .fixedName | default $name -}}
 apiVersion: batch/v1

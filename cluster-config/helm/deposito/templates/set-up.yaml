@@ -8,10 +8,17 @@
 {{- $inputs := list .Values.buckets .Values.policies .Values.withdrawRemoved }}
 {{- range .Values.users }}{{ $inputs = append $inputs (omit . "password") }}{{ end }}
 {{- $checksum := toJson $inputs | sha256sum }}
+{{- /* A refused upgrade leaves the earlier Job. If the earlier values return, their Job needs another name. */}}
+{{- $storedFiles := lookup "v1" "ConfigMap" .Release.Namespace (printf "%s-set-up" $name) }}
+{{- $filesSince := toString .Release.Revision }}
+{{- if eq $checksum (dig "data" "checksum" "" $storedFiles) }}
+{{- $filesSince = dig "metadata" "annotations" "unchanged-since-revision" $filesSince $storedFiles }}
+{{- end }}
 apiVersion: v1
 kind: ConfigMap
 metadata:
   {{- include "deposito.metadata" (list . "-set-up") | nindent 2 }}
+  annotations: { unchanged-since-revision: {{ quote $filesSince }} }
 data:
   {{- (.Files.Glob "files/{connect,grants,set-up,test}.sh").AsConfig | nindent 2 }}
   checksum: {{ quote $checksum }}
@@ -65,7 +72,7 @@ data:
 {{- end }}
 {{- if or .Values.buckets .Values.policies .Values.users .Values.withdrawRemoved }}
 {{- /* It retries, because the pod that answers may be stopped by the same upgrade. */}}
-{{- $job := dict "root" . "script" "set-up" "args" (list $checksum) "passwords" $passwords "otherInputs" $passwordVersions "retries" 3 }}
+{{- $job := dict "root" . "script" "set-up" "args" (list $checksum) "passwords" $passwords "otherInputs" (list $filesSince $passwordVersions) "retries" 3 }}
 {{- /* Under `kubectl apply`, earlier Jobs stay and changed passwords cannot be seen. Only a new name is sure to run. */}}
 {{- if not (or (include "deposito.reachesCluster" .) .Values.stableJobNames) }}
 {{- $_ := set $job "otherInputs" (randAlphaNum 16) }}
