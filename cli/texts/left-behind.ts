@@ -12,6 +12,7 @@ export const englishLeftBehind = {
     `this aborts ${count} unfinished ${count === 1 ? "upload" : "uploads"} (${size}) in ${folder}. A program that is still uploading may have to start again`,
   aborted: (folder: string, count: number) => `unfinished uploads aborted in ${folder}: ${count}`,
   newerUploads: (count: number) => `uploads that stay, because they began or got a part after the count: ${count}`,
+  newerUploadsHint: "Stop the program that is uploading, and repeat the command.",
   confirm: "Continue?",
   purged: (folder: string, count: number) => `old versions deleted in ${folder}: ${count}`,
 };
@@ -28,6 +29,7 @@ export const portugueseLeftBehind: typeof englishLeftBehind = {
     `isto cancela ${count} ${count === 1 ? "upload incompleto" : "uploads incompletos"} (${size}) em ${folder}. Um programa que ainda esteja enviando pode ter de recomeçar`,
   aborted: (folder, count) => `uploads incompletos cancelados em ${folder}: ${count}`,
   newerUploads: (count) => `uploads mantidos, porque começaram ou receberam uma parte após a contagem: ${count}`,
+  newerUploadsHint: "Pare o programa que está enviando e repita o comando.",
   confirm: "Continuar?",
   purged: (folder, count) => `versões antigas excluídas em ${folder}: ${count}`,
 };

@@ -55,7 +55,7 @@ async function abortUploads(session: Session, prefix: string, { force }: PurgeOp
   if (force !== true && plan.count > 0 && !(await isConfirmed(session, effect))) return;
   const { count, bytes, newer } = plan.count > 0 ? await space.free(plan, { signal }) : plan;
   output.result({ folder: prefix, uploads: count, bytes, newer }, texts.aborted(folder, count));
-  if (newer > 0) output.note(texts.newerUploads(newer));
+  if (newer > 0) throw new CommandError("conflict", texts.newerUploads(newer), texts.newerUploadsHint);
 }
 
 async function purge(session: Session, prefix: string, { leftBehind, force }: PurgeOptions): Promise<void> {

@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { Space } from "../../../../client/operations/space.ts";
+import { exitCodes } from "../../../../node/process/exit-codes.ts";
 import { InProcessServer, root, rootVariables } from "../../../server/in-process-server.ts";
 import { environmentOf, runCommand } from "../../../support/run-deposito.ts";
 
@@ -22,4 +24,21 @@ test("Command line: purge --uploads needs a confirmation, and spares versions an
     const { code, stdout, stderr } = await runCommand(["purge", ...words.split(" ")], environment);
     assert.match(`${code} ${stdout}${stderr}`, expected);
   }
+});
+
+test("Command line: purge --uploads fails if it leaves an upload that began after the count", async (t) => {
+  const server = await InProcessServer.create(t);
+  await server.start({ ...rootVariables(), DEPOSITO_BUCKETS: "files" });
+  await server.s3("POST", "/files/early?uploads");
+  const plan = await server.client().space.plan({ kind: "uploads", prefix: "files/" });
+  await server.s3("POST", "/files/late?uploads");
+  t.mock.method(Space.prototype, "plan", async () => plan);
+
+  const { code, stdout, stderr } = await runCommand(
+    ["purge", "files", "--uploads", "--force"],
+    environmentOf([server.apiUrl], { clientId: root.id, secret: root.secret }),
+  );
+
+  assert.deepEqual([code, stdout], [exitCodes.conflict.code, "unfinished uploads aborted in files/: 1\n"]);
+  assert.match(stderr, /uploads that stay.*: 1\n.*repeat the command/);
 });
