@@ -70,22 +70,24 @@ export function failureCostText(
   };
   const effectOf = (cost: DomainCostJson) =>
     cost.losesKey === true ? `${lossOf(cost)} ${labels.losesKey}` : lossOf(cost);
-  const clauses = notable(machines).map((machine) => `${labels.machine(machine.name)} ${effectOf(machine)}`);
+  // To name only one of several that cost the same would suggest that the others may fail.
+  const clausesOf = (domains: readonly DomainCostJson[], subject: (names: string) => string) =>
+    [...new Set(notable(domains).map(effectOf))].map((effect) => {
+      const names = domains.filter((domain) => effectOf(domain) === effect).map(({ name }) => name);
+      return `${subject(new Intl.ListFormat(locale, { type: "disjunction" }).format(names))} ${effect}`;
+    });
+  const clauses = clausesOf(machines, labels.machine);
   if (worst !== undefined && status.nodes.filter(({ machine }) => machine === worst.name).length > 1) {
     if (disks.length === 0) clauses.push(labels.noDisk);
-    clauses.push(...notable(disks).map((disk) => `${labels.disk(disk.name)} ${effectOf(disk)}`));
+    clauses.push(...clausesOf(disks, labels.disk));
   }
   if (remote !== undefined) clauses.push(`${labels.remote(remote.name)} ${effectOf(remote)}`);
   const sentence = clauses.join("; ");
   return `${sentence.charAt(0).toUpperCase()}${sentence.slice(1)}.`;
 }
 
-/** The worst domain, the worst one that stops the cluster, and the worst one that stops only writes. */
+/** The worst domain, each one that stops the cluster, and the worst one that stops only writes. */
 function notable(domains: readonly DomainCostJson[]): readonly DomainCostJson[] {
-  const picked = [
-    domains[0],
-    domains.find(({ stopsCluster }) => stopsCluster),
-    domains.find(({ stopsCluster, stopsWrites }) => stopsWrites === true && !stopsCluster),
-  ];
-  return domains.filter((domain) => picked.includes(domain));
+  const picked = [domains[0], domains.find(({ stopsCluster, stopsWrites }) => stopsWrites === true && !stopsCluster)];
+  return domains.filter((domain) => domain.stopsCluster || picked.includes(domain));
 }

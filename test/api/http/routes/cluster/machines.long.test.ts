@@ -127,7 +127,7 @@ test("Machines: a failure costs nothing only while every file has a readable rep
   await cluster.deposit(0, "file", someBytes(100), { replicas: 3 });
   assert.equal((await status()).failureCost?.costsNothing, true);
   cluster.takeDown(2);
-  assert.equal((await lines())[2], "Losing the machine 10.0.0.1 would stop the cluster.");
+  assert.equal((await lines())[2], "Losing the machine 10.0.0.1 or 10.0.0.2 would stop the cluster.");
 });
 
 test("Machines: a file whose count was capped is not safe between a machine's arrival and its raise", async (t) => {
@@ -191,7 +191,7 @@ test("Machines: status says that a loss would stop writes, and then that they fa
   const { service } = cluster.node(0);
   await cluster.deposit(0, "file", someBytes(100), { replicas: 3 });
   cluster.freeBytes.set(cluster.node(2).id, 0);
-  assert.equal((await lines())[2], "Losing the machine 10.0.0.1 would stop writes.");
+  assert.equal((await lines())[2], "Losing the machine 10.0.0.1 or 10.0.0.2 would stop writes.");
   assert.equal((await status()).failureCost?.costsNothing, false);
   cluster.takeDown(1);
   assert.deepEqual((await status()).writes, { blockedBy: "nodes", neededNodes: 2, usableNodes: 1 });
