@@ -23,6 +23,11 @@ export function count(value: number): string {
   return number(value);
 }
 
+/** A count with its noun, such as "1 file" or "2,000 files". */
+export function counted(value: number, one: string, many = `${one}s`): string {
+  return `${count(value)} ${value === 1 ? one : many}`;
+}
+
 /** Formats a size such as `47.1 KiB`. */
 export function bytes(value: number): string {
   return sizeText(value, locale.value);

@@ -1,9 +1,8 @@
 /** English UI strings for a folder's settings. Part of `en.ts`. */
 
-import { bytes, count } from "../format.ts";
+import { bytes, count, counted } from "../format.ts";
 import { bucketConfigEn } from "./bucket-config-en.ts";
 
-const counted = (amount: number, noun: string) => `${count(amount)} ${noun}${amount === 1 ? "" : "s"}`;
 const copies = (amount: number) => (amount === 1 ? "1 file or version" : `${count(amount)} files and versions`);
 
 export const rulesEn = {

@@ -1,10 +1,9 @@
 /** Portuguese UI strings for a folder's settings. Part of `pt.ts`. */
 
-import { bytes, count } from "../format.ts";
+import { bytes, count, counted } from "../format.ts";
 import { bucketConfigPt } from "./bucket-config-pt.ts";
 import type { RulesText } from "./rules-en.ts";
 
-const counted = (amount: number, one: string, many = `${one}s`) => `${count(amount)} ${amount === 1 ? one : many}`;
 const copies = (amount: number) => counted(amount, "arquivo ou versão", "arquivos e versões");
 const versions = (amount: number) => counted(amount, "versão anterior", "versões anteriores");
 

@@ -1,9 +1,7 @@
 /** English UI strings for the Buckets page and *Free space*. Part of `en.ts`. */
 
 import { spaceLabels } from "../../../client/display/space.ts";
-import { bytes, count } from "../../format.ts";
-
-const counted = (amount: number, noun: string) => `${count(amount)} ${noun}${amount === 1 ? "" : "s"}`;
+import { bytes, count, counted } from "../../format.ts";
 
 export const bucketsEn = {
   space: spaceLabels.en,

@@ -1,10 +1,8 @@
 /** Portuguese UI strings for the Buckets page and *Free space*. Part of `pt.ts`. */
 
 import { spaceLabels } from "../../../client/display/space.ts";
-import { bytes, count } from "../../format.ts";
+import { bytes, count, counted } from "../../format.ts";
 import type { bucketsEn } from "./buckets-en.ts";
-
-const counted = (amount: number, one: string, many: string) => `${count(amount)} ${amount === 1 ? one : many}`;
 
 export const bucketsPt: typeof bucketsEn = {
   space: spaceLabels.pt,
