@@ -78,6 +78,7 @@ export function bindStatement(written: PolicyStatement, binding: Binding): State
   return {
     effect,
     source,
+    bucket,
     meaning: () => JSON.stringify([bucket, [...actions], isNotResource, resources, conditions]),
     concerns: (action) =>
       action === undefined

@@ -41,6 +41,8 @@ export interface Statement {
   readonly effect: "Allow" | "Deny";
   /** Names the statement for a person, such as "statement 2 of the policy backup". */
   readonly source: string;
+  /** The folder of the bucket whose policy it belongs to. Empty or absent for other statements. */
+  readonly bucket?: string;
   /** Whether it is about this action or right, on any name. */
   readonly concerns: (action: S3Action | undefined, right: RightName) => boolean;
   /** How far it applies to a question that it concerns. */

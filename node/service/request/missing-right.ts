@@ -4,7 +4,7 @@ import { DepositoError } from "../../base/errors.ts";
 import type { Action } from "../../catalog/model/rights.ts";
 import type { Details } from "../policy/access.ts";
 import type { S3Action } from "../policy/actions.ts";
-import type { Decision } from "../policy/decide.ts";
+import type { Decision, Statement } from "../policy/decide.ts";
 import type { Grant } from "./grant.ts";
 
 const verbs: Readonly<Record<Action, string>> = {
@@ -22,6 +22,11 @@ function mayNot({ key }: Pick<Grant, "key">, action: Action, name: string): stri
   return `this ${key?.isUser ? "user" : "key"} may not ${verbs[action]} ${name || "all files"}`;
 }
 
+/** Names a bucket only if the request did, because the caller may not be allowed to know of it. */
+function denialText({ source, bucket = "" }: Statement, name: string): string {
+  return `${`${name}/`.startsWith(bucket) ? source : "the policy of a bucket"} denies it`;
+}
+
 /** `name` may also be a prefix. */
 export function missingRight(
   grant: Pick<Grant, "key">,
@@ -34,7 +39,7 @@ export function missingRight(
 }
 
 export function forbiddenAction(action: S3Action, name: string, { statement }: Decision): DepositoError {
-  const reason = statement?.effect === "Deny" ? `${statement.source} denies it` : "nothing allows it to this key";
+  const reason = statement?.effect === "Deny" ? denialText(statement, name) : "nothing allows it to this key";
   return new DepositoError("forbidden", `${action} is refused for ${name || "all buckets"}: ${reason}`);
 }
 
@@ -46,6 +51,6 @@ export function lackOf(grant: Grant, action: Action, name: string, details?: Det
   const { access, hasDocuments } = grant;
   const { statement } = access.decide(action, name, details);
   if (statement?.effect === "Deny")
-    return new DepositoError("forbidden", `${mayNot(grant, action, name)}: ${statement.source} denies it`);
+    return new DepositoError("forbidden", `${mayNot(grant, action, name)}: ${denialText(statement, name)}`);
   return missingRight(grant, action, name, hasDocuments ? access.actionsFor(action, details).join(" and ") : undefined);
 }

@@ -203,3 +203,19 @@ test("Access: the rights from a bucket's policy go when a user deletes the bucke
       ["removeBucket: accepted"],
     );
 });
+
+test("Access: a refused listing of everything does not name a bucket that is hidden from the caller", () =>
+  assertPasses("the steps", [
+    { operation: "put", name },
+    {
+      account: "setPolicy",
+      policy: "first",
+      rights: [
+        { prefix: "apricots/drawers/", actions: ["list", "get", "put"] },
+        { prefix: "apricots/", isDenied: true, actions: ["list", "get", "put", "delete", "lock"] },
+      ],
+    },
+    { signOn: "session", policies: ["first"] },
+    deny("cleo", "bilberry"),
+    { operation: "list", by: "cleo", name, folder: "" },
+  ]));
