@@ -276,6 +276,7 @@ export class Model extends Store {
             encryption: this.defaultEncryption(step.name),
           },
           by,
+          { isStreamed: step.size > 64 * 1024 },
         );
       case "copy": {
         const file = this.#file(step.name);
@@ -292,7 +293,7 @@ export class Model extends Store {
           ...(hasParts && { hasParts }),
           ...(checksum && { checksum }),
         };
-        return this.#deposit(step.to, content, by, step.to === step.name);
+        return this.#deposit(step.to, content, by, { isOntoItself: step.to === step.name });
       }
       case "move":
         return this.#move(this.#file(step.name), step.to);
@@ -557,15 +558,16 @@ export class Model extends Store {
    * A deposit via the HTTP API. Identical bytes edit the current version, unless that would change an S3 version or
    * weaken a locked one.
    */
-  #deposit(name: Name, content: Content, by: Actor, isOntoItself = false): void {
+  #deposit(name: Name, content: Content, by: Actor, { isOntoItself = false, isStreamed = false } = {}): void {
     const file = this.current(name);
     if (!hasSameBytes(file, content)) return void this.addVersion(name, content, by === "adder");
     const edited = { ...file, ...content, isPublic: undefined, retention: undefined, hold: undefined };
     const isWeaker = this.isLocked(file) && (content.requestedReplicas ?? file.replicas) < file.replicas;
     if (isWeaker || this.#hasOtherLock(file) || (!hasSameContent(edited, file) && this.#isS3Version(file)))
       return void this.addVersion(name, edited);
-    // A deposit does not rely on a remote, so it stores the bytes of a cold file again. An S3 version cannot change them.
-    if (this.isCold(file) && this.#isS3Version(file) && by !== "adder" && !isOntoItself)
+    // A deposit does not rely on a remote, so it stores the bytes of a cold file again. A streamed body is stored
+    // before its digest is known. An S3 version cannot change its bytes.
+    if ((this.isCold(file) || isStreamed) && this.#isS3Version(file) && by !== "adder" && !isOntoItself)
       return void this.addVersion(name, { ...file, retention: this.#strongerThanDefault(file), ...content });
     this.#renew(file, content);
   }

@@ -84,3 +84,12 @@ test("Model: under a lowered quota, a stored part may be repeated but not replac
       assert.deepEqual([outcomes.get("uploadPart: ok"), outcomes.get("uploadPart: bucket quota")], [2, 1]);
     }
 });
+
+test("Model: the same bytes again make another S3 version only if they are streamed", async () => {
+  for (const size of [4000, 67_000]) {
+    const put = { operation: "put", name: "alpha/a", size } as const;
+    const versioning = { operation: "versioning", bucket: "alpha", status: "Enabled" } as const;
+    const steps = [{ operation: "createBucket", bucket: "alpha" }, versioning, put, put] as const;
+    assert.equal(await run(startNodes, steps, { outcomes: new Map() }), undefined);
+  }
+});
