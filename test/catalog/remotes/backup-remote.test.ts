@@ -4,7 +4,9 @@ import { test } from "node:test";
 import fc from "fast-check";
 import type { Command } from "../../../node/catalog/commands/command-types.ts";
 import { allPartsPrefix } from "../../../node/catalog/model/multipart-names.ts";
+import { isReadable } from "../../../node/catalog/placement/holders.ts";
 import { readBackupRemote, readRemoteScanDue, uploadTarget } from "../../../node/catalog/remotes/read-remotes.ts";
+import { readMembers } from "../../../node/catalog/tables/read-rows.ts";
 import { rulesFor } from "../../../node/catalog/tables/rules.ts";
 import { examples } from "../../support/long-form.ts";
 import { ann, bob, count, founding, id, nodes, TestCatalog } from "../support/fixture.ts";
@@ -37,6 +39,13 @@ function withBackup(catalog: TestCatalog) {
   return readBackupRemote(catalog)?.id ?? assert.fail("there is no backup");
 }
 
+/** Such a deposit needs new copies, unless the backup has the bytes. */
+function repeatsUnreadable(catalog: TestCatalog, command: Command): boolean {
+  if (command.type !== "deposit") return false;
+  const file = allFiles(catalog).find(({ clientId, name }) => clientId === command.clientId && name === command.name);
+  return file?.blob.sha256 === command.sha256 && !isReadable(file.holders, readMembers(catalog));
+}
+
 test("Backup remote: after any commands, every file has the count and the holders that it has without a backup", () => {
   const local = (catalog: TestCatalog) => allFiles(catalog).map(({ remote: _, ...file }) => file);
   let compared = 0;
@@ -46,6 +55,7 @@ test("Backup remote: after any commands, every file has the count and the holder
     const remoteId = withBackup(backedUp);
     const steps = fc.sample(mixedWalk({ withLoss: false }), { seed, numRuns: 1, unbiased: true }).flat();
     for (const [at, step] of steps.entries()) {
+      if (!isMemberStep(step) && repeatsUnreadable(plain, commandOf(plain, step, 1000 + at))) continue;
       // Versions are log indexes.
       while (plain.next < backedUp.next) assignAll(plain);
       for (const catalog of [plain, backedUp])
