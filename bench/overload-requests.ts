@@ -100,7 +100,7 @@ const unsigned = (sizeBytes: number) => ({
   "content-length": String(sizeBytes),
 });
 
-/** The longest allowed document, with few keys: parsing is measured, not deletion. */
+/** The longest allowed document. Only parsing is measured: the node then refuses the sizes with `MalformedXML`. */
 const deletions = Buffer.from(
   `<Delete>${Array.from({ length: 10 }, (_, at) => `<Object><Key>gone/${at}</Key><Size>${"1 ".repeat(200_000)}</Size></Object>`).join("")}</Delete>`,
 );
