@@ -20,6 +20,20 @@ export function isJsonObject(json: unknown): json is Readonly<Record<string, unk
   return typeof json === "object" && json !== null && !Array.isArray(json);
 }
 
+const [quoteByte, colonByte, backslashByte] = [0x22, 0x3a, 0x5c];
+
+/** Counts the fields at every depth without parsing. Unlike `writtenFields`, it takes linear time on invalid JSON too. */
+export function countFields(json: Uint8Array): number {
+  let count = 0;
+  let isInString = false;
+  for (let at = 0; at < json.length; at++) {
+    if (json[at] === backslashByte) at++;
+    else if (json[at] === quoteByte) isInString = !isInString;
+    else if (json[at] === colonByte && !isInString) count++;
+  }
+  return count;
+}
+
 /** In valid JSON, matches a brace or a string. If the string is a field name, also captures its colon. */
 const token = /("(?:[^"\\]|\\.)*")(\s*:)?|[{}]/g;
 

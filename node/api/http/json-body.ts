@@ -2,6 +2,7 @@
 
 import type { z } from "zod";
 import { DepositoError } from "../../base/errors.ts";
+import { countFields } from "../../base/json.ts";
 import type { Exchange } from "../exchange.ts";
 import { declaredDigests } from "../headers/repr-digest.ts";
 import { documentBody } from "../transfer/file-body.ts";
@@ -9,6 +10,8 @@ import { hasBody } from "../transfer/unused-body.ts";
 import { describeIssues, plainMessages } from "./validation.ts";
 
 const defaultMaxBytes = 64 * 1024;
+/** The fullest batch of changes has 11,001. Its 2 MiB could hold 200,000, and validating those would stall the node. */
+const maxFields = 20_000;
 const utf8 = new TextDecoder("utf-8", { fatal: true });
 
 /** The problems that any route with a JSON body can return. */
@@ -72,6 +75,8 @@ async function readAll(exchange: Exchange, idleMs: number, maxBytes: number): Pr
 }
 
 function parse(bytes: Buffer): unknown {
+  if (countFields(bytes) > maxFields)
+    throw new DepositoError("invalid-body", `the JSON body must not exceed ${maxFields} fields`);
   try {
     return JSON.parse(utf8.decode(bytes));
   } catch (cause) {

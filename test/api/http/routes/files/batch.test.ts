@@ -411,6 +411,17 @@ describe("POST /v1/changes", () => {
     };
   };
 
+  test("refuses more fields than any batch has before it validates them, and counts none inside a string", async () => {
+    const unknown = Object.fromEntries(Array.from({ length: 20_000 }, (_, at) => [`field ${at}`, 0]));
+    const refusal = await change([{ name: "a\\", remove: true, ...unknown }]);
+    assert.partialDeepStrictEqual(refusal, { status: 400, detail: "the JSON body must not exceed 20000 fields" });
+
+    const metadata = { replicas: 1, contentType: "a/b", sourceModifiedAt: "", sourceMode: "" };
+    const edit = { ...metadata, description: '":'.repeat(100), name: "b", overwrite: true };
+    const fullest = { name: `${folder}a`, ifMatch: "*", ifNoneMatch: "*", edit };
+    assert.equal((await change(Array.from({ length: 1000 }, () => fullest))).results.length, 1000);
+  });
+
   test("removes, renames and edits files in a batch, each with its own conditions", async () => {
     await send(archiveOf({ a: "a", b: "b", c: "c", d: "d", e: "e" }), { "deposito-replicas": "1" });
     const { results } = await change([
