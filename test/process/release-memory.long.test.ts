@@ -24,20 +24,24 @@ for (const [where, limitMiB, freeMiB, seconds] of [
 ] as const)
   test(`Idle memory: ${where}, a server collects after its start, and ${seconds} s after it has grown`, async () => {
     const collections = await run(`
-      import { syncBuiltinESMExports } from "node:module";
+      import modules, { syncBuiltinESMExports } from "node:module";
       import os from "node:os";
       import { GCProfiler } from "node:v8";
       import { setMemoryLimit } from ${urlOf("base/memory-budgets.ts")};
       os.freemem = () => ${freeMiB} * 2 ** 20;
+      // V8 may collect by itself at any time. Only the server's collection begins with this call.
+      let hasReleased;
+      modules.flushCompileCache = () => void (hasReleased = true);
       syncBuiltinESMExports();
       setMemoryLimit({ sizeBytes: ${limitMiB} * 2 ** 20, isChosen: true });
       releaseMemoryWhenIdle(clock);
       function collectsWithin(seconds, load = 0) {
         utilization = load;
+        hasReleased = false;
         const profiler = new GCProfiler();
         profiler.start();
         for (let second = 0; second < seconds; second++) tick();
-        return profiler.stop().statistics.some(({ gcType }) => gcType === "MarkSweepCompact");
+        return profiler.stop().statistics.some(({ gcType }) => gcType === "MarkSweepCompact") && hasReleased;
       }
       const found = { atStart: collectsWithin(1), unchanged: collectsWithin(700) };
       globalThis.kept = Buffer.alloc(10 << 20);
