@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
+import { isWithBytes, placeCopies } from "../../../node/catalog/apply/deposit-copies.ts";
 import type { Command } from "../../../node/catalog/commands/command-types.ts";
 import { allPartsPrefix } from "../../../node/catalog/model/multipart-names.ts";
 import { isReadable } from "../../../node/catalog/placement/holders.ts";
@@ -39,11 +40,13 @@ function withBackup(catalog: TestCatalog) {
   return readBackupRemote(catalog)?.id ?? assert.fail("there is no backup");
 }
 
-/** Such a deposit needs new copies, unless the backup has the bytes. */
-function repeatsUnreadable(catalog: TestCatalog, command: Command): boolean {
+/** A deposit that repeats an unreadable file without usable copies succeeds only if the backup has the bytes. */
+function needsBackup(catalog: TestCatalog, command: Command): boolean {
   if (command.type !== "deposit") return false;
   const file = allFiles(catalog).find(({ clientId, name }) => clientId === command.clientId && name === command.name);
-  return file?.blob.sha256 === command.sha256 && !isReadable(file.holders, readMembers(catalog));
+  const members = readMembers(catalog);
+  if (file?.blob.sha256 !== command.sha256 || isReadable(file.holders, members)) return false;
+  return !isWithBytes(command) || "type" in placeCopies(command, command.replicas ?? file.replicas, members);
 }
 
 test("Backup remote: after any commands, every file has the count and the holders that it has without a backup", () => {
@@ -55,7 +58,7 @@ test("Backup remote: after any commands, every file has the count and the holder
     const remoteId = withBackup(backedUp);
     const steps = fc.sample(mixedWalk({ withLoss: false }), { seed, numRuns: 1, unbiased: true }).flat();
     for (const [at, step] of steps.entries()) {
-      if (!isMemberStep(step) && repeatsUnreadable(plain, commandOf(plain, step, 1000 + at))) continue;
+      if (!isMemberStep(step) && needsBackup(plain, commandOf(plain, step, 1000 + at))) continue;
       // Versions are log indexes.
       while (plain.next < backedUp.next) assignAll(plain);
       for (const catalog of [plain, backedUp])
