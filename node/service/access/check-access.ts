@@ -13,6 +13,7 @@ import { actionsOfRight, factsOf, isListing, type S3Action, s3Actions } from "..
 import type { Decision } from "../policy/decide.ts";
 import { readHolding } from "../policy/read-principal.ts";
 import { Grant, readSecretRow } from "../request/grant.ts";
+import { shownSource } from "../request/missing-right.ts";
 import { requireFullAccess } from "../request/permissions.ts";
 
 export interface AccessQuestion {
@@ -48,10 +49,15 @@ export function checkAccess(options: ServiceOptions, asker: Grant, question: Acc
     return refused(key.hasPublishedPassword || holder?.hasPublishedPassword ? "published-password" : "group-disabled");
   const { access } = Grant.ofVerified(row);
   access.describe({ isHypothetical: true });
-  const decision = isS3Action(action)
+  const { allows, statement } = isS3Action(action)
     ? decideAction(access, action, path)
     : access.decide(action, path, { isPrefix: isFolder(path) });
-  return { action, path, ...decision };
+  return {
+    action,
+    path,
+    allows,
+    statement: statement && { ...statement, source: shownSource(asker, statement, path) },
+  };
 }
 
 function requireSubject(catalog: CatalogView, asker: Grant, name: string): AccessKey {

@@ -22,9 +22,12 @@ function mayNot({ key }: Pick<Grant, "key">, action: Action, name: string): stri
   return `this ${key?.isUser ? "user" : "key"} may not ${verbs[action]} ${name || "all files"}`;
 }
 
-/** Names a bucket only if the request did, because the caller may not be allowed to know of it. */
-function denialText({ source, bucket = "" }: Statement, name: string): string {
-  return `${`${name}/`.startsWith(bucket) ? source : "the policy of a bucket"} denies it`;
+/**
+ * What to call a statement in an answer about `name`. A restricted caller may not be allowed to know of other buckets
+ * than that of `name`.
+ */
+export function shownSource(grant: Grant, { source, bucket = "" }: Statement, name: string): string {
+  return grant.hasFullAccess || `${name}/`.startsWith(bucket) ? source : "the policy of a bucket";
 }
 
 /** `name` may also be a prefix. */
@@ -38,8 +41,9 @@ export function missingRight(
   return new DepositoError("forbidden", `${mayNot(grant, action, name)}: ${advice}`);
 }
 
-export function forbiddenAction(action: S3Action, name: string, { statement }: Decision): DepositoError {
-  const reason = statement?.effect === "Deny" ? denialText(statement, name) : "nothing allows it to this key";
+export function forbiddenAction(grant: Grant, action: S3Action, name: string, { statement }: Decision): DepositoError {
+  const reason =
+    statement?.effect === "Deny" ? `${shownSource(grant, statement, name)} denies it` : "nothing allows it to this key";
   return new DepositoError("forbidden", `${action} is refused for ${name || "all buckets"}: ${reason}`);
 }
 
@@ -51,6 +55,9 @@ export function lackOf(grant: Grant, action: Action, name: string, details?: Det
   const { access, hasDocuments } = grant;
   const { statement } = access.decide(action, name, details);
   if (statement?.effect === "Deny")
-    return new DepositoError("forbidden", `${mayNot(grant, action, name)}: ${denialText(statement, name)}`);
+    return new DepositoError(
+      "forbidden",
+      `${mayNot(grant, action, name)}: ${shownSource(grant, statement, name)} denies it`,
+    );
   return missingRight(grant, action, name, hasDocuments ? access.actionsFor(action, details).join(" and ") : undefined);
 }

@@ -230,7 +230,7 @@ export class PublicHandler {
       (statement?.effect !== "Deny" && mayList(exchange.grant, key) && !(await this.#exists(exchange)));
     if (!mayRevealMissing && statement?.effect === "Deny")
       throw Object.assign(notPublic(), {
-        cause: forbiddenAction("s3:GetObject", access.folder + key, { allows, statement }),
+        cause: forbiddenAction(exchange.grant, "s3:GetObject", access.folder + key, { allows, statement }),
       });
     throw mayRevealMissing ? new S3Error("NoSuchKey", "The specified key does not exist.", { Key: key }) : notPublic();
   }

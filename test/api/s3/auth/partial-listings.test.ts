@@ -90,3 +90,19 @@ test("A policy's actions cover other keys' uploads under its resources, and a ri
   await service.users.set(cluster.grant, as.clientId, { policies: ["readwrite"] });
   assert.deepEqual(await tryOn("other/film"), [true, 404, 200, 204]);
 });
+
+test("A question about all files names the Deny of a foreign bucket only to the owner", async () => {
+  await service.users.set(cluster.grant, as.clientId, { policies: [] });
+  await allow({ "bkt/": ["list", "get"] });
+  await owner("PUT /salaries");
+  const body = documentOf({ ...allowing(["s3:*"], "salaries/*"), Effect: "Deny", Principal: "*" });
+  await owner("PUT /salaries?policy", { body });
+  const sourceFor = async (send: typeof user, path: string) =>
+    JSON.parse((await send("POST /v1/users/alice/can", { body: { action: "get", path } })).text).statement.source;
+
+  assert.doesNotMatch((await user("GET /")).text, /salaries/);
+  assert.equal(await sourceFor(user, "/"), "the policy of a bucket");
+  assert.match(await sourceFor(user, "salaries/a"), /salaries/);
+  assert.match(await sourceFor(owner, "/"), /salaries/);
+  await owner("DELETE /salaries?policy");
+});

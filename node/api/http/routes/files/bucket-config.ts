@@ -74,7 +74,7 @@ function configRoute({ service }: ApiOptions, { id, method, path, action, summar
       const { grant, folder, name } = call;
       const details = { action, isPrefix: true };
       if (grant.access.reach("any", folder, details) === "none")
-        throw forbiddenAction(action, folder, grant.access.decide("any", folder, details));
+        throw forbiddenAction(grant, action, folder, grant.access.decide("any", folder, details));
       requireRight?.(call);
       await findBucket(service, grant.ofClient(), name);
     });

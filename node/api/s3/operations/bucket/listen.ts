@@ -27,7 +27,7 @@ export async function listen(options: S3Options, exchange: S3Exchange): Promise<
   const action = bucket === "" ? "s3:ListenNotification" : "s3:ListenBucketNotification";
   const decisionFor = (folder: string) => grant.access.decide("any", folder, { action, isPrefix: true });
   if (bucket === "" && !grant.access.relyOn(() => decisionFor("").allows !== "none"))
-    throw forbiddenAction(action, "", decisionFor(""));
+    throw forbiddenAction(grant, action, "", decisionFor(""));
   // A policy's conditions see what a listing of the same prefix would show them.
   if (bucket !== "" && bucket !== allFilesBucket)
     grant.access.describe({ listing: new Map([["prefix", filter.prefix]]) });
