@@ -52,12 +52,12 @@ export interface RequestChoice {
   readonly choose: (variations: readonly Variation[]) => readonly Variation[];
 }
 
-export async function* requestDifferences(
+export async function requestDifferences(
   t: TestContext,
   release: Build,
   candidate: Build,
   { requests, choose }: RequestChoice,
-): AsyncGenerator<Difference> {
+): Promise<readonly Difference[]> {
   const start = async (build: Build) => nodeOf(await startBuild(t, build, { config: nodeConfig }));
   const [old, now] = await Promise.all([start(release), start(candidate)]);
   const documented = await documentedRoutes(await Account.create(old));
@@ -73,24 +73,28 @@ export async function* requestDifferences(
   const chosen = [...scenarios, ...unvaried].filter(({ name }) => requests.test(name) && !connectingOut.has(name));
   const unprepared: string[] = [];
   let pairCount = 0;
-  for (const scenario of chosen) {
+  const differences: Difference[] = [];
+  const send = async (scenario: Scenario): Promise<void> => {
     const subject = await subjectOf(scenario);
     if (subject === undefined) {
       unprepared.push(scenario.name);
-      continue;
+      return;
     }
     const { outline } = subject;
     const kinds = [withEachKey, fieldVariations(outline), foreignVariations(outline, documented)];
     const variations = unvaried.includes(scenario) ? [] : [...commonVariations(outline), ...kinds.flatMap(choose)];
     for await (const found of compare(subject, variations)) {
       pairCount++;
-      yield* found;
+      differences.push(...found);
     }
-  }
+  };
+  // Together they can take longer than the runner waits for a sign of progress.
+  for (const scenario of chosen) await t.test(`collects the answers to ${scenario.name}`, () => send(scenario));
   t.diagnostic(
     `compared ${pairCount} pairs of answers; ${release.name} lacks what these need: [${unprepared.join("; ")}]`,
   );
   assert.ok(unprepared.length < chosen.length / 5, `${release.name} could prepare too few requests`);
+  return differences;
 }
 
 /** Yields the differences of each request. New accounts cost several writes, so they are kept while they serve. */

@@ -13,11 +13,11 @@ export function testRequests(release: Release, variationsPerKind: number): void 
     skip: skipWithout(release),
   }, async (t) => {
     const random = seededRandom(testSeed);
-    const differences = requestDifferences(t, buildRelease(release), buildCandidate(), {
+    const differences = await requestDifferences(t, buildRelease(release), buildCandidate(), {
       requests: new RegExp(pattern ?? ""),
       choose: (variations) =>
         shuffled(variations, random).slice(0, pattern === undefined ? variationsPerKind : undefined),
     });
-    assertAllAccepted(release, await Array.fromAsync(differences));
+    assertAllAccepted(release, differences);
   });
 }
