@@ -41,10 +41,17 @@ export function missingRight(
   return new DepositoError("forbidden", `${mayNot(grant, action, name)}: ${advice}`);
 }
 
-export function forbiddenAction(grant: Grant, action: S3Action, name: string, { statement }: Decision): DepositoError {
+/** `subject` is what the message calls `name`. */
+export function forbiddenAction(
+  grant: Grant,
+  action: S3Action,
+  name: string,
+  { statement }: Decision,
+  subject: string = name,
+): DepositoError {
   const reason =
     statement?.effect === "Deny" ? `${shownSource(grant, statement, name)} denies it` : "nothing allows it to this key";
-  return new DepositoError("forbidden", `${action} is refused for ${name || "all buckets"}: ${reason}`);
+  return new DepositoError("forbidden", `${action} is refused for ${subject || "all buckets"}: ${reason}`);
 }
 
 /**

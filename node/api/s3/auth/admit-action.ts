@@ -60,7 +60,13 @@ export function admitAction(
   const isAdmitted = () => isAllowed(bucket === "" ? undefined : action) || (or !== undefined && isAllowed(or));
   if (grant.access.relyOn(isAdmitted)) return;
   const subject = isListed && query.get("prefix") ? `this prefix in ${name}` : name;
-  throw forbiddenAction(grant, action, subject, grant.access.decide("any", name, { action, isPrefix: key === "" }));
+  throw forbiddenAction(
+    grant,
+    action,
+    name,
+    grant.access.decide("any", name, { action, isPrefix: key === "" }),
+    subject,
+  );
 }
 
 const folderRights = ["get", "list", "add"] as const;

@@ -106,3 +106,12 @@ test("A question about all files names the Deny of a foreign bucket only to the 
   assert.match(await sourceFor(owner, "/"), /salaries/);
   await owner("DELETE /salaries?policy");
 });
+
+test("A refused listing of a prefix names the statement of its own bucket", async () => {
+  await allow({ "bkt/": ["list", "get"] });
+  const body = documentOf({ ...allowing(["s3:ListBucket"], "bkt"), Effect: "Deny", Principal: "*" });
+  await owner("PUT /bkt?policy", { body });
+  const { text } = await user("GET /bkt?list-type=2&prefix=open/");
+  assert.match(text, /this prefix in bkt\/: statement 1 of the policy of the bucket bkt denies it/);
+  await owner("DELETE /bkt?policy");
+});
