@@ -10,6 +10,7 @@ import { filesOfTiers, filesWithLongForm } from "../test/tiers.ts";
 import { exitWithUsage, integerOption, readOptions } from "./options.ts";
 import { useTemporaryHome } from "./temporary-home.ts";
 import { groupByProcess } from "./test-processes.ts";
+import { itemsOfShard, shardOption } from "./test-shards.ts";
 import { type FileTime, readTimes, timesVariable } from "./test-times.ts";
 
 const usage = `npm test [-- [--gate | --nightly | --slow | --long-forms] [OPTION …] FILE|FOLDER|GLOB …]
@@ -19,8 +20,10 @@ const usage = `npm test [-- [--gate | --nightly | --slow | --long-forms] [OPTION
   --slow           both: the tests with real programs and clusters, and other slow ones
   --long-forms     only the tests that have a long form, in that form; or the given ones
   --except GLOB    leaves out this file, folder or glob; can be repeated
+  --list           prints the files instead of running them
   --name PATTERN   only tests whose title matches the regular expression
   --parallel N     number of processes at a time (default: 4, because tests spend part of their time waiting)
+  --shard I/N      divides the files into N shards, and runs shard I
   --stalling-disk  delays file operations at random, to expose tests that need a quick disk
   --times          prints the processor time and the elapsed time of every file
 `;
@@ -46,8 +49,10 @@ const { values, positionals } = readOptions(usage, {
     slow: { type: "boolean", default: false },
     "long-forms": { type: "boolean", default: false },
     except: { type: "string", multiple: true, default: [] },
+    list: { type: "boolean", default: false },
     name: { type: "string", multiple: true, default: [] },
     parallel: { type: "string" },
+    shard: { type: "string" },
     "stalling-disk": { type: "boolean", default: false },
     times: { type: "boolean", default: false },
   },
@@ -164,12 +169,19 @@ async function main(): Promise<number> {
   const leftOut = new Set(values.except.flatMap(filesOf));
   const files = chooseFiles().filter((file) => !leftOut.has(file));
   if (files.length === 0) exitWithUsage(usage, "--except leaves no test file to run.");
+  // A shard has whole processes, so that a file has the same neighbours as in an undivided run.
+  const processes = itemsOfShard(groupByProcess(files), shardOption(usage, values.shard));
+  if (processes.length === 0) exitWithUsage(usage, "--shard leaves no test file to run.");
+  if (values.list) {
+    process.stdout.write(`${processes.flat().join("\n")}\n`);
+    return 0;
+  }
   const startedAt = performance.now();
   const reporter = new PassThrough({ objectMode: true });
   const printed = new Promise((resolve) =>
     reporter.pipe(spec()).on("end", resolve).pipe(process.stdout, { end: false }),
   );
-  await runAll(groupByProcess(files), parallel, reporter);
+  await runAll(processes, parallel, reporter);
 
   const { passed, failed, ...others } = totals;
   const lines = { ...others, pass: passed, fail: failed, duration_ms: Math.round(performance.now() - startedAt) };
