@@ -40,10 +40,12 @@ async function places(client: DepositoClient): Promise<string> {
 }
 
 function untilPlaces(client: DepositoClient, expected: string) {
-  return until(expected, async () => {
-    assert.equal(await places(client), expected);
-    return true;
-  });
+  let seen = "";
+  const isPlaced = async () => {
+    seen = await places(client);
+    return seen === expected;
+  };
+  return until(expected, isPlaced, { details: () => `last seen: ${seen}` });
 }
 
 test("Backup set-up: every client's files keep their replicas as one node grows to three, and come back after the loss of all", async (t) => {

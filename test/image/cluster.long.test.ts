@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { parse } from "yaml";
 import { buildRelease, skipWithout } from "../released/builds.ts";
+import { comparedRelease as release, skipDeployments } from "../released/choice.ts";
 import { lacksNginx } from "../support/nginx.ts";
 import { temporaryFolder } from "../support/serve.ts";
 import { until } from "../support/until.ts";
@@ -157,7 +158,7 @@ test("Compose: nginx starts with two of three nodes, takes a large signed upload
     (await run(`curl --silent --fail http://${addressOf(names, "node3")}:9001/livez`)).match(/"node":"[^"]+"/)?.[0] ??
     assert.fail();
   await until("nginx finds the third node", async () =>
-    (await run("curl --silent http://nginx:9001/livez")).includes(third),
+    (await proxy.job("curl --silent http://nginx:9001/livez")).output.includes(third),
   );
   await nodes[0]?.stop();
   unregisterFirst();
@@ -170,42 +171,38 @@ test("Compose: nginx starts with two of three nodes, takes a large signed upload
   await run(`${curl} http://nginx:9001/v1/cluster`);
 });
 
-for (const release of ["0.6.0", "0.7.0"] as const)
-  for (const file of ["one-machine.yaml", "three-nodes.yaml"])
-    test(`Compose: ${file} of ${release} keeps its data with today's image, and then with today's file`, {
-      skip: skip || lacksNginx || whyNoNetwork() || skipWithout(release),
-    }, async (t) => {
-      const { root, command } = buildRelease(release);
-      const launcher = join(temporaryFolder(t), "deposito");
-      writeFileSync(launcher, `#!/bin/sh\nexec /opt/deposito/node/bin/node '${command}' "$@"\n`, { mode: 0o755 });
-      const volumes = new Map<string, Pick<Container, "volumes">>();
-      /** Starts the services, runs curl once for each of the requests, and stops them. Returns the responses. */
-      const up = async (folder: string, requests: readonly string[], mounts: ContainerOptions["mounts"] = []) => {
-        const { nginx, ...services } = servicesOf(file, folder);
-        const place = { network: await createNetwork(t), names: ["nginx", ...Object.keys(services)] };
-        const records = temporaryFolder(t);
-        const containers: Container[] = [];
-        for (const [name, service] of Object.entries(services)) {
-          const node = await startNode(t, service, { ...volumes.get(name), mounts, host: { ...place, name } });
-          volumes.set(name, { volumes: node.volumes });
-          addRecords(records, { ...service, hostname: name }, place.names);
-          containers.push(node);
-        }
-        if (nginx !== undefined) containers.push(await startProxy(t, nginx, { ...place, name: "nginx" }, records));
-        for (const container of containers) await container.healthy();
-        const front = containers.at(-1) ?? assert.fail();
-        await until(
-          "the root key exists",
-          async () => (await front.job(`${signed} http://127.0.0.1:9000/`)).code === 0,
-        );
-        const { code, output } = await front.job(requests.map((request) => `${signed} ${request}`).join(" && "));
-        assert.equal(code, 0, output);
-        await Promise.all(containers.map((container) => container.stop()));
-        return output;
-      };
-      const [released, bucket] = [join(root, "cluster-config", "compose"), "http://127.0.0.1:9000/letters"];
-      const writes = [`--request PUT ${bucket}`, `--request PUT --data-binary hello ${bucket}/letter`];
-      await up(released, writes, [{ source: launcher, target: "/opt/deposito/deposito" }]);
+for (const file of ["one-machine.yaml", "three-nodes.yaml"])
+  test(`Compose: ${file} of ${release} keeps its data with today's image, and then with today's file`, {
+    skip: skip || lacksNginx || whyNoNetwork() || skipDeployments || skipWithout(release),
+  }, async (t) => {
+    const { root, command } = buildRelease(release);
+    const launcher = join(temporaryFolder(t), "deposito");
+    writeFileSync(launcher, `#!/bin/sh\nexec /opt/deposito/node/bin/node '${command}' "$@"\n`, { mode: 0o755 });
+    const volumes = new Map<string, Pick<Container, "volumes">>();
+    /** Starts the services, runs curl once for each of the requests, and stops them. Returns the responses. */
+    const up = async (folder: string, requests: readonly string[], mounts: ContainerOptions["mounts"] = []) => {
+      const { nginx, ...services } = servicesOf(file, folder);
+      const place = { network: await createNetwork(t), names: ["nginx", ...Object.keys(services)] };
+      const records = temporaryFolder(t);
+      const containers: Container[] = [];
+      for (const [name, service] of Object.entries(services)) {
+        const node = await startNode(t, service, { ...volumes.get(name), mounts, host: { ...place, name } });
+        volumes.set(name, { volumes: node.volumes });
+        addRecords(records, { ...service, hostname: name }, place.names);
+        containers.push(node);
+      }
+      if (nginx !== undefined) containers.push(await startProxy(t, nginx, { ...place, name: "nginx" }, records));
+      for (const container of containers) await container.healthy();
+      const front = containers.at(-1) ?? assert.fail();
+      await until("the root key exists", async () => (await front.job(`${signed} http://127.0.0.1:9000/`)).code === 0);
+      const { code, output } = await front.job(requests.map((request) => `${signed} ${request}`).join(" && "));
+      assert.equal(code, 0, output);
+      await Promise.all(containers.map((container) => container.stop()));
+      return output;
+    };
+    const [released, bucket] = [join(root, "cluster-config", "compose"), "http://127.0.0.1:9000/letters"];
+    const writes = [`--request PUT ${bucket}`, `--request PUT --data-binary hello ${bucket}/letter`];
+    await up(released, writes, [{ source: launcher, target: "/opt/deposito/deposito" }]);
 
-      for (const folder of [released, todaysFolder]) assert.equal(await up(folder, [`${bucket}/letter`]), "hello");
-    });
+    for (const folder of [released, todaysFolder]) assert.equal(await up(folder, [`${bucket}/letter`]), "hello");
+  });

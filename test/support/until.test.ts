@@ -5,10 +5,17 @@ import { until } from "./until.ts";
 
 test("Waiting: an error counts as not yet, unless the condition must never throw", async () => {
   let checks = 0;
-  const isThird = () => ++checks % 3 === 0 || assert.fail("too early");
+  const isThird = () => ++checks % 3 === 0 || Promise.reject(new Error("too early"));
   await until("the third check", isThird);
   assert.equal(checks, 3);
   await assert.rejects(until("the third check", isThird, { rethrows: true }), { message: "too early" });
+});
+
+test("Waiting: a failed assertion is never retried", async () => {
+  let checks = 0;
+  const isRightLater = () => ++checks > 1 || assert.fail("wrong bytes");
+  await assert.rejects(until("the file is served", isRightLater), { name: "AssertionError", message: "wrong bytes" });
+  assert.equal(checks, 1);
 });
 
 test("Waiting: a timeout reports what was awaited, the last error and the details", async (t) => {

@@ -1,5 +1,6 @@
 /** The tests' one wait in real time. Code on a test clock needs a wait that moves that clock instead. */
 
+import { AssertionError } from "node:assert";
 import { setTimeout as delay } from "node:timers/promises";
 import { hangTimeoutMs } from "./cluster-options.ts";
 
@@ -10,7 +11,7 @@ export interface UntilOptions {
   readonly details?: () => string | Promise<string>;
   /** Whether the process that must meet the condition has ended. The wait then fails after one more check. */
   readonly hasEnded?: () => boolean;
-  /** Fails with the condition's first error, for a condition that must never throw. */
+  /** Fails with the condition's first error of any kind, for a condition that must never throw. */
   readonly rethrows?: boolean;
   /** The pause between checks doubles from 1 ms up to this. */
   readonly pollMs?: number;
@@ -20,7 +21,8 @@ export interface UntilOptions {
 const maxRestMs = 1000;
 
 /**
- * Polls until `condition` holds. An error counts as "not yet". `what` completes the phrase "waiting until".
+ * Polls until `condition` holds. `what` completes the phrase "waiting until".
+ * A failed assertion is a wrong answer, and fails the wait at once. Any other error counts as "not yet".
  * @throws after the deadline, with the condition's last error in the message and as the cause
  */
 export async function until(what: string, condition: Condition, options: UntilOptions = {}): Promise<void> {
@@ -36,7 +38,7 @@ export async function until(what: string, condition: Condition, options: UntilOp
     // Read before the check, because a process may meet the condition just before it ends.
     const hadEnded = hasEnded?.() === true;
     const result = await check(condition, Math.max(timeoutMs, hangTimeoutMs)).catch((cause: unknown) => {
-      if (rethrows) throw cause;
+      if (rethrows || cause instanceof AssertionError) throw cause;
       last = { cause };
       return false;
     });

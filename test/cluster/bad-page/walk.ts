@@ -19,8 +19,7 @@ import type { TestContext } from "node:test";
 import { ServerProcess } from "../../support/server-process.ts";
 
 export const states = ["stopped", "killed", "running"] as const;
-export const damages = ["bit", "page", "truncation"] as const;
-type Damage = (typeof damages)[number];
+type Damage = "bit" | "page" | "truncation";
 
 const variables = { DEPOSITO_ROOT_USER: "admin", DEPOSITO_ROOT_PASSWORD: "admin-password" };
 const root = "admin:admin-password";
@@ -53,10 +52,13 @@ export class Store {
     return this.server.start([this.directory, ...flags], { variables });
   }
 
+  /** @throws a plain error, which `until` retries, if the server is unavailable */
   async #send(method: string, path: string, body?: Buffer<ArrayBuffer> | string, credentials = root) {
     const headers = { authorization: `Basic ${btoa(credentials)}`, "content-type": "application/json" };
     const response = await fetch(`${this.server.apiUrl}/v1/${path}`, { method, headers, body: body ?? null });
-    return { status: response.status, bytes: Buffer.from(await response.arrayBuffer()) };
+    const bytes = Buffer.from(await response.arrayBuffer());
+    if (response.status === 503) throw new Error(`${method} ${path}: 503 ${bytes.toString()}`);
+    return { status: response.status, bytes };
   }
 
   async #ask(method: string, path: string, body?: Buffer<ArrayBuffer> | string) {
@@ -90,13 +92,18 @@ export class Store {
       records.map(({ name }: { name: string }) => name),
       [...this.files.keys()].sort(),
     );
-    await Promise.all(
-      [...this.files].map(async ([name, bytes]) =>
-        assert.ok(bytes.equals(await this.#ask("GET", `files/${name}`)), name),
+    const results = await Promise.allSettled([
+      ...[...this.files].map(async ([name, bytes]) =>
+        assert.ok(bytes.equals(await this.#ask("GET", `files/${name}`)), `${name} has the wrong bytes`),
       ),
-    );
-    for (const key of this.#revoked)
-      assert.equal((await this.#send("GET", "files/replaced", undefined, key)).status, 401);
+      ...this.#revoked.map(async (key) => {
+        const { status } = await this.#send("GET", "files/replaced", undefined, key);
+        assert.equal(status, 401, `a revoked key got ${status}`);
+      }),
+    ]);
+    const errors = results.filter((result) => result.status === "rejected").map(({ reason }) => reason);
+    // An unanswered request must not hide the wrong answer to another.
+    if (errors.length > 0) throw errors.find((error) => error instanceof assert.AssertionError) ?? errors[0];
     return true;
   }
 

@@ -34,16 +34,16 @@ test("Space: a large bucket is freed in steps, and the figures add up to the dat
     [4200, [4096, 4200], { count: 4200, bytes: 4200, locked: 0, newer: 1 }],
   );
 
+  let figures = "";
   await until(
     "the figures match the directory",
     async () => {
       const parts = spaceParts(await client.space.read());
       const [shown, stored] = [parts.at(-1)?.[1] ?? 0, bytesIn(folder)];
-      const figures = `${stored} bytes are stored, and shown are ${parts.join(" ")}`;
-      assert.ok(Math.abs(shown - stored) < stored / 100, figures);
-      t.diagnostic(figures);
-      return true;
+      figures = `${stored} bytes are stored, and shown are ${parts.join(" ")}`;
+      return Math.abs(shown - stored) < stored / 100;
     },
-    { pollMs: 1000 },
+    { pollMs: 1000, details: () => figures },
   );
+  t.diagnostic(figures);
 });
