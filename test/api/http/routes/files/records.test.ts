@@ -229,16 +229,16 @@ describe("records", async () => {
   });
 
   test("another client's file is indistinguishable from a missing file", async () => {
-    await put("private");
     const otherClient = { Authorization: (await newClient(service)).basic };
-    for (const path of ["/v1/files/private", "/v1/records/private"]) {
-      const foreign = await http.get(path).set(otherClient).set("X-Request-Id", "same");
-      const missing = await http
-        .get(path)
-        .set({ Authorization: (await newClient(service)).basic })
-        .set("X-Request-Id", "same");
+    for (const route of ["files", "records"]) {
+      const name = `private-${route}`;
+      const ask = () => http.get(`/v1/${route}/${name}`).set(otherClient).set("X-Request-Id", "same");
+      const missing = await ask();
+      assert.equal((await put(name)).status, 201);
+      const foreign = await ask();
       assertProblem(foreign, "file-not-found");
       assert.equal(foreign.text, missing.text);
+      assert.deepEqual({ ...foreign.headers, date: "" }, { ...missing.headers, date: "" });
     }
     assert.deepEqual((await http.get("/v1/records").set(otherClient)).body, { records: [], prefixes: [], next: null });
   });
