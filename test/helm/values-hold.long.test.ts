@@ -7,6 +7,7 @@ import { parseAllDocuments } from "yaml";
 import { buildImage, type Image, whyNoImage } from "../image/support/image.ts";
 import { createNetwork, whyNoNetwork } from "../image/support/network.ts";
 import { releases, skipWithout } from "../released/builds.ts";
+import { comparedRelease as release, skipDeployments } from "../released/choice.ts";
 import {
   ControlPlane,
   chartFolder,
@@ -131,35 +132,48 @@ for (const names of ["random", "stable"])
     }),
   );
 
-for (const release of ["0.6.0", "0.7.0"] as const)
-  test(
-    `Chart: a release of ${release} upgrades, and then gives up a pod only once it is no member`,
-    { skip: skip || skipWithout(release) },
-    (t) =>
-      inNamespace(t, `released-${release.replaceAll(".", "-")}`, async ({ namespace, kubelet, folder }) => {
-        const released = join(folder, "chart.tgz");
-        const tree = `${releases[release]}:cluster-config/helm`;
-        execFileSync("git", ["archive", `--output=${released}`, tree], { cwd: join(import.meta.dirname, "..", "..") });
-        const replicas = async () => (await namespace.get<StatefulSet>("statefulsets", "deposito")).spec.replicas;
+test(
+  `Chart: a release of ${release} upgrades, and then gives up a pod only once it is no member`,
+  { skip: skip || skipDeployments || skipWithout(release) },
+  (t) =>
+    inNamespace(t, `released-${release.replaceAll(".", "-")}`, async ({ namespace, kubelet, folder, step }) => {
+      const released = join(folder, "chart.tgz");
+      const tree = `${releases[release]}:cluster-config/helm`;
+      execFileSync("git", ["archive", `--output=${released}`, tree], { cwd: join(import.meta.dirname, "..", "..") });
+      const replicas = async () => (await namespace.get<StatefulSet>("statefulsets", "deposito")).spec.replicas;
 
+      await step("install the released chart", async () => {
         await namespace.helm(["install", "store", released, "--values=-"], JSON.stringify(second.values));
+      });
+      await step("upgrade to today's chart", async () => {
         await namespace.apply(first.values, "--reuse-values");
         assert.deepEqual(await accessTo(kubelet), first.access);
+      });
 
+      await step("add a pod", async () => {
         await namespace.apply({ ...base, replicas: 2 }, "--wait");
+      });
+      await step("an upgrade to fewer pods is refused", async () => {
         await assert.rejects(namespace.apply(base), /check-replicas/);
+      });
+      await step("a rollback to fewer pods is refused", async () => {
         await assert.rejects(namespace.helm(["rollback", "store", "2"]), /check-replicas/);
         assert.equal(await replicas(), 2);
+      });
 
+      await step("remove the member as advised", async () => {
         const [advice] =
           /(?<=exec deposito-0 -- )deposito node remove .*/.exec(kubelet.logs()) ?? assert.fail("no advice");
         const { code, output } = await kubelet.pod("deposito-0").exec(...advice.split(" "));
         assert.equal(code, 0, output);
+      });
+      await step("roll back to one pod", async () => {
         await namespace.helm(["rollback", "store", "2", "--wait"]);
         assert.equal(await replicas(), 1);
         assert.deepEqual(await accessTo(kubelet), first.access);
-      }),
-  );
+      });
+    }),
+);
 
 test("Chart: a store that is down can be rolled back, but not to fewer pods", { skip }, (t) =>
   inNamespace(t, "down", async ({ namespace, kubelet }) => {
@@ -184,6 +198,8 @@ interface Scene {
   readonly namespace: Namespace;
   readonly kubelet: Kubelet;
   readonly folder: string;
+  /** Runs a subtest, which shows the runner that a long test makes progress. A failed step ends the test. */
+  readonly step: (title: string, act: () => Promise<void>) => Promise<void>;
 }
 
 interface Manifest extends KubernetesObject {
@@ -199,8 +215,17 @@ async function inNamespace(t: TestContext, name: string, act: (scene: Scene) => 
   const [plane, image] = await started;
   const namespace = await plane.createNamespace(name);
   const kubelet = new Kubelet({ namespace, image, network: await createNetwork(t) });
+  const step: Scene["step"] = async (title, run) => {
+    let running: Promise<void> | undefined;
+    await t.test(title, () => {
+      running = run();
+      return running;
+    });
+    // `t.test` resolves even if the subtest failed.
+    await running;
+  };
   try {
-    await kubelet.supervise(act({ namespace, kubelet, folder: mkdtempSync(join(image.scratch, "chart-")) }));
+    await kubelet.supervise(act({ namespace, kubelet, step, folder: mkdtempSync(join(image.scratch, "chart-")) }));
   } catch (cause) {
     throw new Error(`${String(cause)}\n${kubelet.logs()}`, { cause });
   } finally {

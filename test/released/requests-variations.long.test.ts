@@ -1,4 +1,4 @@
-import { type Release, releases } from "./builds.ts";
+import { comparedRelease } from "./choice.ts";
 import { testRequests } from "./requests/test-requests.ts";
 
-for (const release of Object.keys(releases) as Release[]) testRequests(release, 4);
+testRequests(comparedRelease, 4);

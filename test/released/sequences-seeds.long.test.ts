@@ -1,5 +1,5 @@
 import { examples } from "../support/long-form.ts";
-import { type Release, releases } from "./builds.ts";
+import { comparedRelease as release } from "./choice.ts";
 import { accessSequence, tours } from "./sequences/access.ts";
 import { fileSequence } from "./sequences/files.ts";
 import { testSequence } from "./sequences/test-sequence.ts";
@@ -9,10 +9,8 @@ const chosen = process.env["DEPOSITO_MODEL_SEEDS"];
 const [first = 1, last = first] = (chosen ?? `1-${examples(4, 20)}`).split("-").map(Number);
 const storeFor = (number: number) => (number % 2 === 0 ? "an upgraded store" : "a new store");
 
-for (const release of Object.keys(releases) as Release[]) {
-  if (chosen === undefined) for (const [at, tour] of tours.entries()) testSequence(release, storeFor(at + 1), tour);
-  for (let seed = first; seed <= last; seed += 1) {
-    testSequence(release, storeFor(seed), fileSequence(seed));
-    testSequence(release, storeFor(seed), accessSequence(seed));
-  }
+if (chosen === undefined) for (const [at, tour] of tours.entries()) testSequence(release, storeFor(at + 1), tour);
+for (let seed = first; seed <= last; seed += 1) {
+  testSequence(release, storeFor(seed), fileSequence(seed));
+  testSequence(release, storeFor(seed), accessSequence(seed));
 }

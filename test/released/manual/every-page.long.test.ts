@@ -1,21 +1,21 @@
 import { describe, test } from "node:test";
 import { filesOfManual, runnableBlocksOf } from "../../manual/script.ts";
-import { buildRelease, type Release, releases, skipWithout } from "../builds.ts";
+import { buildRelease, skipWithout } from "../builds.ts";
+import { comparedRelease as release } from "../choice.ts";
 import { compareCommands } from "./compare.ts";
 import { pagesOf } from "./pages.ts";
 import { commandsInProse } from "./prose.ts";
 
-for (const release of Object.keys(releases) as Release[])
-  describe(`The commands of the manual of ${release} still work`, {
-    skip: skipWithout(release),
-    concurrency: 2,
-  }, async () => {
-    const { root } = buildRelease(release);
-    const pages = await pagesOf(release);
-    test("in prose", (t) => compareCommands(t, release, {}, [commandsInProse[release]]));
-    for (const file of filesOfManual(root)) {
-      const page = pages[file] ?? {};
-      const blocks = runnableBlocksOf(root, file, page);
-      if (blocks.length > 0) test(file, (t) => compareCommands(t, release, page, blocks));
-    }
-  });
+describe(`The commands of the manual of ${release} still work`, {
+  skip: skipWithout(release),
+  concurrency: 2,
+}, async () => {
+  const { root } = buildRelease(release);
+  const pages = await pagesOf(release);
+  test("in prose", (t) => compareCommands(t, release, {}, [commandsInProse[release]]));
+  for (const file of filesOfManual(root)) {
+    const page = pages[file] ?? {};
+    const blocks = runnableBlocksOf(root, file, page);
+    if (blocks.length > 0) test(file, (t) => compareCommands(t, release, page, blocks));
+  }
+});
