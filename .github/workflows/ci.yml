@@ -1,4 +1,4 @@
-# Runs the gate, which every merge must pass. The nightly run and a release call it to run all tests.
+# Runs the parts of the gate side by side. The nightly run and a release call it with other sets of parts.
 name: CI
 
 on:
@@ -7,17 +7,43 @@ on:
   pull_request:
   workflow_call:
     inputs:
-      all:
-        type: boolean
+      parts:
+        description: A set that `.ci/run --list` knows.
+        type: string
         required: true
+      seed:
+        description: The value of DEPOSITO_TEST_SEED, which is otherwise not set.
+        type: string
+        required: false
 
 permissions:
   contents: read
 
 jobs:
-  test:
+  list:
     runs-on: ubuntu-24.04
-    timeout-minutes: ${{ inputs.all && 180 || 90 }}
+    timeout-minutes: 5
+    outputs:
+      parts: ${{ steps.list.outputs.parts }}
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - id: list
+        shell: bash
+        env:
+          PARTS: ${{ inputs.parts || 'gate' }}
+        run: .ci/run --list "$PARTS" | jq --null-input --raw-input --raw-output '"parts=\([inputs])"' >>"$GITHUB_OUTPUT"
+
+  part:
+    name: ${{ matrix.part }}
+    needs: list
+    strategy:
+      fail-fast: false
+      matrix:
+        part: ${{ fromJSON(needs.list.outputs.parts) }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: ${{ inputs.parts == 'scheduled' && 180 || 90 }}
     steps:
       - uses: actions/checkout@v6
         with:
@@ -31,4 +57,18 @@ jobs:
         with:
           init-shell: none
       # Root installs Debian's packages, and makes the namespaces in which the image's tests run.
-      - run: sudo env "PATH=$PATH" .ci/run ${{ inputs.all && '--all' || '' }}
+      - run: sudo env "PATH=$PATH" ${SEED:+"DEPOSITO_TEST_SEED=$SEED"} .ci/run "$PART"
+        env:
+          PART: ${{ matrix.part }}
+          SEED: ${{ inputs.seed }}
+
+  # One result for a branch rule to require. A skipped job would count as passed.
+  test:
+    needs: part
+    if: always()
+    runs-on: ubuntu-24.04
+    timeout-minutes: 5
+    steps:
+      - run: test "$RESULT" = success
+        env:
+          RESULT: ${{ needs.part.result }}

@@ -13,7 +13,7 @@ jobs:
   ci:
     uses: ./.github/workflows/ci.yml
     with:
-      all: true
+      parts: all
   image:
     uses: ./.github/workflows/image.yml
 
