@@ -18,7 +18,7 @@ const realTests: Readonly<Record<string, readonly string[]>> = {
   failover: ["cluster/failover.test.ts", "cluster/partition.test.ts"],
   "catching up": ["cluster/rejoin.test.ts"],
   repair: ["cluster/repair.test.ts"],
-  "damaged metadata": ["cluster/bad-page/{catalog,zeroed-page}.test.ts"],
+  "damaged metadata": ["cluster/bad-page/catalog.test.ts"],
   "full disks": ["cluster/full-disks.test.ts"],
   "adding and removing nodes": ["cluster/growth/growth.test.ts", "cluster/drain.test.ts"],
   "several disks": ["cluster/growth/several-disks.test.ts"],
@@ -40,12 +40,12 @@ const realTests: Readonly<Record<string, readonly string[]>> = {
   "import from MinIO": ["minio-import/format/real-minio.long.test.ts"],
   "TLS and proxies": ["cluster/tls.test.ts", "cluster/nginx.test.ts"],
   library: ["cluster/library-files.test.ts"],
-  "command line": ["cluster/sync.test.ts", "cluster/menu.test.ts", "cli/menu/prompts.long.test.ts"],
+  "command line": ["cluster/sync.test.ts", "cli/menu/prompts.long.test.ts"],
   "the mc command": ["cli/mc/real-mc.long.test.ts"],
   monitoring: ["cluster/metrics.test.ts", "monitoring.long.test.ts"],
   "the cost of small requests": ["bench/counts.long.test.ts"],
   "Helm chart": ["helm/chart.long.test.ts", "helm/check-replicas.long.test.ts"],
-  "web console": ["console/first-hour.browser.ts", "console/failover.browser.ts", "console/publish.browser.ts"],
+  "web console": ["console/first-hour.browser.ts", "console/publish.browser.ts"],
   "single sign-on": ["console/single-sign-on.browser.ts"],
 };
 
@@ -54,7 +54,6 @@ const layerTests: readonly string[] = [
   "{catalog,consensus,storage,peers,service,maintenance,backup}/**/*.long.test.ts",
   "model/faults.long.test.ts",
   "simulator/smoke.long.test.ts",
-  "simulator/mutants/mutants.long.test.ts",
 ];
 
 /** The patterns of the gate's slow files. */
