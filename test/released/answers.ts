@@ -14,7 +14,8 @@ const transportHeaders = /^(?:date|connection|keep-alive|transfer-encoding|conte
 /** Ids, secrets, positions in the log, last uses and prose differ by server, so only their presence counts. */
 const opaqueFields =
   /(?:[. -](?:id|id-2|requestid|lastUsedAt|version|revision|token|secret|next|url|location|instance|detail|message)|[a-z](?:Id|IdMarker|Token|AccessKey)|\.(?:ID|Account|Arn|DisplayName|Location|Message))$/;
-const times = /\d{4}-\d\d-\d\dT[\d:.]+Z|\w{3}, \d\d \w{3} \d{4} [\d:]+ GMT/g;
+/** The last form is the `asOf` of a cleanup: a position in the log, and a time in milliseconds. */
+const times = /\d{4}-\d\d-\d\dT[\d:.]+Z|\w{3}, \d\d \w{3} \d{4} [\d:]+ GMT|^"\d+-\d{13}"$/g;
 
 /** A redirect and `304 Not Modified` are successes too. */
 export const succeeded = ({ status }: Pick<Answer, "status">): boolean => status < 400;
