@@ -7,6 +7,7 @@ import * as uploads from "../../node/catalog/model/multipart-names.ts";
 import { parseFileName } from "../../node/catalog/model/names.ts";
 import { personIdOf } from "../../node/catalog/model/people.ts";
 import type { RemoteId } from "../../node/catalog/model/remote-types.ts";
+import { scopeOf } from "../../node/catalog/remotes/backup-contents.ts";
 import { entryTypes, newEventId } from "../../node/catalog/versions/history-entries.ts";
 import { createFounding } from "../../node/consensus/membership/founding.ts";
 import { decodeConfiguration, encodeConfiguration } from "../../node/raft/configuration.ts";
@@ -100,4 +101,8 @@ test("Pins: the derived ids of clusters, people and history entries", () => {
     .slice(0, 3)
     .map((type) => newEventId(ann, parseFileName("b/c"), { type, position: version(5) }));
   pins.text("history entries", ids.join(" "));
+});
+
+test("Pins: the scopes by which a backup's contents are counted", () => {
+  pins.text("backup scopes", JSON.stringify([scopeOf(), scopeOf(ann), scopeOf(ann, "b/")]));
 });

@@ -1,8 +1,9 @@
-/** Pins the JSON files of a node's data directory and of a server's directory. */
+/** Pins the small files of a node's data directory and of a server's directory. */
 import assert from "node:assert/strict";
-import { mkdir, mkdtemp, readFile, rm } from "node:fs/promises";
+import { mkdir, mkdtemp, readFile, rm, utimes, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { Readable } from "node:stream";
 import { type TestContext, test } from "node:test";
 import { crcScheme, digestOf } from "../../node/base/hash/blob-digest.ts";
 import { type BackupId, logIndex, term, type UploadId, writeSequence } from "../../node/base/ids.ts";
@@ -11,6 +12,7 @@ import type { ObjectId, RemoteId, RemoteReplica } from "../../node/catalog/model
 import { Digest } from "../../node/minio-import/digest.ts";
 import type { StoredObject } from "../../node/minio-import/format/types.ts";
 import { problemKinds } from "../../node/minio-import/problems.ts";
+import { repairFile } from "../../node/server/directory/repair-files.ts";
 import {
   findLastStart,
   findServerDirectory,
@@ -18,14 +20,20 @@ import {
   type ServerManifest,
   serverLayout,
 } from "../../node/server/directory/server-directory.ts";
+import { bytesIfDamaged } from "../../node/server/directory/spare-files.ts";
 import { writeLastStart, writeServerDirectory } from "../../node/server/directory/write-directory.ts";
 import { SealedUpload, sealRecord } from "../../node/service/uploads/sealed-upload.ts";
 import { openBackupCoverage } from "../../node/storage/backup-coverage.ts";
 import { findCopiedDirectory } from "../../node/storage/copied-directory.ts";
+import { createStorageContext } from "../../node/storage/data-directory.ts";
+import { layoutOf } from "../../node/storage/disk/layout.ts";
 import type { StorageDisk } from "../../node/storage/disk/storage-disk.ts";
 import { openErasureFile } from "../../node/storage/erasure-file.ts";
+import { encodeEntry, newLogBase } from "../../node/storage/log/entry-codec.ts";
 import * as hardState from "../../node/storage/log/hard-state-slot.ts";
+import { readSpareLog, SpareLog } from "../../node/storage/log/spare-log.ts";
 import { readMemberAddresses, writeMemberAddresses } from "../../node/storage/member-addresses-file.ts";
+import { Repairs } from "../../node/storage/repairs.ts";
 import { type Counts, openSavedCounts } from "../../node/storage/saved-counts.ts";
 import { openScrubProgressFile } from "../../node/storage/scrub-progress-file.ts";
 import { SetAside } from "../../node/storage/set-aside.ts";
@@ -255,4 +263,62 @@ test("Pins: how far a node has erased, and what the last backup covers", async (
 
 test("Pins: a blob's digest that is a CRC", () => {
   pins.text("CRC digest", digestOf(Buffer.from("abc"), crcScheme(blobId)));
+});
+
+test("Pins: saved counts with folder markers and a copy on the backup", async (t) => {
+  const { options, pinFile } = await newDirectory(t);
+  const remote: RemoteReplica = { id: 9 as RemoteId, isBackup: true, state: "missing", damaged: false };
+  const groups = [{ replicas: count(2), nodes: [n1], files: 1, bytes: 2, remote }];
+  const placements: Counts["placements"] = { digest: "ab", groups, folderMarkers: 3 };
+  const saved = await openSavedCounts({ ...options, incarnation, boots: 1 });
+  saved.provide("placements", () => placements);
+  await saved.save();
+
+  await pinFile("lock/counts", "counts with a backup");
+  assert.deepEqual((await openSavedCounts({ ...options, incarnation, boots: 2 })).previous, { placements });
+});
+
+test("Pins: the recent repairs", async (t) => {
+  const { options, pinFile } = await newDirectory(t);
+  const own = { ...options, clock: { wallMs: () => 1000 } };
+  const [before, after] = [new Repairs(own), new Repairs(own)];
+  before.record("/file");
+  await before.open(options.disk, options.dataDir);
+
+  await pinFile("lock/repairs");
+  await after.open(options.disk, options.dataDir);
+  assert.deepEqual(after.recent, [{ path: "/file", at: 1000 }]);
+});
+
+test("Pins: the paths of the spares that hold a backup file and a slot of the hard state", () => {
+  const { spareCatalog, spareHardState } = layoutOf("data");
+  pins.text("paths of spares", `${spareCatalog} ${spareHardState}`);
+});
+
+test("Pins: the log's spare", async (t) => {
+  const { options } = await newDirectory(t);
+  const context = createStorageContext({ ...options, path: options.dataDir });
+  const base = newLogBase({ index: logIndex(8), term: term(2) });
+  const entry = encodeEntry({ index: logIndex(9), term: term(3), kind: "command", data: Buffer.from("x") }, base);
+  const spare = new SpareLog(context);
+  await spare.renew(base, Readable.from([[entry.value]]));
+  spare.close();
+
+  pins.bytes("lock/spare-log", await readFile(join(options.dataDir, "lock/spare-log")));
+  assert.deepEqual(await readSpareLog(context), { base, entries: [entry] });
+});
+
+test("Pins: the spare of a server's file, and the name of the damaged file", async (t) => {
+  const { options, pinFile } = await newDirectory(t);
+  const path = join(options.dataDir, "secrets.env");
+  await writeFile(join(options.dataDir, "lock/LOCK"), "");
+  await writeFile(path, "NAME=value\n");
+  await utimes(path, 1, 1);
+  await repairFile(path);
+
+  await pinFile("lock/spare-secrets.env");
+  await writeFile(path, "NAME=val");
+  assert.equal(bytesIfDamaged(path)?.toString(), "NAME=value\n");
+  await repairFile(path);
+  await pinFile("lock/damaged-secrets.env");
 });

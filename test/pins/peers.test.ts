@@ -5,6 +5,14 @@ import { type TestContext, test } from "node:test";
 import type { ErrorCode } from "../../node/base/errors.ts";
 import type { JobStatus } from "../../node/base/flow/job.ts";
 import { type BackupId, logIndex, term, type UploadId } from "../../node/base/ids.ts";
+import type { NodeCounters } from "../../node/base/telemetry/node-counters.ts";
+import type {
+  RecordFilter,
+  RequestLogQuery,
+  RequestLogResponse,
+  RequestRecord,
+} from "../../node/base/telemetry/request-record.ts";
+import { sortedUploadId, uploadName } from "../../node/catalog/model/multipart-names.ts";
 import { secretFingerprint } from "../../node/catalog/model/secret-fingerprint.ts";
 import { encodeHello, type Hello, parseHello } from "../../node/peers/calls/hello.ts";
 import { decodeStatus, encodeStatus, type NodeStatus } from "../../node/peers/streams/node-status.ts";
@@ -13,6 +21,8 @@ import { FrameQueue } from "../../node/peers/transport/frame-queue.ts";
 import { type EncodedFrame, frameTypes } from "../../node/peers/transport/frames.ts";
 import { isUnknownRefusal } from "../../node/peers/transport/refusal.ts";
 import type { RaftMessage } from "../../node/raft/types.ts";
+import { carryClaims } from "../../node/service/policy/claims.ts";
+import type { SessionLimits } from "../../node/service/policy/session-limits.ts";
 import type { FeatureReport } from "../../node/startup/feature-report.ts";
 import type { UploadHolder, UploadState } from "../../node/storage/uploads/upload-holder.ts";
 import { ann, id, n1, n2, sha } from "../catalog/support/fixture.ts";
@@ -288,4 +298,116 @@ test("Pins: the call that links parts under a CRC digest", async (t) => {
     const linked = await client.linkParts(holder.id, request, neverAborted);
     await linked.commit({ ...info, blobId }, linked.checksum);
   });
+});
+
+test("Pins: the fields that level 8 added to a node's status", () => {
+  const status: NodeStatus = {
+    ...(decodeStatus(Buffer.from(pins.released("status as follower"), "base64")) ?? assert.fail()),
+    repairs: [{ path: "/file", at: 1 }],
+    isWaitingToStop: true,
+    overhead: { metadataBytes: 2, resumableBytes: 3, ballastBytes: 4, deadBytes: 5 },
+  };
+  assert.deepEqual(decodeStatus(pins.bytes("status with repairs", encodeStatus(status))), status);
+});
+
+test("Pins: the calls to a holder that assembles a multipart upload", async (t) => {
+  const digests = [sha("abc"), undefined];
+  const { coordinator, holder } = await pair({
+    follower: { notePart: async () => undefined, maskedSha256: async () => digests.shift() },
+  });
+  const [follower, pinCall] = [coordinator.client().follower(holder.id), watchCalls(t)];
+  const upload = { clientId: ann, name: uploadName({ id: sortedUploadId("u".repeat(22), 1000), target: "b/c" }) };
+  const askForDigest = () => follower.maskedSha256(upload, [blobId, id(6)]);
+
+  await pinCall("note-part", () => follower.notePart(upload, 2));
+  assert.equal(await pinCall("digest-of-parts", askForDigest), sha("abc"));
+  assert.equal(await pinCall("digest-of-parts, unknown", askForDigest), undefined);
+});
+
+test("Pins: the call for a node's counters, with and without a client", async (t) => {
+  const counters: NodeCounters = {
+    responses: [{ route: "GetObject", status: 200, count: 1 }],
+    durations: [0.5, null].map((maxSeconds) => ({ route: "GetObject", maxSeconds, count: 1 })),
+    traffic: { receivedBytes: 3, sentBytes: 4 },
+    clientTraffic: { receivedBytes: 1, sentBytes: 2 },
+    process: { cpuSeconds: 1, residentBytes: 2, openFiles: 3, rchar: 4, wchar: 5, syscr: 6, syscw: 7 },
+  };
+  const { coordinator, holder } = await pair({ counters: () => counters });
+  const [client, pinCall] = [coordinator.client(), watchCalls(t)];
+
+  assert.deepEqual(await pinCall("counters", () => client.counters(holder.id, undefined)), counters);
+  await pinCall("counters of a client", () => client.counters(holder.id, ann));
+});
+
+test("Pins: each query of a node's request log", async (t) => {
+  const record: RequestRecord = {
+    at: "2026-01-02T00:00:00.000Z",
+    requestId: "request",
+    node: n2,
+    api: "s3",
+    client: ann,
+    caller: "ana",
+    address: "192.0.2.1",
+    method: "GET",
+    operation: "GetObject",
+    name: "b/c",
+    status: 403,
+    errorCode: "AccessDenied",
+    reason: "why",
+    receivedBytes: 1,
+    sentBytes: 2,
+    durationMs: 3,
+  };
+  const absent = { client: null, caller: null, name: null, errorCode: null, reason: null };
+  const position = { startedAtMs: 1, sequence: 2 };
+  const responses: RequestLogResponse = {
+    failures: [{ ...record, count: 2, firstAt: "2026-01-01T00:00:00.000Z" }],
+    live: { requests: [{ ...record, ...absent, api: "http" }], missed: 1, position },
+    activity: [{ requests: 2, errors: 1, receivedBytes: 3, sentBytes: 4 }],
+  };
+  const filter: RecordFilter = { errors: true, bucket: "b", caller: "ana", requestId: "request", minDurationMs: 1 };
+  const queries: readonly RequestLogQuery[] = [
+    { type: "failures", scope: ann, filter },
+    { type: "live", scope: ann, filter, after: position },
+    { type: "activity", scope: ann, nowMs: 5 },
+  ];
+  const requests = t.mock.fn(({ type }: RequestLogQuery) => ({ [type]: responses[type] }));
+  const { coordinator, holder } = await pair({ requests });
+  const [client, pinCall] = [coordinator.client(), watchCalls(t)];
+
+  for (const query of queries) {
+    const response = await pinCall(`requests, ${query.type}`, () => client.requests(holder.id, query, neverAborted));
+    assert.deepEqual(requests.mock.calls.at(-1)?.arguments, [query]);
+    assert.deepEqual(response[query.type], responses[query.type]);
+  }
+});
+
+test("Pins: the calls of a resumable upload with a session's limits", async (t) => {
+  const state: UploadState = {
+    uploadId: "u",
+    name: "b/c",
+    sizeBytes: 3,
+    offset: 3,
+    metadata: "",
+    expiresAt: 1000,
+    end: uploadResults[0],
+  };
+  const respond = async () => state;
+  const [create, append] = [t.mock.fn<UploadHolder["create"]>(respond), t.mock.fn<UploadHolder["append"]>(respond)];
+  const { coordinator, holder } = await pair({
+    uploads: { create, append, status: respond, remove: async () => undefined },
+  });
+  const [uploads, pinCall] = [coordinator.client().uploads(holder.id), watchCalls(t)];
+  const claims = carryClaims([{ name: "groups", values: ["a", "b"] }]);
+  const limits: SessionLimits = { policy: "{}", policyNames: ["p"], isRole: true, link: { name: "b/c" }, ...claims };
+  const [provenBy, sessionLimits] = [secretFingerprint(sha("secret")), JSON.stringify(limits)];
+  const part = { offset: 0, checksum: undefined, provenBy, sessionLimits, bytes: Readable.from([]) };
+
+  await pinCall("create with limits", () => uploads.create(uploadInfo, undefined, provenBy, sessionLimits));
+  await pinCall("append with limits", () =>
+    uploads.append({ clientId: ann, uploadId: `n2.${id(5)}` as UploadId }, part),
+  );
+
+  assert.equal(create.mock.calls[0]?.arguments[3], sessionLimits);
+  assert.equal(append.mock.calls[0]?.arguments[1].sessionLimits, sessionLimits);
 });

@@ -5,6 +5,8 @@ import { test } from "node:test";
 import { backupId } from "../../node/backup/format.ts";
 import { readBackup } from "../../node/backup/read.ts";
 import { writeBackup } from "../../node/backup/write.ts";
+import type { RemoteId } from "../../node/catalog/model/remote-types.ts";
+import { backupContentsKey } from "../../node/catalog/tables/remote-keys.ts";
 import {
   type BackupCover,
   readBackupObject,
@@ -79,4 +81,10 @@ test("Pins: the names of a remote's objects", async () => {
 
   const names = [ownerKey, dataKey("id"), backupsPrefix, reservePrefix, ...context.store.objects.keys()];
   pins.text("object names", names.join(" "));
+});
+
+test("Pins: a backup's fingerprint leaves out the counted contents of the backup before it", () => {
+  const fingerprint = new Fingerprint();
+  fingerprint.add([{ key: pins.bytes("key of contents", backupContentsKey(9 as RemoteId)), value: Buffer.from("x") }]);
+  assert.equal(fingerprint.finish(), new Fingerprint().finish());
 });

@@ -249,3 +249,11 @@ test("Pins: the id of a multipart upload's completion", () =>
   pinAll([
     ["POST /bucket/c?uploadId=u", xml("CompleteMultipartUpload/Part", xml("PartNumber", "1"), xml("ETag", "t"))],
   ]));
+
+test("Pins: the ids of adding the backup, limiting versions and deleting earlier versions", () =>
+  pinAll([
+    ["POST /v1/cluster/remotes (backup)", `{"name":"far",${remote},"backup":true}`],
+    ["PUT /v1/bucket-versioning/bucket (days)", '{"status":"enabled","keep":{"days":2}}'],
+    ["PUT /v1/bucket-versioning/bucket (newest)", '{"status":"enabled","keep":{"newest":3}}'],
+    ["POST /v1/cleanups/versions", '{"prefix":"b/","skipSubfolders":true,"asOf":"5-1000","after":"b/c"}'],
+  ]));

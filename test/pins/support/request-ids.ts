@@ -20,6 +20,7 @@ import type { CatalogView } from "../../../node/catalog/model/types.ts";
 import * as members from "../../../node/service/cluster/members.ts";
 import { setStoreSettings } from "../../../node/service/cluster/store-settings.ts";
 import { policyChange } from "../../../node/service/folders/bucket-policies.ts";
+import { limitVersions } from "../../../node/service/folders/versioning-steps.ts";
 import type { ServiceOptions } from "../../../node/service/options.ts";
 import { remoteOperations } from "../../../node/service/remotes/operations.ts";
 import { BatchIdempotency } from "../../../node/service/request/batch-idempotency.ts";
@@ -86,6 +87,7 @@ const service = {
   buckets: {
     set: change,
     setVersioning: change,
+    limitVersions: limitVersions.bind(undefined, real as never),
     remove: change,
     isConfigured: () => true,
     wasApplied: ({ idempotency }: { readonly idempotency: RequestIdempotency }) => idempotency.storedResponse(catalog),
@@ -99,6 +101,7 @@ const service = {
     revert: change,
     revertFolder: change,
     purgeFolder: change,
+    cleanUp: change,
     s3: { edit: change, versioning: () => undefined, find: async () => ({ type: "version", record }) },
   },
   remotes: { ...remoteOperations(real), names: () => [{ id: 9, name: "far", state: "active" }], resolve: () => 9 },

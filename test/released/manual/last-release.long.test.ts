@@ -6,7 +6,7 @@ import { pagesOf } from "./pages.ts";
 import { commandsInProse } from "./prose.ts";
 
 /** These can share the three nodes that the first page starts. */
-const files = ["docs/command-line.md", "docs/rules.md"] as const;
+const files = ["docs/reference/command-line.md", "docs/reference/rules.md"] as const;
 
 test(`The everyday commands of the manual of ${release} still work`, { skip: skipWithout(release) }, async (t) => {
   const { root } = buildRelease(release);

@@ -39,6 +39,11 @@ as_bia deposito ls -r
 as_bia deposito sync / ./both && cmp b both/notes/b && [ ! -e both/b ]
 `;
 
+const withPolicies = `
+deposito policy ls
+deposito policy set no-taxes --deny docs/taxes
+`;
+
 export const commandsInProse: Readonly<Record<Release, string>> = {
   "0.5.0": `${ofEveryRelease}
 deposito sync "" ./copy && cmp b copy/b
@@ -59,9 +64,7 @@ deposito mc admin policy set store "" user=ana
 deposito mc admin user svcacct ls store ""
 `,
   "0.6.0": since060 + withTwoFolders + aboveTwoFolders,
-  // 0.7.0 itself fails `aboveTwoFolders`. Later releases must run it again.
-  "0.7.0": `${since060}${withTwoFolders}
-deposito policy ls
-deposito policy set no-taxes --deny docs/taxes
-`,
+  // 0.7.0 itself fails `aboveTwoFolders`.
+  "0.7.0": since060 + withTwoFolders + withPolicies,
+  "0.8.0": since060 + withTwoFolders + aboveTwoFolders + withPolicies,
 };
