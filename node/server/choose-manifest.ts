@@ -70,7 +70,7 @@ export async function newServerDirectory(
   };
   const generated = requiredSecrets.filter((name) => settings.secrets[name] === undefined);
   const secrets = Object.fromEntries(generated.map((name) => [name, randomBytes(32).toString("base64url")]));
-  return { layout, manifest, secrets: { ...secrets, ...readSecrets(layout) } };
+  return { layout, manifest, secrets: { ...secrets, ...readSecrets(layout, settings.secrets) } };
 }
 
 /** Applies the flags of a later start to what is stored. @throws {DepositoError} `config-invalid` */

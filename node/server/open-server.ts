@@ -92,11 +92,11 @@ export async function openServer(
     before?.formerPeer ?? (before === undefined || isSamePlace ? undefined : (before.peer ?? present.peer));
   const lastStart = { ...present, formerPeer };
   const lock = await (stored === undefined ? lockServerDirectory(layout) : lockStoredDirectory(layout));
-  const files = await repairServerFiles(layout);
+  const files = await repairServerFiles(layout, { supplied: settings.secrets });
   // In a blank directory, a power cut during the first start explains a damaged lock.
   const repaired = [...(lock.wasRepaired && stored !== undefined ? [layout.lock] : []), ...files.repaired];
   try {
-    if (JSON.stringify(findServerDirectory(layout.root)) !== JSON.stringify(stored))
+    if (JSON.stringify(findServerDirectory(layout.root, settings.secrets)) !== JSON.stringify(stored))
       throw new DepositoError("data-directory-in-use", `another process has just changed ${layout.root}: start again`);
     await writeServerDirectory(directory);
     await writeLastStart(layout, lastStart);

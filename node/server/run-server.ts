@@ -61,7 +61,7 @@ export async function runServer(server: OpenServer, { print, onReady, ...options
   const stopRepairing = keepRepairing(server, { ...watched, repairs });
   try {
     const repeatedSettings = [...settings.repeatedSettings];
-    readSecrets(directory.layout, (repeat) => repeatedSettings.push(repeat));
+    readSecrets(directory.layout, settings.secrets, (repeat) => repeatedSettings.push(repeat));
     await runUntilStopped({
       ...options,
       machineAlerts: () => [watch?.alert ?? [], options.machineAlerts?.() ?? []].flat(),
@@ -104,12 +104,13 @@ const repairEveryMs = 60_000;
 
 /** Also carries an operator's edits over to the spares. Returns the function that ends this. */
 function keepRepairing(
-  { directory }: OpenServer,
+  { directory, settings }: OpenServer,
   { clock, logger, repairs }: { readonly clock: Clock; readonly logger: Logger; readonly repairs: Repairs },
 ): () => Promise<void> {
   let running: Promise<void> | undefined;
+  const options = { supplied: settings.secrets, isRunning: true };
   const cancel = repeatEvery(clock, repairEveryMs, () => {
-    running ??= repairServerFiles(directory.layout).then(({ repaired, warnings }) => {
+    running ??= repairServerFiles(directory.layout, options).then(({ repaired, warnings }) => {
       for (const path of repaired) repairs.record(path);
       for (const warning of warnings) logger.warn(warning);
       running = undefined;

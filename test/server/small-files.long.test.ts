@@ -1,14 +1,15 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { globSync, readFileSync, writeFileSync } from "node:fs";
+import { globSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import type { ClusterStatusJson } from "../../client/wire.ts";
 import { systemClock } from "../../node/base/clock.ts";
 import { readServerDirectory } from "../../node/server/directory/server-directory.ts";
+import { compareWithSpare } from "../../node/server/directory/spare-files.ts";
 import { layoutOf } from "../../node/storage/disk/layout.ts";
 import { useCheapKeyDerivation } from "../support/cheap-key-derivation.ts";
-import { InProcessServer } from "./in-process-server.ts";
+import { InProcessServer, rootVariables } from "./in-process-server.ts";
 
 useCheapKeyDerivation();
 
@@ -35,7 +36,7 @@ async function withFile(t: TestContext) {
     await server.start();
     assert.equal(await (await server.s3("GET", "/files/a")).text(), "bytes");
   };
-  return { server, layout, data: layoutOf(layout.data), reported, serve };
+  return { server, layout, secrets, data: layoutOf(layout.data), reported, serve };
 }
 
 for (const owner of ["server", "node"])
@@ -55,8 +56,8 @@ for (const owner of ["server", "node"])
     assert.ok(!server.logged.some((line) => line.includes("repaired")));
   });
 
-test("Small files: a running server repairs its secrets", async (t) => {
-  const { server, layout, reported, serve } = await withFile(t);
+/** Returns a function that makes the next server compare its files with their spares, as it does once a minute. */
+function holdComparison(server: InProcessServer): () => void {
   const held: (() => void)[] = [];
   const after: typeof systemClock.after = (delayMs, task) => {
     // The server sets this timer before its node starts.
@@ -65,13 +66,37 @@ test("Small files: a running server repairs its secrets", async (t) => {
     return () => undefined;
   };
   server.environment = { ...server.environment, clock: { ...systemClock, after } };
+  return () => held[0]?.();
+}
+
+test("Small files: a running server repairs its secrets", async (t) => {
+  const { server, layout, reported, serve } = await withFile(t);
+  const compareFiles = holdComparison(server);
   await serve();
   writeFileSync(layout.secrets, Buffer.alloc(12));
 
-  held[0]?.();
+  compareFiles();
 
   assert.deepEqual(await reported(), new Set([layout.secrets]));
 });
+
+for (const state of ["stopped", "running"])
+  test(`Small files: secrets that move to the environment while the server is ${state} stay off the disk`, async (t) => {
+    const { server, layout, secrets, serve } = await withFile(t);
+    const compareFiles = holdComparison(server);
+    if (state === "running") await serve();
+    writeFileSync(layout.secrets, "");
+    compareFiles();
+    await server.stop();
+
+    await server.start({ ...rootVariables(), ...secrets });
+
+    assert.equal(await (await server.s3("GET", "/files/a")).text(), "bytes");
+    const empty = { bytes: Buffer.alloc(0), mtimeMs: statSync(layout.secrets).mtimeMs };
+    assert.deepEqual(compareWithSpare(layout.secrets), { type: "read", file: empty, spare: empty });
+    assert.deepEqual(globSync("**/*secrets*", { cwd: layout.state }).sort(), ["lock/spare-secrets.env", "secrets.env"]);
+    assert.ok(!server.log.some((line) => line.includes("repaired")));
+  });
 
 test("Small files: a start survives damage to each file of the segment index", async (t) => {
   const { server, data, reported, serve } = await withFile(t);

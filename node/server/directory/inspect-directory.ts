@@ -37,17 +37,17 @@ const placeholder = /^\.(?:gitkeep|keep|gitignore|placeholder|DS_Store)$/;
 const maxNamed = 3;
 
 /**
- * `settings` name the files that may lie in the directory without being data.
+ * `settings` name the files that may lie in the directory without being data, and the secrets that it need not hold.
  * @throws {DepositoError} `config-invalid`
  */
 export async function inspectDirectory(
   directory: string,
-  { tls, node }: Partial<Pick<ServerSettings, "tls" | "node">> = {},
+  { tls, node, secrets }: Partial<Pick<ServerSettings, "tls" | "node" | "secrets">> = {},
   command: "server" | "lend" | "restore" = "server",
 ): Promise<Inspection> {
   const layout = serverLayout(directory);
   const { root } = layout;
-  const stored = findServerDirectory(root);
+  const stored = findServerDirectory(root, secrets);
   if (stored?.manifest.lent !== undefined && command !== "lend")
     throw refusal(`${root} is lent to a cluster: start it with deposito lend, or give the server another directory`);
   if (stored !== undefined && stored.manifest.lent === undefined && command === "lend")

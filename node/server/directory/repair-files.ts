@@ -45,7 +45,7 @@ async function keepDamaged(path: string): Promise<void> {
 }
 
 /** A secret that has left its file must stay in no copy. */
-async function removeCopies(path: string): Promise<void> {
+export async function removeCopies(path: string): Promise<void> {
   const spare = copyPath(path, "spare");
   for (const copy of [spare, `${spare}.new`]) await rm(copy, { force: true });
   if (path.endsWith(".env")) await rm(copyPath(path, "damaged"), { force: true });

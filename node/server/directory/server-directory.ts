@@ -13,7 +13,7 @@ import { readEnvironmentFile, readJsonFile } from "../../config/settings-file.ts
 import { refusal } from "../refusal.ts";
 import type { Variables } from "../settings/variables.ts";
 import { type ServerLayout, serverLayout } from "./server-layout.ts";
-import { bytesIfDamaged } from "./spare-files.ts";
+import { bytesIfDamaged, isMovedToEnvironment } from "./spare-files.ts";
 
 export { type ServerLayout, serverLayout, stateFolder } from "./server-layout.ts";
 
@@ -100,16 +100,19 @@ export interface ServerDirectory {
   readonly secrets: Variables;
 }
 
-/** Returns undefined if the directory is blank or does not exist. @throws {DepositoError} `config-invalid` */
-export function findServerDirectory(directory: string): ServerDirectory | undefined {
+/**
+ * Returns undefined if the directory is blank or does not exist. `supplied` has the secrets of a start's environment.
+ * @throws {DepositoError} `config-invalid`
+ */
+export function findServerDirectory(directory: string, supplied: Variables = {}): ServerDirectory | undefined {
   const layout = serverLayout(directory);
   const manifest = readStored(layout, layout.manifest, manifestSchema);
-  return manifest && { layout, manifest, secrets: readSecrets(layout) };
+  return manifest && { layout, manifest, secrets: readSecrets(layout, supplied) };
 }
 
 /** A blank directory may have secrets too, after a restore or an interrupted first start. */
-export function readSecrets(layout: ServerLayout, onRepeat?: RepeatListener): Variables {
-  return exists(layout, layout.secrets)
+export function readSecrets(layout: ServerLayout, supplied: Variables = {}, onRepeat?: RepeatListener): Variables {
+  return exists(layout, layout.secrets) && !isMovedToEnvironment(layout.secrets, supplied)
     ? readEnvironmentFile(layout.secrets, onRepeat, bytesIfDamaged(layout.secrets))
     : {};
 }

@@ -7,6 +7,8 @@
  *   the file is missing, a link, or mounted from elsewhere ──► it has no spare
  *   it differs, with the same time ──────────────────────────► damaged
  *   it differs, with another time ───────────────────────────► edited, unless no editor would leave it so
+ *
+ * An empty `secrets.env` with another time may be either. It is an edit if the environment has all that the file had.
  */
 
 import { lstatSync, readFileSync, type Stats } from "node:fs";
@@ -15,6 +17,7 @@ import { hasCode } from "../../base/errors.ts";
 import { fieldsOf } from "../../base/json.ts";
 import { readEnvironmentFile, readJsonFile } from "../../config/settings-file.ts";
 import { decodeCheckedJson, isFileDamage } from "../../storage/disk/checked-json-file.ts";
+import type { Variables } from "../settings/variables.ts";
 
 export interface FileCopy {
   readonly bytes: Buffer;
@@ -26,7 +29,7 @@ type Spare = FileCopy | "damaged" | undefined;
 export type SparedFile =
   | { readonly type: "unspared" }
   | { readonly type: "changing" }
-  | { readonly type: "damaged"; readonly spare: FileCopy }
+  | { readonly type: "damaged"; readonly file?: FileCopy; readonly spare: FileCopy }
   | { readonly type: "read"; readonly file: FileCopy; readonly spare: Spare };
 
 export function copyPath(path: string, kind: "spare" | "damaged"): string {
@@ -35,9 +38,25 @@ export function copyPath(path: string, kind: "spare" | "damaged"): string {
 
 /** The bytes to use instead of the file's, if the file is damaged. Needs no lock, and writes nothing. */
 export function bytesIfDamaged(path: string): Buffer | undefined {
+  return findDamage(path)?.spare.bytes;
+}
+
+/** The variables that an environment file had, if something has written it anew and left it empty. */
+export function namesIfEmptied(path: string): readonly string[] | undefined {
+  const found = findDamage(path);
+  if (found?.file?.bytes.length !== 0 || hasSameTime(found.file, found.spare)) return undefined;
+  return Object.keys(readEnvironmentFile(path, undefined, found.spare.bytes));
+}
+
+/** Whether the file was emptied, and `supplied` has each of its variables. Their values may be newer. */
+export function isMovedToEnvironment(path: string, supplied: Variables): boolean {
+  return namesIfEmptied(path)?.every((name) => supplied[name] !== undefined) === true;
+}
+
+function findDamage(path: string): Extract<SparedFile, { type: "damaged" }> | undefined {
   try {
     const found = compareWithSpare(path);
-    return found.type === "damaged" ? found.spare.bytes : undefined;
+    return found.type === "damaged" ? found : undefined;
   } catch {
     // The caller reads the file itself, and names the cause.
     return undefined;
@@ -53,7 +72,7 @@ export function compareWithSpare(path: string): SparedFile {
   try {
     const file = { bytes: readFileSync(path), mtimeMs: before.mtimeMs };
     if (statOf(path)?.ctimeMs !== before.ctimeMs) return { type: "changing" };
-    if (typeof spare === "object" && isDamaged(path, file, spare)) return { type: "damaged", spare };
+    if (typeof spare === "object" && isDamaged(path, file, spare)) return { type: "damaged", file, spare };
     return { type: "read", file, spare };
   } catch (error) {
     if (typeof spare === "object" && isFileDamage(error)) return { type: "damaged", spare };
@@ -90,18 +109,23 @@ function readSpare(path: string): Spare {
 /** Even UTF-16 has no such run. */
 const zeros = Buffer.alloc(4);
 
-function isDamaged(path: string, { bytes, mtimeMs }: FileCopy, spare: FileCopy): boolean {
+function isDamaged(path: string, file: FileCopy, spare: FileCopy): boolean {
+  const { bytes } = file;
   if (bytes.equals(spare.bytes)) return false;
   if (bytes.length === 0 || bytes.includes(zeros)) return true;
   // A new secret differs in many bits, whereas a new port in a JSON file may differ in one.
   if (path.endsWith(".env") && differsInOneBit(bytes, spare.bytes)) return true;
   if (bytes.length > spare.bytes.length) return false;
-  // Tools that restore a time round it, and tar keeps only whole seconds.
-  if (Math.abs(mtimeMs - spare.mtimeMs) < 1 || mtimeMs === 1000 * Math.floor(spare.mtimeMs / 1000)) return true;
+  if (hasSameTime(file, spare)) return true;
   const changed = bytes.filter((byte, at) => byte !== spare.bytes[at]).length;
   if (!isParsable(path, bytes)) return changed <= 1;
   const aroundEnd = spare.bytes.toString("latin1", bytes.length - 1, bytes.length + 1);
   return changed === 0 && /^[!-~]{2}$/.test(aroundEnd);
+}
+
+/** Tools that restore a time round it, and tar keeps only whole seconds. */
+function hasSameTime({ mtimeMs }: FileCopy, spare: FileCopy): boolean {
+  return Math.abs(mtimeMs - spare.mtimeMs) < 1 || mtimeMs === 1000 * Math.floor(spare.mtimeMs / 1000);
 }
 
 function differsInOneBit(one: Buffer, other: Buffer): boolean {

@@ -14,7 +14,7 @@ import { systemDisk } from "../../storage/system/system-disk.ts";
 import { refusal } from "../refusal.ts";
 import type { Variables } from "../settings/variables.ts";
 import { clearMountNote, isStateElsewhere, stateEntries } from "./mounted-state.ts";
-import { repairFile, writeWithSpare } from "./repair-files.ts";
+import { removeCopies, repairFile, writeWithSpare } from "./repair-files.ts";
 import {
   explainAccessError,
   findServerDirectory,
@@ -26,6 +26,7 @@ import {
   type ServerManifest,
   smallStateEntry,
 } from "./server-directory.ts";
+import { isMovedToEnvironment, namesIfEmptied } from "./spare-files.ts";
 
 /**
  * Creates `DIR/.deposito` if necessary, and locks it. Call this before any other write: it makes room on a full disk.
@@ -73,13 +74,30 @@ function inTurn<T>(write: () => Promise<T>): Promise<T> {
   return update;
 }
 
+interface RepairOptions {
+  /** The secrets in the server's environment. */
+  readonly supplied?: Variables;
+  /** A running server leaves an emptied `secrets.env` alone, because it cannot know the next start's environment. */
+  readonly isRunning?: boolean;
+}
+
 /** Repairs the small files and their spares. A failure is only a warning, because reads fall back on the spares. */
-export function repairServerFiles(layout: ServerLayout): Promise<Record<"repaired" | "warnings", readonly string[]>> {
+export function repairServerFiles(
+  layout: ServerLayout,
+  { supplied = {}, isRunning = false }: RepairOptions = {},
+): Promise<Record<"repaired" | "warnings", readonly string[]>> {
   return inTurn(async () => {
     const repaired: string[] = [];
     const warnings: string[] = [];
     for (const path of [layout.manifest, layout.secrets, layout.lastStart]) {
       try {
+        if (path === layout.secrets && isMovedToEnvironment(path, supplied)) await removeCopies(path);
+        if (path === layout.secrets && isRunning && namesIfEmptied(path) !== undefined) {
+          warnings.push(
+            `${path} is empty, but its spare still has the secrets: restart the server. The start puts them back unless the environment has them`,
+          );
+          continue;
+        }
         const damaged = await repairFile(path);
         if (damaged !== undefined) repaired.push(damaged);
       } catch (error) {

@@ -39,7 +39,10 @@ export type DiskState =
   /** What it holds is unknown. */
   | { readonly type: "unreadable"; readonly reason: string };
 
-export async function inspectDisk(path: string, settings: Pick<ServerSettings, "tls" | "node">): Promise<DiskState> {
+export async function inspectDisk(
+  path: string,
+  settings: Pick<ServerSettings, "tls" | "node" | "secrets">,
+): Promise<DiskState> {
   const layout = serverLayout(path);
   let failure: "unreadable" | "foreign" | "unwritable" = "unreadable";
   try {

@@ -89,6 +89,42 @@ for (const [name, how] of Object.entries({ "are emptied": () => "", "differ in o
     assert.match(fs.readFileSync(layout.secrets, "utf8"), /secret1/);
   });
 
+const supplied = { A: "secret1", B: "newer" };
+
+test("Spares: emptied secrets that the environment has are in no copy, not even that of an earlier repair", async (t) => {
+  const { layout, repair, copies } = await stored(t);
+  change(layout.secrets, flip);
+  await repair(layout.secrets);
+  change(layout.secrets, () => "", 9);
+
+  assert.deepEqual(findServerDirectory(layout.root, supplied)?.secrets, {});
+  assert.deepEqual(await repairServerFiles(layout, { supplied }), { repaired: [], warnings: [] });
+
+  assert.deepEqual(copies(), ["spare-secrets.env"]);
+  assert.deepEqual({ ...readSecrets(layout) }, {});
+});
+
+for (const [name, how, laterSeconds, variables] of [
+  ["emptied, and the environment lacks one", () => "", 9, { A: "secret1" }],
+  ["emptied without a new time", () => "", 0, supplied],
+  ["zeroed", zero, 9, supplied],
+  ["cut", cut, 9, supplied],
+] as const)
+  test(`Spares: despite the environment, secrets are repaired if they are ${name}`, async (t) => {
+    const { layout } = await stored(t);
+    change(layout.secrets, how, laterSeconds);
+    assert.deepEqual((await repairServerFiles(layout, { supplied: variables })).repaired, [layout.secrets]);
+    assert.equal(fs.readFileSync(layout.secrets, "utf8"), "A=secret1\nB=other\n");
+  });
+
+test("Spares: a running server warns of emptied secrets, and a start that lacks them repairs them", async (t) => {
+  const { layout, repair } = await stored(t);
+  change(layout.secrets, () => "", 9);
+  assert.match((await repairServerFiles(layout, { isRunning: true })).warnings.join(), /is empty.*restart/);
+  assert.equal(readSecrets(layout)["A"], "secret1");
+  await repair(layout.secrets);
+});
+
 test("Spares: an edit stays, even of one character, and what it removed is in no copy", async (t) => {
   const { layout, repair, copies } = await stored(t);
   change(layout.manifest, flip, 9);
