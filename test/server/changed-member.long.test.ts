@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { OperatorClient } from "../../client/index.ts";
+import { DepositoProblem, OperatorClient } from "../../client/index.ts";
 import { parseToken } from "../../node/peers/invitations/token.ts";
 import { readServerDirectory } from "../../node/server/directory/server-directory.ts";
 import { useCheapKeyDerivation } from "../support/cheap-key-derivation.ts";
@@ -25,7 +25,16 @@ test("Server: machines that moved one after the other invite to their new addres
   const untilSecondReads = (name: string) =>
     until(`the second machine reads ${name}`, async () => {
       await first.client().put(name, new Uint8Array(1));
-      return Boolean(await second.client().stat(name));
+      return await second
+        .client()
+        .stat(name)
+        .then(
+          () => true,
+          (error: unknown) => {
+            assert.ok(!(error instanceof DepositoProblem && error.status === 404), `${name} is called missing`);
+            throw error;
+          },
+        );
     });
   await untilSecondReads("files/joined");
 

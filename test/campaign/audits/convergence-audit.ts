@@ -23,6 +23,7 @@ export async function auditConvergence(client: ApiClient, { cluster, ledger }: T
       cluster.members.map(({ id }) => id),
       ledger,
     );
+    if (audit.isWrong) return audit;
     const problemsByNode = cluster.members.map(async (member) => {
       const { id, dataDir } = member;
       const status = await cluster.statusOf(member);

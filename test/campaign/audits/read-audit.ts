@@ -41,6 +41,8 @@ export async function auditReads(client: ApiClient, nodes: readonly string[], le
 export interface RecordAudit {
   readonly violations: readonly Violation[];
   readonly records: readonly RecordBody[];
+  /** Whether a node listed the wrong files. No repair in progress explains that, so the audit must not be repeated. */
+  readonly isWrong: boolean;
 }
 
 /**
@@ -52,7 +54,7 @@ export async function auditRecords(client: ApiClient, nodes: readonly string[], 
     const audit = await auditRecordsOnce(client, nodes, ledger);
     // While replicas are being created or moved, one node may be listed before a change and another after it.
     const isRepairing = audit.violations.some(({ kind }) => kind === "replicas") || !audit.nodesAgree;
-    if (!isRepairing || performance.now() > deadline) return audit;
+    if (audit.isWrong || !isRepairing || performance.now() > deadline) return audit;
     await delay(retryMs);
   }
 }
@@ -69,7 +71,10 @@ async function auditRecordsOnce(
     if (JSON.stringify(list) !== JSON.stringify(records))
       violations.push({ kind: "lost", text: `${nodes[0]} and ${nodes[index]} list different records` });
   const nodesAgree = violations.length === 0;
-  return { violations: [...violations, ...compareWithLedger(ledger, records)], records, nodesAgree };
+  const mismatches = compareWithLedger(ledger, records);
+  const contents = new Set(lists.map((list) => JSON.stringify(list.map(({ name, sha256 }) => [name, sha256]))));
+  const isWrong = contents.size > 1 || mismatches.some(({ kind }) => kind === "lost");
+  return { violations: [...violations, ...mismatches], records, isWrong, nodesAgree };
 }
 
 type ReadResult =

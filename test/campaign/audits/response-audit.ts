@@ -36,7 +36,7 @@ async function probeNode(client: ApiClient, node: string, name: string): Promise
   return violations;
 }
 
-/** Retries until the status is an expected one. Returns the last failure if it never is. */
+/** Returns the last failure, unless the status is an expected one. Retries only if the node is unavailable. */
 async function lastFailure(send: () => Promise<Reply>, expected: readonly number[]): Promise<string | undefined> {
   let failure: string | undefined;
   for (let attempt = 0; attempt < attempts; attempt++) {
@@ -44,6 +44,7 @@ async function lastFailure(send: () => Promise<Reply>, expected: readonly number
     const reply = await send().catch((error: unknown) => String(error));
     if (typeof reply !== "string" && expected.includes(reply.status)) return undefined;
     failure = typeof reply === "string" ? reply : `${reply.status} ${reply.slug ?? ""}`;
+    if (typeof reply !== "string" && ![429, 503, 507].includes(reply.status)) break;
   }
   return failure;
 }

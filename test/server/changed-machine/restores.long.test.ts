@@ -242,7 +242,9 @@ describe("Changed machine", { concurrency: 4 }, () => {
 
     await restoreAll(older);
     await until("the newer files are missing", async () => {
-      return (await site.send("GET", servers[0], "/v1/files/docs/3")).status === 404;
+      const { ok, status } = await site.send("GET", servers[0], "/v1/files/docs/3");
+      assert.ok(!ok, "a file that is newer than the backup is served");
+      return status === 404;
     });
     const replaced = join(serverLayout(servers[0].directory).data, "replaced");
     await restoreAll(join(replaced, readdirSync(replaced).join()));

@@ -129,7 +129,11 @@ test("Disks: an upload in flight at SIGTERM is finished, and the next start chan
   await machine.start(...three);
   await machine.eventually("the new password reads the file", async () => {
     const signed = machine.signedHeaders("GET", "/files/late");
-    return (await machine.send(machine.s3Port, "GET", "/files/late", signed)).text === body;
+    const { status, text } = await machine.send(machine.s3Port, "GET", "/files/late", signed);
+    // The new password gets 403 until the cluster has stored it.
+    if ([0, 403, 503].includes(status)) return false;
+    assert.deepEqual([status, text], [200, body]);
+    return true;
   });
   assert.doesNotMatch(machine.server.stderr, /is not in use: (?!it does not respond)/);
 });

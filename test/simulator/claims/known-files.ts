@@ -93,7 +93,13 @@ export class KnownFiles {
         assertCheck(check, timeline.nowMs < deadlineMs, () => `${text}, but ${what} fails: ${failure}`);
       }
     };
-    await Promise.all(readable.map((name) => expect(`a read of ${name}`, (node) => this.#read(name, node))));
+    const read = async (name: string, node: NodeId) => {
+      const response = await this.#read(name, node);
+      const isMissing = response.type === "failed" && response.error.code === "file-not-found";
+      assertCheck(check, !isMissing, () => `${text}, but ${node} calls ${name} missing`);
+      return response;
+    };
+    await Promise.all(readable.map((name) => expect(`a read of ${name}`, (node) => read(name, node))));
     if (acceptsWrites) await expect("a write", (node) => this.#write(node));
   }
 

@@ -43,12 +43,14 @@ export async function waitUntil(
   }
 }
 
-/** Retries a call until it succeeds, as it must once the faults have healed. */
+/** Retries a call until it succeeds, as it must once the faults have healed. A missing file fails at once. */
 export async function retryUntilDone<T>(world: World, what: string, send: () => Promise<CallResult<T>>): Promise<T> {
   const deadlineMs = world.timeline.nowMs + settleTimeoutMs;
   for (; ; await world.timeline.sleep(pollIntervalMs)) {
     const response = await send();
     if (response.type === "done") return response.value;
+    const isMissing = response.type === "failed" && response.error.code === "file-not-found";
+    assertCheck("Oracle", !isMissing, () => `${what}: the file is called missing`);
     restartExitedNodes(world);
     assertCheck(
       "Liveness",
