@@ -430,7 +430,7 @@ async function openLocalDisk(context: NodeContext, directory: DataDirectory, pee
     onMeasured,
   });
   resources.defer(() => space.close());
-  const freeBytes = () => space.bytes();
+  const freeBytes = () => space.bytes() + context.jobs.temporaryCopies.keptBytes;
   const setAside = await SetAside.open({
     ...storeOptions,
     blobs,

@@ -27,6 +27,7 @@ import {
 } from "../base/ids.ts";
 import { parseJson } from "../base/json.ts";
 import type { CatalogTotals } from "../catalog/model/types.ts";
+import type { Row } from "../catalog/tables/read-rows.ts";
 import type { LogPosition } from "../raft/types.ts";
 
 export const magic: Buffer = Buffer.from("deposito backup 1\n", "latin1");
@@ -34,6 +35,9 @@ export const frameHeaderBytes = 5;
 export const checksumBytes = 4;
 /** Far larger than any real frame. The reader rejects a larger length before allocating memory. */
 export const maxPayloadBytes = 64 << 20;
+
+/** Rows in key order. */
+export type RowPages = AsyncIterable<readonly Row[]> | Iterable<readonly Row[]>;
 
 export type FrameKind = "header" | "rows" | "end";
 export const kindCodes: Readonly<Record<FrameKind, number>> = { header: 1, rows: 2, end: 3 };

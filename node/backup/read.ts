@@ -19,6 +19,7 @@ import {
   maxPayloadBytes,
   parseHeader,
   parseTrailer,
+  type RowPages,
 } from "./format.ts";
 
 export type BackupRow = Row;
@@ -36,19 +37,45 @@ export async function readBackup(
   bytes: AsyncIterable<Uint8Array>,
   onRows: (rows: readonly BackupRow[]) => Promise<void>,
 ): Promise<BackupHeader> {
-  const frames = new FrameReader(new ByteReader(bytes));
-  const verifier = new ContentVerifier(await frames.header());
-  for (;;) {
-    const { kind, payload } = await frames.next();
-    if (kind === "header") throw damagedBackupError("it has two headers");
-    if (kind === "end") {
-      await frames.finish();
-      return verifier.finish(parseTrailer(payload));
+  const { header, pages } = await openBackup(new ByteReader(bytes));
+  return await verifyRows(header, pages, onRows);
+}
+
+/** Verifies the checksums and the number of rows, but not that they make a whole catalog. */
+export async function openBackup(
+  source: ByteReader,
+): Promise<{ readonly header: BackupHeader; readonly pages: RowPages }> {
+  const frames = new FrameReader(source);
+  async function* pages(): AsyncGenerator<readonly Row[], void> {
+    for (let count = 0; ; ) {
+      const { kind, payload } = await frames.next();
+      if (kind === "header") throw damagedBackupError("it has two headers");
+      if (kind === "end") {
+        await frames.finish();
+        const expected = parseTrailer(payload);
+        if (expected !== count) throw damagedBackupError(`expected ${expected} rows, found ${count}`);
+        return;
+      }
+      const rows = decodeRows(payload);
+      count += rows.length;
+      yield rows;
     }
-    const rows = decodeRows(payload);
+  }
+  return { header: await frames.header(), pages: pages() };
+}
+
+/** Passes on the rows, and verifies that they are the catalog that `header` describes. @throws as `readBackup` */
+export async function verifyRows(
+  header: BackupHeader,
+  pages: RowPages,
+  onRows: (rows: readonly BackupRow[]) => Promise<void>,
+): Promise<BackupHeader> {
+  const verifier = new ContentVerifier(header);
+  for await (const rows of pages) {
     for (const row of rows) verifier.add(row);
     await onRows(rows);
   }
+  return verifier.finish();
 }
 
 /** Reads only the header. @throws {DepositoError} `backup-damaged` */
@@ -107,7 +134,6 @@ class ContentVerifier {
   /** The rows that identify the catalog: its level, members and metadata. */
   readonly #identityRows = new Map<string, Uint8Array>();
   #lastKey: Uint8Array = Buffer.alloc(0);
-  #rows = 0;
 
   constructor(header: BackupHeader) {
     this.#header = header;
@@ -116,14 +142,12 @@ class ContentVerifier {
   add({ key, value }: BackupRow): void {
     if (Buffer.compare(key, this.#lastKey) <= 0) throw damagedBackupError("its rows are not in order");
     this.#lastKey = key;
-    this.#rows += 1;
     this.#digest.add(key, value);
     if (identityKeys.has(keyText(key))) this.#identityRows.set(keyText(key), value);
   }
 
-  finish(rows: number | undefined): BackupHeader {
+  finish(): BackupHeader {
     const header = this.#header;
-    if (rows !== this.#rows) throw damagedBackupError(`expected ${rows} rows, found ${this.#rows}`);
     const view = { get: (key: Uint8Array) => this.#identityRows.get(keyText(key)) };
     readLevel(view); // first, because a newer release may encode the other rows differently
     const meta = this.#decode(() => readMeta(view));

@@ -4,17 +4,17 @@ import { DigestAccumulator, digestHex } from "../catalog/tables/digest.ts";
 import { isMetaKey } from "../catalog/tables/keys.ts";
 import { metaWrite, readMeta } from "../catalog/tables/meta.ts";
 import type { BackupHeader } from "./format.ts";
-import { type BackupRow, readBackup } from "./read.ts";
+import type { BackupRow, ReadRows } from "./read.ts";
 
 /** Returns the row's new value, or undefined to keep it. */
 export type ReviseRow = (row: BackupRow) => Uint8Array | undefined;
 
 /**
- * Like `readBackup`, but passes on the revised rows, and returns the header that a backup of them would have.
+ * Like `read`, but passes on the revised rows, and returns the header that a backup of them would have.
  * @throws {DepositoError} as `readBackup` does
  */
 export async function readRevisedBackup(
-  bytes: AsyncIterable<Uint8Array>,
+  read: ReadRows,
   revise: ReviseRow,
   onRows: (rows: readonly BackupRow[]) => Promise<void>,
 ): Promise<BackupHeader> {
@@ -27,7 +27,7 @@ export async function readRevisedBackup(
     digest.add(key, value);
     return { key, value };
   };
-  const header = await readBackup(bytes, (rows) => onRows(rows.map(revised)));
+  const header = await read((rows) => onRows(rows.map(revised)));
   return { ...header, digest: digestHex(digest.value) };
 }
 

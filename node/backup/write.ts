@@ -2,7 +2,7 @@
 
 import { crc32 } from "node:zlib";
 import { hasFeature } from "../catalog/model/level.ts";
-import type { CatalogReader } from "../catalog/model/types.ts";
+import type { CatalogReader, CatalogView } from "../catalog/model/types.ts";
 import { digestHex } from "../catalog/tables/digest.ts";
 import { allRowsRange } from "../catalog/tables/keys.ts";
 import { type CatalogMeta, readMeta } from "../catalog/tables/meta.ts";
@@ -10,32 +10,40 @@ import { rangePages } from "../catalog/tables/range-pages.ts";
 import type { Row } from "../catalog/tables/read-rows.ts";
 import { readLevel, readMembers } from "../catalog/tables/read-rows.ts";
 import { currentFileTotals } from "../catalog/tables/totals.ts";
-import { type BackupHeader, type FrameKind, frameHeaderBytes, kindCodes, magic } from "./format.ts";
+import { type BackupHeader, type FrameKind, frameHeaderBytes, kindCodes, magic, type RowPages } from "./format.ts";
 
 const framePayloadBytes = 1 << 20;
-const pageRows = 256;
 
 /**
  * Yields the backup in chunks of about 1 MiB. `view` must not change in the meantime. `createdAt` is informational.
  * `committed` is given if `view` includes entries that may not be committed.
  */
-export async function* writeBackup(
+export function writeBackup(
   view: CatalogReader,
   createdAt: Date,
   committed: Pick<CatalogMeta, "changes"> = readMeta(view),
 ): AsyncGenerator<Buffer, void, void> {
+  return writeRows(headerOf(view, createdAt, committed.changes ?? 0), rangePages({ catalog: view }, allRowsRange));
+}
+
+/** Like `writeBackup`, for any rows in key order. Each chunk is one frame. */
+export async function* writeRows(
+  header: BackupHeader,
+  pages: RowPages,
+  frameBytes = framePayloadBytes,
+): AsyncGenerator<Buffer, void, void> {
   const frame = createFrameEncoder();
   yield magic;
-  yield frame("header", Buffer.from(JSON.stringify(headerOf(view, createdAt, committed.changes))));
+  yield frame("header", Buffer.from(JSON.stringify(header)));
   let rows = 0;
-  for await (const batch of readRowBatches(view)) {
+  for await (const batch of inBatches(pages, frameBytes)) {
     rows += batch.length;
     yield frame("rows", encodeRows(batch));
   }
   yield frame("end", Buffer.from(JSON.stringify({ rows })));
 }
 
-function headerOf(view: CatalogReader, madeAt: Date, changes: number | undefined): BackupHeader {
+export function headerOf(view: CatalogView, madeAt: Date, changes = readMeta(view).changes): BackupHeader {
   const { clusterId, clusterName, applied, digest, totals } = readMeta(view);
   return {
     clusterId,
@@ -64,16 +72,15 @@ function createFrameEncoder(): (kind: FrameKind, payload: Buffer) => Buffer {
   };
 }
 
-/** Yields all rows in key order, in batches of about 1 MiB. */
-async function* readRowBatches(view: CatalogReader): AsyncGenerator<readonly Row[], void, void> {
+async function* inBatches(pages: RowPages, batchBytes: number): AsyncGenerator<readonly Row[], void, void> {
   let rows: Row[] = [];
   let sizeBytes = 0;
-  for await (const page of rangePages({ catalog: view }, allRowsRange, pageRows)) {
+  for await (const page of pages) {
     for (const row of page) {
       rows.push(row);
       sizeBytes += row.key.length + row.value.length;
     }
-    if (sizeBytes < framePayloadBytes) continue;
+    if (sizeBytes < batchBytes) continue;
     yield rows;
     rows = [];
     sizeBytes = 0;

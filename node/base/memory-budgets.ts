@@ -60,6 +60,10 @@ export function budgetsFor({ sizeBytes, isChosen }: MemoryLimit = { sizeBytes: a
     blobCacheBytes: mebibytes(32),
     entryCacheBytes: mebibytes(16),
     cachedRows: count(32_768),
+    /** The changed keys that a node remembers for its next backup to a remote. Beyond that, it sends all rows. */
+    changedKeys: count(262_144, 65_536),
+    /** The most uploads that a recovery point waits for. A longer backlog must shrink first. */
+    awaitedBlobs: count(16_384, 4096),
     segmentIndex: { writeBufferBytes: mebibytes(8), cacheBytes: mebibytes(32) },
     databases: {
       logWriteBufferBytes: mebibytes(16),

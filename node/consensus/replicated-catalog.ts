@@ -35,6 +35,7 @@ import type {
 } from "../raft/types.ts";
 import type { CatalogStore } from "../storage/types.ts";
 import { withDamageGuard } from "./catalog-damage-guard.ts";
+import { ChangeFeed } from "./change-feed.ts";
 import { clusterClock, withLaterTimestamps } from "./cluster-clock.ts";
 import { EventFeed } from "./event-feed.ts";
 import { FileWatch } from "./file-watch.ts";
@@ -73,6 +74,7 @@ export class ReplicatedCatalog implements Replication {
   readonly #localTaskListeners = new Listeners<readonly TaskRow[]>();
   readonly files = new FileWatch();
   readonly events = new EventFeed();
+  readonly changes: ChangeFeed;
   readonly #clusterListeners = new Listeners<void>();
   readonly #syncListeners = new Listeners<void>();
   readonly #stopping = new AbortController();
@@ -96,6 +98,7 @@ export class ReplicatedCatalog implements Replication {
     const catalog = withDamageGuard(options.stores.catalog, onFatal);
     const self = { id: options.self, incarnation: options.incarnation };
     const { clusterName } = readMeta(catalog);
+    this.changes = new ChangeFeed(readMeta(catalog));
     this.#memberList = new MemberList(self, { clusterName, members: readMembers(catalog) });
     this.#laterClock = clusterClock({ self: self.id, cluster: this, gossipOf, clock }, "later");
     this.checkpoints = new Checkpoints(tuning.checkpointEntries);
@@ -461,6 +464,7 @@ export class ReplicatedCatalog implements Replication {
 
   #applied(batch: AppliedBatch): void {
     const { applied, results, tasks } = batch;
+    this.changes.notify(batch);
     this.#options.observer?.applied(batch, this.#applier);
     if (batch.rewrittenAt !== undefined) this.#options.onRewritten?.(batch.rewrittenAt);
     if (batch.members !== undefined) this.#membersChanged(batch.members);

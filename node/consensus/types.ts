@@ -9,8 +9,10 @@ import type { Command } from "../catalog/commands/command-types.ts";
 import type { CatalogReader, CatalogTotals, MemberRecord, Outcome, TaskRow } from "../catalog/model/types.ts";
 import type { NodeStatus } from "../peers/streams/node-status.ts";
 import type { Configuration, RaftStatus } from "../raft/types.ts";
+import type { ChangeFeed } from "./change-feed.ts";
 import type { EventFeed } from "./event-feed.ts";
 import type { FileWatch } from "./file-watch.ts";
+import type { HistoryEraser } from "./log/history-eraser.ts";
 import type { StartCounter } from "./membership/start-counter.ts";
 
 /** The client request on whose behalf a command is proposed. */
@@ -56,6 +58,8 @@ export interface Replication {
   /** Reports changed records after each apply. */
   readonly files: Pick<FileWatch, "watch" | "watchAll">;
   readonly events: Pick<EventFeed, "listen">;
+  readonly changes: Readonly<Pick<ChangeFeed, "listen" | "changedAt">>;
+  readonly history: Pick<HistoryEraser, "isErasingCatalog">;
   totals(): CatalogTotals;
   members(): readonly MemberRecord[];
   /** The Raft configuration as of `applied`. */

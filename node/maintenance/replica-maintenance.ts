@@ -16,9 +16,11 @@ import { Scrub } from "./holder/scrub.ts";
 import { createUnreachableNodeRemoval } from "./holder/unreachable-node-removal.ts";
 import type { MaintenanceOptions } from "./options.ts";
 import { RemoteJobs } from "./remote/remote-jobs.ts";
-import type { BackupOptions } from "./remote-backup/back-up.ts";
+import type { BackupOptions } from "./remote-backup/write-backup.ts";
 
-export interface ReplicaMaintenanceOptions extends MaintenanceOptions, Partial<Pick<BackupOptions, "sealedSecrets">> {
+export interface ReplicaMaintenanceOptions
+  extends MaintenanceOptions,
+    Pick<BackupOptions, "sealedSecrets" | "backupMemory"> {
   /** Returns a snapshot of the applied catalog, which the caller must close. */
   readonly snapshotCatalog: () => Promise<CatalogSnapshot>;
 }
@@ -66,7 +68,6 @@ export function createReplicaMaintenance(options: ReplicaMaintenanceOptions): Re
   const remoteJobs = new RemoteJobs({
     ...options,
     proofs,
-    sealedSecrets: options.sealedSecrets,
     reportLost: (lost) => void reconciler.lost.add(lost),
   });
   return {

@@ -4,8 +4,8 @@
  *   owner             which cluster may write and delete here, and the master keys (`owner.ts`)
  *   marks/<mark>      which of a cluster and its copies that is, and whether another objects (`marks.ts`)
  *   reserve/<random>  random bytes that keep room for a backup
- *   data/<objectId>   sealed blobs, back to back (`format/sealed-blob.ts`)
- *   backups/<id>      a sealed backup of the catalog (`format/sealed-stream.ts`)
+ *   data/<objectId>   sealed blobs, back to back (`format/sealed-blob.ts`), or a sealed run of rows
+ *   backups/<id>      a sealed backup of the catalog, which lists its runs (`format/sealed-stream.ts`)
  */
 
 import { DepositoError } from "../base/errors.ts";

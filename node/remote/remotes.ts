@@ -34,6 +34,7 @@ export interface RemoteCallState {
   readonly failure: ErrorCode | undefined;
   readonly lastError: RemoteError | undefined;
   readonly backupCurrentAt: number;
+  readonly isPointStalled?: boolean;
 }
 
 interface Entry {
@@ -116,11 +117,16 @@ export class Remotes {
     this.#entries.delete(id);
   }
 
+  notePointStalled(id: number, isStalled: boolean): void {
+    const entry = this.#entries.get(id);
+    if (entry !== undefined) entry.traffic.isPointStalled = isStalled;
+  }
+
   /** The state of each remote that has answered this node, or has failed to. */
   states(): readonly RemoteCallState[] {
     return [...this.#entries].flatMap(([id, { traffic }]) => {
-      const { hasOutcome, failure, lastError, backupCurrentAt } = traffic;
-      return hasOutcome ? { id, failure, lastError, backupCurrentAt } : [];
+      const { hasOutcome, failure, lastError, backupCurrentAt, isPointStalled } = traffic;
+      return hasOutcome ? { id, failure, lastError, backupCurrentAt, ...(isPointStalled && { isPointStalled }) } : [];
     });
   }
 

@@ -28,6 +28,8 @@ export class RemoteTraffic {
   hasOutcome = false;
   /** When this node last found nothing to add to the newest backup, in milliseconds since 1970. */
   backupCurrentAt = 0;
+  /** Whether a recovery point is overdue, and comes no closer. */
+  isPointStalled = false;
   readonly #clock: Clock;
   #maxBytesPerSecond: number | undefined;
   /** Each direction has the whole rate, so that uploads do not delay readers. */

@@ -13,6 +13,7 @@ import { clusterClock } from "../consensus/cluster-clock.ts";
 import { currentKeys } from "../maintenance/health/key-state.ts";
 import { currentRemotes } from "../maintenance/health/remote-state.ts";
 import { RiskCounter } from "../maintenance/health/risk-counter.ts";
+import { BackupMemory } from "../maintenance/remote-backup/backup-memory.ts";
 import { createReplicaMaintenance } from "../maintenance/replica-maintenance.ts";
 import { ownerOf } from "../storage/uploads/upload-record.ts";
 import { keyOperations } from "./access/access-keys.ts";
@@ -106,7 +107,8 @@ export function createService(node: ServiceOptions): RunningService {
   const options = { ...node, clock };
   const { urgentThrottle } = clients;
   const blobCache = new BlobCache(options.blobCacheBytes);
-  const localReplicas = createReplicaMaintenance(node);
+  const backupMemory = new BackupMemory();
+  const localReplicas = createReplicaMaintenance({ ...node, backupMemory });
   const ticks = new TickLimiter(options.clock);
   const riskCounter = new RiskCounter({
     ...options,
@@ -198,7 +200,7 @@ export function createService(node: ServiceOptions): RunningService {
     storedDeposit: (request) => storedDeposit(options, request),
     uploads,
     rules: ruleOperations(folders),
-    remotes: remoteOperations(options),
+    remotes: remoteOperations({ ...options, backupMemory }),
     webhooks: webhookOperations(options),
     versions: versionOperations({ ...coordinator, ticks, deposit: runDeposit }),
     retrieve: async (grant, name) => withTrafficTracking(clients, retrieve(coordinator, grant, name)),

@@ -12,7 +12,6 @@ import {
   readBackupObject,
   writeBackupObject,
 } from "../../node/maintenance/remote-backup/backup-object.ts";
-import { Fingerprint } from "../../node/maintenance/remote-backup/fingerprint.ts";
 import { keyCheckOf, newestKey, newKeyring } from "../../node/remote/format/keyring.ts";
 import { backupsPrefix, dataKey, ownerKey, reservePrefix } from "../../node/remote/layout.ts";
 import { advanceMark, objectToCopy, readMarks } from "../../node/remote/marks.ts";
@@ -30,18 +29,16 @@ const pins = new Pins("remotes");
 const { signal } = new AbortController();
 const keys = newKeyring(fixedRandom);
 
-test("Pins: a backup file, its id and its fingerprint", async () => {
+test("Pins: a backup file and its id", async () => {
   const catalog = new TestCatalog({ ...founding(nodes(1)), level: 6 });
   catalog.deposited(deposit("abc", 1, nodes(1)));
   const view = new MapCatalog();
   view.write([...catalog.rows.values()]);
   const stored = pins.bytes("backup file", await bytesOf(writeBackup(view, new Date(0))));
 
-  const fingerprint = new Fingerprint();
-  const header = await readBackup(Readable.from([stored]), async (rows) => fingerprint.add(rows));
+  const header = await readBackup(Readable.from([stored]), async () => undefined);
   assert.deepEqual([header.clusterId, header.changes, header.totals], [clusterId, 2, { files: 1, bytes: 3 }]);
   pins.text("backup id", backupId(header));
-  pins.text("backup fingerprint", fingerprint.finish());
 });
 
 test("Pins: the cover of a backup on a remote", async () => {
@@ -83,8 +80,6 @@ test("Pins: the names of a remote's objects", async () => {
   pins.text("object names", names.join(" "));
 });
 
-test("Pins: a backup's fingerprint leaves out the counted contents of the backup before it", () => {
-  const fingerprint = new Fingerprint();
-  fingerprint.add([{ key: pins.bytes("key of contents", backupContentsKey(9 as RemoteId)), value: Buffer.from("x") }]);
-  assert.equal(fingerprint.finish(), new Fingerprint().finish());
+test("Pins: the key of a backup's counted contents", () => {
+  pins.bytes("key of contents", backupContentsKey(9 as RemoteId));
 });

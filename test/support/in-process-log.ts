@@ -8,6 +8,7 @@ import type { Command } from "../../node/catalog/commands/command-types.ts";
 import { encodeProposal } from "../../node/catalog/commands/proposal-codec.ts";
 import type { CatalogTotals, Founding, MemberRecord, Outcome, TaskRow } from "../../node/catalog/model/types.ts";
 import { readMembers } from "../../node/catalog/tables/read-rows.ts";
+import { ChangeFeed } from "../../node/consensus/change-feed.ts";
 import { EventFeed } from "../../node/consensus/event-feed.ts";
 import { FileWatch } from "../../node/consensus/file-watch.ts";
 import { StartCounter } from "../../node/consensus/membership/start-counter.ts";
@@ -108,6 +109,7 @@ export class InProcessReplication implements Replication {
       const { writes, meta, results, tasks, fileRows, members, configured, jobsChanged } = applied;
       this.#catalog.write(writes);
       this.#meta = meta;
+      this.changes.notify({ ...applied, applied: meta.applied.index });
       for (const { id: decided, outcome } of results) this.#outcomes.set(decided, outcome);
       if (members !== undefined || configured || jobsChanged) this.#clusterListeners.emit();
       this.files.notify(fileRows);
@@ -117,6 +119,11 @@ export class InProcessReplication implements Replication {
     }
   }
 
+  readonly history = { isErasingCatalog: false };
+  #changes: ChangeFeed | undefined;
+  get changes(): ChangeFeed {
+    return (this.#changes ??= new ChangeFeed(this.#meta));
+  }
   get catalog(): MapCatalog {
     return this.#catalog;
   }

@@ -15,6 +15,8 @@ interface Replicas {
 }
 
 export class TemporaryCopies {
+  /** The replaced blobs that this node keeps for a recovery point. They count as free space, for deposits too. */
+  keptBytes = 0;
   readonly #clock: Pick<Clock, "monotonicMs">;
   #metadataBytes = 0;
   readonly #replicaBytes = new Map<NodeId, number>();

@@ -17,6 +17,7 @@ import type { Configuration, Entry, LogPosition } from "../../raft/types.ts";
 import type { DecidedChange } from "../events/file-events.ts";
 import { Journal } from "../journal/journal.ts";
 import { refuseExpired } from "../journal/recent-commands.ts";
+import { hasFeature } from "../model/level.ts";
 import { commandWindowEntries } from "../model/limits.ts";
 import type { CatalogView, ClientTotals, MemberRecord, Outcome, TaskRow, Write } from "../model/types.ts";
 import {
@@ -40,6 +41,7 @@ import { recordAutomaticRoles } from "./decide-members.ts";
 
 export { isRecentCommand } from "../journal/recent-commands.ts";
 export { type CatalogMeta, readMeta } from "../tables/meta.ts";
+export { addLateObject } from "./decide-objects.ts";
 export { foundingWrites, restoredWrites } from "./founding.ts";
 
 /** The outcome of a command. */
@@ -69,6 +71,8 @@ export interface AppliedEntries {
   readonly jobsChanged: boolean;
   /** The last of the entries that gave an existing version another blob. */
   readonly rewrittenAt: LogIndex | undefined;
+  /** The last of the entries that changed anything that a restore needs. */
+  readonly changedAt: LogIndex | undefined;
 }
 
 /**
@@ -90,7 +94,7 @@ export function applyEntries(
   return batch.finish();
 }
 
-/** Like `applyEntries`, for a change that is in no log. Only a salvage makes such changes. */
+/** Like `applyEntries`, for a change that is in no log. A salvage and a recovery point make such changes. */
 export function applyChange(view: CatalogView, meta: CatalogMeta, change: (draft: Draft) => void): AppliedEntries {
   const batch = new ApplyBatch(view, meta, commandWindowEntries);
   batch.edit(change);
@@ -110,6 +114,7 @@ class ApplyBatch {
   #configured = false;
   #changeCount = 0;
   #rewrittenAt: LogIndex | undefined;
+  #changedAt: LogIndex | undefined;
 
   constructor(view: CatalogView, meta: CatalogMeta, windowEntries: number) {
     this.#windowEntries = windowEntries;
@@ -159,6 +164,7 @@ class ApplyBatch {
     folders.forEach((change, clientId) => change.write(draft, clientId));
     const changes = draft.changes();
     const { totals: before } = this.#before;
+    const changedAt = this.#changedAt;
     const meta: CatalogMeta = {
       ...this.#before,
       applied: this.#applied,
@@ -169,6 +175,7 @@ class ApplyBatch {
       }),
       digest: digestAfter(this.#before, changes),
       ...(this.#changeCount > 0 && { changes: (this.#before.changes ?? 0) + this.#changeCount }),
+      ...(changedAt !== undefined && hasFeature(draft.cluster.level, "recoveryPoints") && { changedAt }),
     };
     const writes = changes.map(writeOf);
     writes.push(metaWrite(meta));
@@ -182,6 +189,7 @@ class ApplyBatch {
       members: changes.some(({ key }) => isMembersKey(key)) ? readMembers(draft) : undefined,
       configured: this.#configured,
       rewrittenAt: this.#rewrittenAt,
+      changedAt,
       jobsChanged: changes.some(({ key }) => isRemotesKey(key) || jobTables.includes(key[0])),
     };
   }
@@ -189,7 +197,7 @@ class ApplyBatch {
   #outcomeOf(index: LogIndex, proposal: EncodedProposal): Outcome {
     const expired = refuseExpired(proposal, index, this.#windowEntries);
     if (expired !== undefined) return expired;
-    const { outcome, response, changeCount, isRewrite } = decideEncoded(
+    const { outcome, response, changeCount, isRewrite, needsBackup } = decideEncoded(
       this.#draft,
       { index, configuration: this.#configuration },
       proposal.fields,
@@ -197,6 +205,7 @@ class ApplyBatch {
     this.#journal.add({ index, id: proposal.id }, response);
     this.#changeCount += changeCount;
     if (isRewrite) this.#rewrittenAt = index;
+    if (needsBackup) this.#changedAt = index;
     return outcome;
   }
 }

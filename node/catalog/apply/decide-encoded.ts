@@ -42,6 +42,8 @@ export interface Decision {
   readonly changeCount: number;
   /** Whether an existing version got another blob. */
   readonly isRewrite: boolean;
+  /** Whether it changed anything that a restore needs. */
+  readonly needsBackup: boolean;
 }
 
 export function decideEncoded(draft: Draft, context: DecisionContext, fields: Fields): Decision {
@@ -57,12 +59,14 @@ export function decideEncoded(draft: Draft, context: DecisionContext, fields: Fi
 function decideBatch(draft: Draft, context: DecisionContext, [commands, storesResponse]: Fields): Decision {
   let response: Uint8Array | undefined;
   let changeCount = 0;
+  let needsBackup = false;
   const results = listOf(commands).map((command) => {
     const typed = listOf(command);
     const fields = typed.slice(1);
     const decision = decideOne(draft, context, fileCommandTypes[typed[0] as number], fields);
     response = decision.response ?? response;
     changeCount += decision.changeCount;
+    needsBackup ||= decision.needsBackup;
     return { name: fields[nameIndex] as FileName, outcome: decision.outcome };
   });
   const outcome: Outcome = { type: "batch", results };
@@ -71,6 +75,7 @@ function decideBatch(draft: Draft, context: DecisionContext, [commands, storesRe
     response: storesResponse === undefined ? response : encodeStoredResponse(context.index, outcome, encodeFile),
     changeCount,
     isRewrite: false,
+    needsBackup,
   };
 }
 
@@ -93,7 +98,32 @@ function decideOne(
   const isStored = "storesResponse" in command && isFinalOutcome(outcome);
   const response = isStored ? encodeStoredResponse(index, outcome, (record) => draft.fileRow(record)) : undefined;
   const isRewrite = command.type === "encrypt-blob" && outcome.type !== "refused";
-  return { outcome, response, changeCount: Number(isCounted), isRewrite };
+  const needsBackup = draft.writeCount > writeCount && !isBookkeeping(command);
+  return { outcome, response, changeCount: Number(isCounted), isRewrite, needsBackup };
+}
+
+/** What a cluster notes while it is only read, restarted or backed up. */
+const bookkeepingTypes: ReadonlySet<Command["type"]> = new Set([
+  "note-uses",
+  "note-away",
+  "note-delivered",
+  "collection-fence",
+  "count-files",
+  "finish-remote-scan",
+  "begin-object",
+  "retire-objects",
+  "forget-objects",
+  "note-backup",
+  "mark-remote",
+  "note-unknown",
+  "note-scrub",
+  "note-owner",
+] as const);
+
+function isBookkeeping(command: SingleCommand): boolean {
+  if (command.type === "report-replicas") return command.reports.every(({ type }) => type === "dropped");
+  if (command.type === "report-remote") return command.lost.length + (command.found?.length ?? 0) === 0;
+  return bookkeepingTypes.has(command.type);
 }
 
 /** The commands that lose somebody's work if they are lost. The cluster makes all others again by itself. */

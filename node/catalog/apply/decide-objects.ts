@@ -10,7 +10,14 @@
 import type { BlobId, LogIndex } from "../../base/ids.ts";
 import type { CommandOf } from "../commands/command-types.ts";
 import type { CheckedBlob, WrittenBlob } from "../commands/remote-commands.ts";
-import type { RemoteId, RemoteLocation, RemoteRecord, RemoteReplica } from "../model/remote-types.ts";
+import type {
+  ObjectEntry,
+  RemoteId,
+  RemoteLocation,
+  RemoteObject,
+  RemoteRecord,
+  RemoteReplica,
+} from "../model/remote-types.ts";
 import {
   refuseFinishedObject,
   refuseInactiveRemote,
@@ -19,6 +26,7 @@ import {
 } from "../model/stored-refusals.ts";
 import type { FileRecord, Outcome } from "../model/types.ts";
 import { isDamagedOnRemote, targetOf } from "../placement/remote-replica.ts";
+import { isNeededByBackup } from "../remotes/backups.ts";
 import {
   followRemoteRule,
   mayRelease,
@@ -26,7 +34,7 @@ import {
   rulesOfVersion,
   withRemoteReplica,
 } from "../remotes/follow-rule.ts";
-import { isNeededByBackup, readObject } from "../remotes/read-remotes.ts";
+import { readObject, readRemote } from "../remotes/read-remotes.ts";
 import { changeObject, putObjectEntry } from "../remotes/write-remotes.ts";
 import type { Draft } from "../tables/draft.ts";
 import { readFileByBlob } from "../tables/read-rows.ts";
@@ -78,6 +86,27 @@ export function decideFinishObject(
   }));
   if (written.some(({ sealedBytes }) => sealedBytes <= 0) || new Set(entries.map(blobIdOf)).size < entries.length)
     return refuseUnorderedEntries();
+  storeObject(draft, index, record, { ...object, sizeBytes, verifiedAt: at }, written);
+  return done;
+}
+
+/**
+ * Gives the files of an earlier catalog the locations of the blobs that were uploaded since, which makes a partial
+ * backup a recovery point. That catalog must not have the object as stored.
+ */
+export function addLateObject(draft: Draft, object: RemoteObject, entries: readonly ObjectEntry[]): void {
+  const record = readRemote(draft, object.remoteId);
+  if (record !== undefined) storeObject(draft, draft.index, record, object, entries);
+}
+
+function storeObject(
+  draft: Draft,
+  index: LogIndex,
+  record: RemoteRecord,
+  object: RemoteObject,
+  written: readonly (ObjectEntry & WrittenBlob)[],
+): void {
+  const { remoteId, objectId } = object;
   let [liveBlobs, liveBytes] = [0, 0];
   for (const entry of written) {
     const file = readFileByBlob(draft, entry.blobId);
@@ -96,17 +125,14 @@ export function decideFinishObject(
   }
   const { uploadId: _, blobId: __, ...kept } = object;
   const deadAtIndex = liveBlobs === 0 ? index : undefined;
-  changeObject(draft, object, {
+  changeObject(draft, readObject(draft, remoteId, objectId), {
     ...kept,
     state: "stored",
-    sizeBytes,
     liveBlobs,
     liveBytes,
     storedAtIndex: index,
     deadAtIndex,
-    verifiedAt: at,
   });
-  return done;
 }
 
 function blobIdOf({ blobId }: WrittenBlob): BlobId {

@@ -1,6 +1,6 @@
 /**
- * Decides the commands that add, change and remove remotes and that list their backups, and passes those about
- * replicas and objects on to `decide-objects.ts`.
+ * Decides the commands that add, change and remove remotes, and passes those about replicas, objects and backups on to
+ * `decide-objects.ts` and `decide-backups.ts`.
  */
 
 import type { LogIndex } from "../../base/ids.ts";
@@ -10,25 +10,19 @@ import { pausedWebhooks } from "../events/pause-webhooks.ts";
 import { applyPatch } from "../folders/folder.ts";
 import { hasFeature } from "../model/level.ts";
 import { refuse } from "../model/preconditions.ts";
-import { maxRemoteBackups, maxRemotes, type RemoteId, type RemoteRecord } from "../model/remote-types.ts";
+import { maxRemotes, type RemoteId, type RemoteRecord } from "../model/remote-types.ts";
 import {
   refuseChangedRemote,
-  refuseExpiredBackup,
-  refuseInactiveRemote,
   refuseLostRemote,
-  refuseOvertakenBackup,
   refuseRemoteInUse,
   refuseRemovedRemote,
   refuseTakenRemoteName,
   refuseTakenRemotePrefix,
-  refuseTooManyBackups,
   refuseTooManyRemotes,
 } from "../model/stored-refusals.ts";
 import type { Outcome } from "../model/types.ts";
-import { putBackupContents } from "../remotes/backup-contents.ts";
 import {
   countRemoteFiles,
-  overtakenBackups,
   readBackupRemote,
   readRemote,
   readRemoteByName,
@@ -40,6 +34,7 @@ import { putRemote, putRemoteScanDue } from "../remotes/write-remotes.ts";
 import type { Draft } from "../tables/draft.ts";
 import { webhooksKey } from "../tables/event-keys.ts";
 import { migrationKey } from "../tables/keys.ts";
+import { decideNoteBackup, markDamage } from "./decide-backups.ts";
 import {
   decideAssignRemote,
   decideBeginObject,
@@ -65,7 +60,7 @@ export function decideRemotes(draft: Draft, index: LogIndex, command: RemoteComm
     case "forget-remote":
       return forgetRemote(draft, index, remote, command);
     case "note-backup":
-      return noteBackup(draft, index, remote, command);
+      return decideNoteBackup(draft, index, remote, command);
     case "mark-remote":
       return markRemote(draft, index, remote, command);
     case "note-unknown":
@@ -106,6 +101,7 @@ function noteCheck(
       ...(endsScrub && { scrub: undefined }),
       ...(isDamaged && { damagedAt: index }),
     });
+  for (const objectId of new Set(lost.map((blob) => blob.objectId))) markDamage(draft, remote.id, objectId);
 }
 
 function markRemote(
@@ -161,7 +157,11 @@ function noteUnknown(
   return { type: "done" };
 }
 
-function addRemote(draft: Draft, index: LogIndex, { remote: info, isBackup }: CommandOf<"add-remote">): Outcome {
+function addRemote(
+  draft: Draft,
+  index: LogIndex,
+  { remote: info, isBackup, historyMs }: CommandOf<"add-remote">,
+): Outcome {
   // The migration marks the capped counts of older records, without which such a file would lose its only local copy.
   if (draft.get(migrationKey) !== undefined)
     return refuse("node-busy", "the cluster is converting its catalog after an upgrade: retry when that is done");
@@ -170,7 +170,15 @@ function addRemote(draft: Draft, index: LogIndex, { remote: info, isBackup }: Co
     return refuseTakenRemoteName(name);
   if (readRemotes(draft).length >= maxRemotes) return refuseTooManyRemotes(maxRemotes);
   const id = index as number as RemoteId;
-  const outcome = putUnlessShared(draft, { ...info, id, isBackup, state: "active", changedBy: index, backups: [] });
+  const outcome = putUnlessShared(draft, {
+    ...info,
+    id,
+    isBackup,
+    historyMs,
+    state: "active",
+    changedBy: index,
+    backups: [],
+  });
   if (outcome.type === "done" && isBackup) putRemoteScanDue(draft, index);
   return outcome;
 }
@@ -229,31 +237,5 @@ function forgetRemote(
     putRemote(draft, id, { ...remote, state: "lost", changedBy: index, backups: [] });
     putRemoteScanDue(draft, index);
   }
-  return { type: "done" };
-}
-
-function noteBackup(
-  draft: Draft,
-  index: LogIndex,
-  remote: RemoteRecord,
-  { begin, finish, expire = [], damaged, contents }: CommandOf<"note-backup">,
-): Outcome {
-  const kept = remote.backups.filter(({ id }) => !expire.includes(id));
-  if (finish !== undefined && !kept.some(({ id }) => id === finish.id)) return refuseExpiredBackup();
-  if (overtakenBackups(kept).some(({ id }) => id === finish?.id)) return refuseOvertakenBackup();
-  const backups = kept.map((backup) =>
-    backup.id === finish?.id
-      ? { ...backup, ...finish, finishedAtIndex: index }
-      : backup.id === damaged
-        ? { ...backup, sizeBytes: undefined }
-        : backup,
-  );
-  if (begin !== undefined && !backups.some(({ id }) => id === begin.id)) {
-    if (remote.state !== "active") return refuseInactiveRemote(remote.name);
-    if (backups.length >= maxRemoteBackups) return refuseTooManyBackups(maxRemoteBackups);
-    backups.push({ ...begin, index, sizeBytes: undefined });
-  }
-  putRemote(draft, remote.id, { ...remote, backups });
-  if (contents !== undefined) putBackupContents(draft, { ...remote, backups }, contents);
   return { type: "done" };
 }

@@ -6,11 +6,13 @@ import { bool, choice, type Field, integer, logIndex, optional, repeated, rowOf,
 import { OptionalFields } from "../codec/optional-fields.ts";
 import { featureLevels } from "../model/level.ts";
 import type {
+  BackupSummary,
   ObjectId,
   RemoteBackup,
   RemoteId,
   RemoteInfo,
   RemoteMark,
+  RemoteObject,
   RemoteSettings,
   ScrubPosition,
   UnknownContent,
@@ -29,6 +31,7 @@ import {
   remoteText,
   scrubField,
   sealedField,
+  summaryField,
   unknownField,
 } from "../remotes/remote-codec.ts";
 
@@ -52,6 +55,27 @@ interface FinishedBackup extends Pick<RemoteBackup, "id" | "fingerprint"> {
   readonly sizeBytes: number;
 }
 
+/** What a backup of level 9 needs before its snapshot is taken. */
+interface BackupPlan {
+  /** The objects of the earlier runs that it builds on, and those that it is about to write. */
+  readonly reused: readonly ObjectId[];
+  readonly created: readonly ObjectId[];
+  readonly isAwaited: boolean;
+}
+
+interface WrittenRun {
+  /** The last log entry in the backup's snapshot. */
+  readonly lastIndex: LogIndex;
+  readonly objectIds: readonly ObjectId[];
+  readonly sizeBytes: number;
+}
+
+/** The objects with a backup's blobs that were stored after its snapshot. */
+interface LateObjects {
+  readonly backupId: string;
+  readonly objects: readonly Pick<RemoteObject, "remoteId" | "objectId">[];
+}
+
 interface OfRemote {
   readonly remoteId: RemoteId;
 }
@@ -62,7 +86,12 @@ interface ByOperator {
 
 export type RemoteCommand =
   /** The remote's id is the command's log index. */
-  | ({ readonly type: "add-remote"; readonly remote: RemoteInfo; readonly isBackup?: true | undefined } & ByOperator)
+  | ({
+      readonly type: "add-remote";
+      readonly remote: RemoteInfo;
+      readonly isBackup?: true | undefined;
+      readonly historyMs?: number | undefined;
+    } & ByOperator)
   /** Changes the given fields. */
   | ({
       readonly type: "set-remote";
@@ -80,6 +109,7 @@ export type RemoteCommand =
       readonly caCertificate?: string | undefined;
       readonly takeOverFrom?: ClusterId | undefined;
       readonly settings?: RemoteSettingsChange | undefined;
+      readonly historyMs?: number | undefined;
       readonly state?: "active" | "draining" | undefined;
     } & OfRemote &
       ByOperator)
@@ -131,7 +161,17 @@ export type RemoteCommand =
   | ({
       readonly type: "note-backup";
       readonly begin?: Pick<RemoteBackup, "id" | "at"> | undefined;
+      readonly plan?: BackupPlan | undefined;
+      /** An awaited backup is finished a second time, as a point. */
       readonly finish?: FinishedBackup | undefined;
+      readonly summary?: BackupSummary | undefined;
+      readonly run?: WrittenRun | undefined;
+      /** Refused unless the backup is awaited. It must be applied before the remote calls the backup a point. */
+      readonly late?: LateObjects | undefined;
+      /** A backup that is awaited no more, and stays partial. */
+      readonly givenUp?: string | undefined;
+      /** An object that only backups need, and that the remote lacks. */
+      readonly lostObject?: ObjectId | undefined;
       /** Those of the backup that `finish` names. */
       readonly contents?: BackupContents | undefined;
       readonly expire?: readonly string[] | undefined;
@@ -159,6 +199,7 @@ export type RemoteCommand =
 const level = featureLevels.remotes;
 const at = integer;
 const extra = <T>(number: number, field: Field<T>) => ({ number, level, ...field });
+const pointExtra = <T>(number: number, field: Field<T>) => ({ number, level: featureLevels.recoveryPoints, ...field });
 const storesResponse = extra(1, verbatim(flagOf));
 const blobIds = repeated(blobId);
 const objectIds = repeated(objectId);
@@ -176,7 +217,11 @@ export const remoteCommandLayouts = {
   "add-remote": {
     level,
     fields: { remote: rowOf(remoteInfoLayout) },
-    extras: { storesResponse, isBackup: { number: 2, level: featureLevels.backupRemote, ...verbatim(flagOf) } },
+    extras: {
+      storesResponse,
+      isBackup: { number: 2, level: featureLevels.backupRemote, ...verbatim(flagOf) },
+      historyMs: pointExtra(3, integer),
+    },
   },
   "set-remote": {
     level,
@@ -199,6 +244,7 @@ export const remoteCommandLayouts = {
       addressing: extra(12, choice(addressings)),
       caCertificate: extra(13, certificateField),
       takeOverFrom: extra(14, clusterIdField),
+      historyMs: pointExtra(15, integer),
     },
   },
   "forget-remote": { level, fields: { remoteId, acceptLoss: bool }, extras: { storesResponse } },
@@ -239,6 +285,18 @@ export const remoteCommandLayouts = {
       expire: extra(3, repeated(remoteText)),
       damaged: { number: 4, level: featureLevels.remoteEvidence, ...remoteText },
       contents: { number: 5, level: featureLevels.backupContents, ...backupContentsField },
+      plan: pointExtra(6, rowOf<BackupPlan>({ reused: objectIds, created: objectIds, isAwaited: bool })),
+      summary: pointExtra(7, summaryField),
+      run: pointExtra(8, rowOf<WrittenRun>({ lastIndex: logIndex, objectIds, sizeBytes: integer })),
+      late: pointExtra(
+        9,
+        rowOf<LateObjects>({
+          backupId: remoteText,
+          objects: repeated(rowOf<LateObjects["objects"][number]>({ remoteId, objectId })),
+        }),
+      ),
+      givenUp: pointExtra(10, remoteText),
+      lostObject: pointExtra(11, objectId),
     },
   },
 } as const;

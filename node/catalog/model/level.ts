@@ -5,6 +5,7 @@
  *   level   used by                               rules
  *   1       the first release (stores no level)   the original rules
  *   2 to 8  releases 0.2.0 to 0.8.0               plus those that `featureLevels` lists for the level
+ *   9       not released yet                      likewise
  *
  * A node applies each entry by the cluster's level at that entry, never by its own build. Nodes that are upgraded at
  * different positions in the log therefore still reach the same catalog. The rules of a released level never change; a
@@ -17,7 +18,7 @@ export const firstLevel = 1;
  * The highest level that this build supports. A new cluster starts at this level if all its seeds support it, and the
  * leader raises older clusters to it.
  */
-export const currentLevel = 8;
+export const currentLevel = 9;
 
 /**
  * The level at which each rule or feature takes effect. Code asks `hasFeature`, and the layouts of commands and rows
@@ -214,6 +215,8 @@ export const featureLevels = {
   presentTimes: 8,
   /** A remote can be the backup, which holds a copy of each file on top of its count (`countedReplica`). */
   backupRemote: 8,
+  /** Backups on remotes share runs of rows, wait for their uploads, and may have a history (`remotes/backups.ts`). */
+  recoveryPoints: 9,
 } as const satisfies Readonly<Record<string, number>>;
 
 export type Feature = keyof typeof featureLevels;

@@ -64,8 +64,25 @@ export interface RemoteBackup {
   readonly at: number;
   /** Undefined while the backup is being written, and once it was found damaged. */
   readonly sizeBytes: number | undefined;
-  /** Lets the leader tell whether the catalog has changed since the backup. */
+  /** Stands for the level and the keys of its time, whose change calls for a new backup. A restore removes it. */
   readonly fingerprint?: string | undefined;
+  /** Undefined while the backup is being written, and below level 9. */
+  readonly summary?: BackupSummary | undefined;
+  /** The leader is uploading the blobs that the backup lacks, to make it a recovery point. */
+  readonly isAwaited?: true | undefined;
+  /** An object that it may refer to was found damaged or gone. */
+  readonly hasDamage?: true | undefined;
+}
+
+/** What a restore from one backup brings back. */
+export interface BackupSummary {
+  /** It waits for no upload. Any file that it lacks was excluded, lost, or late for another remote. */
+  readonly isPoint: boolean;
+  /** The current files that come back, and those that do not. */
+  readonly files: number;
+  readonly missingFiles: number;
+  /** The names of the operator's encryption keys, any of which opens the restored cluster. */
+  readonly keyNames: readonly string[];
 }
 
 export const addressings = ["path", "virtual-host"] as const;
@@ -143,6 +160,8 @@ export interface RemoteRecord extends RemoteInfo, RemoteEvidence {
   readonly id: RemoteId;
   /** It holds an extra copy of every file whose rules say nothing about remotes. This never changes. */
   readonly isBackup?: true | undefined;
+  /** How far back recovery points are kept, besides `keepBackups`. 0 if an operator has declined a history. */
+  readonly historyMs?: number | undefined;
   readonly state: RemoteState;
   /** The last log entry that changed anything but `backups` and the evidence. */
   readonly changedBy: LogIndex;
@@ -152,7 +171,7 @@ export interface RemoteRecord extends RemoteInfo, RemoteEvidence {
 
 export const objectStates = ["uploading", "stored", "deleting"] as const;
 
-/** An object on a remote: sealed blobs, back to back. */
+/** An object on a remote: sealed blobs, back to back, or a run of the rows of backups (`isRun`). */
 export interface RemoteObject {
   readonly remoteId: RemoteId;
   readonly objectId: ObjectId;
@@ -166,9 +185,9 @@ export interface RemoteObject {
   /** The part of `sizeBytes` that files refer to. It counts sealed bytes, so it equals `sizeBytes` until a blob dies. */
   readonly liveBytes: number;
   readonly liveBlobs: number;
-  /** The log entry before which no file referred to the object. Set once it is stored. */
+  /** The log entry before which no file or backup referred to the object. Set once it is stored. */
   readonly storedAtIndex?: LogIndex | undefined;
-  /** The log entry after which no file referred to the stored object. */
+  /** The log entry after which no file or new backup referred to the stored object. */
   readonly deadAtIndex?: LogIndex | undefined;
   readonly createdAt: number;
   readonly verifiedAt?: number | undefined;

@@ -254,9 +254,18 @@ export type TaskRow = ReplicaInfo & TaskState;
 /** A replica in any state, read from the blob table or the task table. */
 export type Replica = TaskRow | (ReplicaInfo & { readonly state: "present" });
 
-/** `pendingDeletion`: the node must delete the replica. `missing`: the node must create it. */
+/** The states of the catalog from one log entry on, and before another. */
+export interface IndexSpan {
+  readonly from: LogIndex;
+  readonly before: LogIndex;
+}
+
+/**
+ * `pendingDeletion`: the node must delete the replica. `missing`: the node must create it. `unsaved` is set if the
+ * blob's file ended while it waited for its upload: a backup of one of those states still needs the blob.
+ */
 export type TaskState =
-  | { readonly state: "pendingDeletion" }
+  | { readonly state: "pendingDeletion"; readonly unsaved?: IndexSpan | undefined }
   | { readonly state: "missing"; readonly lane: ReplicaLane };
 
 interface ReplicaInfo {

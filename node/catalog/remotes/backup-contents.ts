@@ -1,5 +1,5 @@
 /**
- * What a restore from a remote's newest metadata backup brings back, from level 8 on. It is counted in the backup itself
+ * What a restore from a remote's default backup brings back, from level 8 on. It is counted in the backup itself
  * (`maintenance/remote-backup/count-contents.ts`), and stored in one row by the command that finishes the backup.
  */
 
@@ -11,6 +11,7 @@ import type { RemoteBackup, RemoteId, RemoteRecord } from "../model/remote-types
 import type { CatalogView, WallMs } from "../model/types.ts";
 import type { Overlay } from "../tables/overlay.ts";
 import { backupContentsKey } from "../tables/remote-keys.ts";
+import { defaultBackup, isFinished, recentBackups } from "./backups.ts";
 import { remoteIdField, remoteText } from "./remote-codec.ts";
 
 export interface SavedFiles {
@@ -25,7 +26,7 @@ export interface ScopeContents {
   readonly saved: readonly SavedFiles[];
   readonly excluded: number;
   readonly waiting: number;
-  /** When the oldest waiting file was written. */
+  /** Read only by release 0.8.0, which counts the waiting files as missing if this is before `previousAt`. */
   readonly waitingSince: WallMs | undefined;
   readonly damaged: number;
   readonly missingVersions: number;
@@ -33,7 +34,7 @@ export interface ScopeContents {
 
 export interface BackupContents {
   readonly backupId: string;
-  /** The time of the backup before it, or its own. A file that has waited for longer is not merely in flight. */
+  /** Read only by release 0.8.0. */
   readonly previousAt: WallMs;
   readonly scopes: readonly ScopeContents[];
   /** Whether scopes were left out for lack of room. Otherwise an absent scope had no files. */
@@ -68,10 +69,17 @@ export const backupContentsField = rowOf<BackupContents>({
 
 const decoded = new DecodeCache<BackupContents>();
 
-/** Ignores the contents of a backup that has finished after a newer one. */
+/** Ignores the contents of a backup that a restore would not take. */
 export function putBackupContents(draft: Overlay, remote: RemoteRecord, contents: BackupContents): void {
-  if (finishedBackups(remote).at(-1)?.id === contents.backupId)
+  if (defaultBackup(recentBackups(remote))?.id === contents.backupId)
     draft.write(backupContentsKey(remote.id), encodeFields([backupContentsField.write(contents)]));
+}
+
+/** A count that outlives its backup reads as damage, so it goes with a backup that expires on purpose. */
+export function forgetBackupContents(draft: Overlay, remote: RemoteRecord, expired: readonly string[]): void {
+  const counted = readCountedBackup(draft, remote);
+  if (typeof counted !== "string" && expired.includes(counted.backup.id))
+    draft.write(backupContentsKey(remote.id), undefined);
 }
 
 /** Why a count does not hold. The next backup ends both. */
@@ -82,18 +90,17 @@ export interface CountedBackup {
   readonly contents: BackupContents;
 }
 
-/** The remote's newest backup, if it was counted and nothing has contradicted that. @throws {DepositoError} `catalog-damaged` */
+/** The remote's default backup, if it was counted and nothing has contradicted that. @throws {DepositoError} `catalog-damaged` */
 export function readCountedBackup(view: CatalogView, remote: RemoteRecord): CountedBackup | Doubt {
   const value = view.get(backupContentsKey(remote.id));
   if (value === undefined) return "pending";
   const contents = decoded.getOrDecode(value, () =>
     decodeFields(value, "catalog-damaged", "the contents of a backup", ([row]) => backupContentsField.read(row)),
   );
-  const finished = finishedBackups(remote);
-  const backup = finished.find(({ id }) => id === contents.backupId);
+  const backup = remote.backups.filter(isFinished).find(({ id }) => id === contents.backupId);
   if (backup === undefined) return "damaged";
   // A restored catalog has the count of the backup before its own.
-  if (backup !== finished.at(-1)) return "pending";
+  if (backup !== defaultBackup(recentBackups(remote))) return "pending";
   return doubtSince(backup, remote) ?? { backup, contents };
 }
 
@@ -101,8 +108,4 @@ export function readCountedBackup(view: CatalogView, remote: RemoteRecord): Coun
 export function doubtSince({ index }: RemoteBackup, { damagedAt, doubtedAt }: RemoteRecord): Doubt | undefined {
   if ((damagedAt ?? 0) > index) return "damaged";
   return (doubtedAt ?? 0) > index ? "pending" : undefined;
-}
-
-function finishedBackups({ backups }: RemoteRecord): readonly RemoteBackup[] {
-  return backups.filter(({ sizeBytes }) => sizeBytes !== undefined);
 }

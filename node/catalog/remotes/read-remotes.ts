@@ -7,10 +7,10 @@ import type { LogIndex } from "../../base/ids.ts";
 import { DecodeCache } from "../codec/decode-cache.ts";
 import { decodeFields } from "../codec/fields.ts";
 import { type Field, integer, logIndex } from "../codec/layouts.ts";
+import { hasFeature } from "../model/level.ts";
 import type {
   ObjectEntry,
   ObjectId,
-  RemoteBackup,
   RemoteId,
   RemoteLocation,
   RemoteObject,
@@ -19,8 +19,8 @@ import type {
   RemoteTask,
   RemoteTotals,
 } from "../model/remote-types.ts";
-import type { CatalogView } from "../model/types.ts";
-import type { Row } from "../tables/read-rows.ts";
+import type { CatalogView, FileRecord } from "../model/types.ts";
+import { type Row, readLevel } from "../tables/read-rows.ts";
 import {
   entryKey,
   objectKey,
@@ -29,6 +29,7 @@ import {
   parseRemoteTaskKey,
   remoteScanKey,
   remotesKey,
+  remoteTaskKey,
   remoteTotalsKey,
 } from "../tables/remote-keys.ts";
 import type { Rules } from "../tables/rules.ts";
@@ -137,29 +138,12 @@ export function remoteTaskOfRow({ key, value }: Row): RemoteTask {
   return { ...parseRemoteTaskKey(key), sizeBytes: decode(integer, value, "a task") };
 }
 
-/** The unfinished backups after which two others were begun. They cannot finish, so their objects may be deleted. */
-export function overtakenBackups(backups: RemoteRecord["backups"]): RemoteRecord["backups"] {
-  return backups.slice(0, -2).filter(({ sizeBytes }) => sizeBytes === undefined);
-}
-
-/**
- * Whether a dead object, to which no file refers any more, must stay for a backup that is retained or being written.
- * False for a live object, which the caller must keep for its files.
- *
- * Files referred to the object from `storedAtIndex` until `deadAtIndex`. A backup shows the catalog at some point from
- * its `index` until its `finishedAtIndex`. The backup may refer to the object if the two ranges overlap.
- */
-export function isNeededByBackup(view: CatalogView, object: RemoteObject): boolean {
-  const { remoteId, storedAtIndex = 0, deadAtIndex } = object;
-  if (deadAtIndex === undefined) return false;
-  // The object was dead on arrival, for example because its files were deleted during the upload.
-  if (deadAtIndex === storedAtIndex) return false;
-  const mayRefer = ({ index, finishedAtIndex }: RemoteBackup) =>
-    index < deadAtIndex && (finishedAtIndex === undefined || storedAtIndex < finishedAtIndex);
-  const remotes = readRemotes(view).filter(({ state }) => state !== "lost");
-  // A remote that is being removed waits for its own backups only: those on other remotes could delay it for weeks.
-  const isRemoved = readRemote(view, remoteId)?.state !== "active";
-  return remotes.some(({ id, backups }) => (id === remoteId || !isRemoved) && backups.some(mayRefer));
+/** The log entry since which the file has waited for its upload. Undefined if it does not wait, and below level 9. */
+export function readWaitingSince(view: CatalogView, { remote, blob }: FileRecord): LogIndex | undefined {
+  if (remote?.state !== "missing" || !hasFeature(readLevel(view), "recoveryPoints")) return undefined;
+  const value = view.get(remoteTaskKey({ remoteId: remote.id, state: remote.state, blobId: blob.blobId }));
+  // A task from before level 9 has waited since before every recovery point.
+  return value && decodeFields(value, "catalog-damaged", "an upload's task", ([, since = 0]) => logIndex.read(since));
 }
 
 function decode<T>(field: Field<T>, value: Uint8Array, subject: string): T {

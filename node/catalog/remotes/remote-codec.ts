@@ -14,6 +14,7 @@ import {
   uuidField,
 } from "../codec/fields.ts";
 import {
+  bool,
   choice,
   columnsOf,
   type Field,
@@ -27,10 +28,11 @@ import {
   verbatim,
   writeRow,
 } from "../codec/layouts.ts";
-import { OptionalFields } from "../codec/optional-fields.ts";
+import { fieldsWithExtrasOf, OptionalFields } from "../codec/optional-fields.ts";
 import { featureLevels } from "../model/level.ts";
 import {
   addressings,
+  type BackupSummary,
   type ObjectEntry,
   type ObjectId,
   objectStates,
@@ -90,13 +92,41 @@ export const remoteInfoLayout: Layout<RemoteInfo> = {
   settings: rowOf(settingsLayout),
 };
 
-const backupField = rowOf<RemoteBackup>({
+/** A row of required fields, followed by the list of its optional ones if it has any. */
+function rowWithExtras<Required extends object, Extras extends object>(
+  layout: Layout<Required>,
+  extras: OptionalFields<Extras>,
+): Field<Required & Extras> {
+  const columns = columnsOf(layout);
+  return {
+    write: (row) => extras.appendTo(writeRow(columns, row), row),
+    read(value) {
+      const list = fieldsWithExtrasOf(value, columns.length);
+      return extras.readTrailing(list[columns.length], readRow(columns, list, {}) as Required);
+    },
+  };
+}
+
+export const summaryField = rowOf<BackupSummary>({
+  isPoint: bool,
+  files: integer,
+  missingFiles: integer,
+  keyNames: repeated(remoteText),
+});
+
+type BackupExtras = Pick<RemoteBackup, "summary" | "isAwaited" | "hasDamage">;
+const backupLayout: Layout<Omit<RemoteBackup, keyof BackupExtras>> = {
   id: remoteText,
   index: logIndex,
   finishedAtIndex: optional(logIndex),
   at: integer,
   sizeBytes: optional(integer),
   fingerprint: optional(remoteText),
+};
+const backupExtras = new OptionalFields<BackupExtras>({
+  summary: { number: 1, level: featureLevels.recoveryPoints, ...summaryField },
+  isAwaited: { number: 2, level: featureLevels.recoveryPoints, ...verbatim(flagOf) },
+  hasDamage: { number: 3, level: featureLevels.recoveryPoints, ...verbatim(flagOf) },
 });
 
 export const markField = rowOf<RemoteMark>({
@@ -107,15 +137,16 @@ export const markField = rowOf<RemoteMark>({
 export const unknownField = rowOf<UnknownContent>({ objects: integer, bytes: integer, backups: integer });
 export const scrubField = rowOf<ScrubPosition>({ objectId: objectIdField, slices: integer, since: integer });
 
-const remoteColumns = columnsOf({
+type RemoteExtras = RemoteEvidence & Pick<RemoteRecord, "isBackup" | "historyMs">;
+const remoteLayout: Layout<Omit<RemoteRecord, keyof RemoteExtras>> = {
   id: remoteIdField,
   state: choice(remoteStates),
   changedBy: logIndex,
   ...remoteInfoLayout,
-  backups: repeated(backupField),
-} satisfies Layout<Omit<RemoteRecord, keyof RemoteEvidence | "isBackup">>);
+  backups: repeated<RemoteBackup>(rowWithExtras(backupLayout, backupExtras)),
+};
 const level = featureLevels.remoteEvidence;
-const remoteExtras = new OptionalFields<RemoteEvidence & Pick<RemoteRecord, "isBackup">>({
+const remoteExtras = new OptionalFields<RemoteExtras>({
   mark: { number: 1, level, ...markField },
   markedAt: { number: 2, level, ...logIndex },
   isReadOnly: { number: 3, level, ...verbatim(flagOf) },
@@ -128,16 +159,10 @@ const remoteExtras = new OptionalFields<RemoteEvidence & Pick<RemoteRecord, "isB
   contestedAt: { number: 10, level: featureLevels.provenOwner, ...logIndex },
   isBackup: { number: 11, level: featureLevels.backupRemote, ...verbatim(flagOf) },
   damagedAt: { number: 12, level: featureLevels.backupContents, ...logIndex },
+  historyMs: { number: 13, level: featureLevels.recoveryPoints, ...integer },
 });
 
-export const remotesRow = repeated<RemoteRecord>({
-  write: (remote) => remoteExtras.appendTo(writeRow(remoteColumns, remote), remote),
-  read(value) {
-    const { length } = remoteColumns;
-    const list = fieldsOf(value, listOf(value).length > length ? length + 1 : length);
-    return remoteExtras.readTrailing(list[length], readRow(remoteColumns, list, {})) as RemoteRecord;
-  },
-});
+export const remotesRow = repeated<RemoteRecord>(rowWithExtras(remoteLayout, remoteExtras));
 
 export const objectRow = rowOf<Omit<RemoteObject, "remoteId" | "objectId">>({
   keyNumber: integer,

@@ -9,6 +9,7 @@
 import type { LogIndex } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import { encodeFields } from "../codec/fields.ts";
+import { hasFeature } from "../model/level.ts";
 import type {
   ObjectEntry,
   RemoteId,
@@ -18,9 +19,10 @@ import type {
   RemoteReplica,
   RemoteTotals,
 } from "../model/remote-types.ts";
-import type { FileRecord, Mutable } from "../model/types.ts";
+import type { CatalogView, FileRecord, Mutable } from "../model/types.ts";
 import { countPresent } from "../placement/holders.ts";
 import type { Overlay } from "../tables/overlay.ts";
+import { readLevel } from "../tables/read-rows.ts";
 import {
   backupContentsKey,
   entryKey,
@@ -31,7 +33,7 @@ import {
   remoteTotalsKey,
 } from "../tables/remote-keys.ts";
 import type { Rules } from "../tables/rules.ts";
-import { readObject, readObjectEntry, readRemotes, readRemoteTotals } from "./read-remotes.ts";
+import { readObject, readObjectEntry, readRemotes, readRemoteTotals, readWaitingSince } from "./read-remotes.ts";
 import { entryRow, objectRow, remotesRow, totalsRow } from "./remote-codec.ts";
 
 /** The value of the row `remotesKey`. */
@@ -96,16 +98,28 @@ export function changeRemoteReplica(
     invariant(!isKept || after.blob.blobId === before.blob.blobId, () => "a new blob has the location of the old one");
     if (!isKept) removeEntry(draft, index, before.remote.id, location);
   }
+  const since = waitingSinceAfter(draft, index, before, after);
   countReplica(draft, before, -1);
-  countReplica(draft, after, 1);
+  countReplica(draft, after, 1, since);
 }
 
-function countReplica(draft: Overlay, file: FileRecord | undefined, sign: 1 | -1): void {
+function waitingSinceAfter(
+  view: CatalogView,
+  index: LogIndex,
+  before: FileRecord | undefined,
+  after: FileRecord | undefined,
+): LogIndex | undefined {
+  if (after?.remote?.state !== "missing" || !hasFeature(readLevel(view), "recoveryPoints")) return undefined;
+  return (before?.blob.blobId === after.blob.blobId ? readWaitingSince(view, before) : undefined) ?? index;
+}
+
+function countReplica(draft: Overlay, file: FileRecord | undefined, sign: 1 | -1, since?: LogIndex): void {
   if (file?.remote === undefined) return;
   const { id: remoteId, state } = file.remote;
   const { blobId, sizeBytes } = file.blob;
+  const task = since === undefined ? [sizeBytes] : [sizeBytes, since];
   if (state !== "present")
-    draft.write(remoteTaskKey({ remoteId, state, blobId }), sign === 1 ? encodeFields([sizeBytes]) : undefined);
+    draft.write(remoteTaskKey({ remoteId, state, blobId }), sign === 1 ? encodeFields(task) : undefined);
   addToTotals(draft, remoteId, remoteTotalsOf(file), sign);
 }
 

@@ -24,6 +24,7 @@ import type {
   WallMs,
 } from "../model/types.ts";
 import { presentNodes } from "../placement/holders.ts";
+import { readWaitingSince } from "../remotes/read-remotes.ts";
 import { changeRemoteReplica } from "../remotes/write-remotes.ts";
 import { indexImportedId } from "../versions/imported-entries.ts";
 import { entryOf } from "../versions/read-history.ts";
@@ -253,13 +254,16 @@ export class Draft extends Overlay {
   }
 
   #scheduleDeletions(before: FileRecord, after: FileRecord | undefined): void {
-    const kept = after?.blob.blobId === before.blob.blobId ? after.holders : [];
+    const isSameBlob = after?.blob.blobId === before.blob.blobId;
+    const kept = isSameBlob ? after.holders : [];
+    const from = isSameBlob ? undefined : readWaitingSince(this, before);
+    const unsaved = from === undefined ? undefined : { unsaved: { from, before: this.index } };
     let row: Uint8Array | undefined;
     for (const previous of before.holders) {
       const { node } = previous;
       if (kept.some((holder) => holder.node === node)) continue;
       // A missing replica is deleted too, because its node may be fetching the bytes right now.
-      const task: TaskRow = { ...blobRefOf(before), node, state: "pendingDeletion" };
+      const task: TaskRow = { ...blobRefOf(before), node, state: "pendingDeletion", ...unsaved };
       row ??= encodeTask(task); // the node is only in the key, so all tasks share the value
       this.#changeReplica(replicaOf(before, previous), task, row);
     }

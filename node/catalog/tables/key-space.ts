@@ -46,7 +46,7 @@
  *   40 node:ASCII 00 blobId:16          blob info, task                a replica that its node must create or delete
  *   44 blobId:16                        info, file, present holders    a blob that belongs to a file
  *   45 blobId:16                        blobId                         a plain blob that an encrypted one replaced
- *   46 remoteId:6 state:1 blobId:16     size                           a replica to upload or to release
+ *   46 remoteId:6 state:1 blobId:16     size, since when               a replica to upload or to release
  *   48 remoteId:6 objectId:16           key number, state, live counts an object on a remote
  *   4A remoteId:6 objectId:16 offset:6  blobId, sealed size            a blob in an object that a file refers to
  *   4B remoteId:6                       counts by client and bucket    a remote's newest backup, from level 8

@@ -4,7 +4,7 @@
  */
 
 import { DepositoError } from "../../base/errors.ts";
-import { type ClusterId, type NodeId, term } from "../../base/ids.ts";
+import { type ClusterId, type LogIndex, type NodeId, term } from "../../base/ids.ts";
 import type { Configuration, LogPosition } from "../../raft/types.ts";
 import {
   clusterIdOf,
@@ -44,6 +44,8 @@ export interface CatalogMeta {
   readonly totals: CatalogTotals;
   /** How many changes clients and operators have made since level 5; omitted if none. */
   readonly changes?: number | undefined;
+  /** The last entry that changed anything that a restore needs; omitted if there was none since level 9. */
+  readonly changedAt?: LogIndex | undefined;
   /** The version of the row format. */
   readonly format: number;
 }
@@ -58,10 +60,10 @@ export function readMeta(view: CatalogView): CatalogMeta {
   return decodeFields(value, "catalog-damaged", "the meta row", (fields) => {
     // Check the format first, because a newer format may have other fields.
     const format = requireKnownFormat(integerOf(fields[rowLength] ?? firstFormat));
-    const [noncurrent = null, capped = null, changes] = fields.slice(rowLength + 1);
+    const [noncurrent = null, capped = null, changes = null, changedAt] = fields.slice(rowLength + 1);
     const values =
       fields.length > rowLength + 1
-        ? fieldsOf(fields, Math.min(fields.length, rowLength + 4))
+        ? fieldsOf(fields, Math.min(fields.length, rowLength + 5))
         : fieldsWithExtrasOf(fields, rowLength);
     const meta = row.read(values.slice(0, rowLength));
     return {
@@ -71,17 +73,18 @@ export function readMeta(view: CatalogView): CatalogMeta {
         ...(noncurrent !== null && { noncurrent: noncurrentTotalsField.read(noncurrent) }),
         ...(capped !== null && { capped: cappedField.read(capped) }),
       },
-      ...(changes !== undefined && { changes: integerOf(changes) }),
+      ...(changes !== null && { changes: integerOf(changes) }),
+      ...(changedAt !== undefined && { changedAt: logIndex.read(changedAt) }),
       format,
     };
   });
 }
 
 export function metaWrite(meta: CatalogMeta): Write {
-  const { format, totals, changes } = meta;
+  const { format, totals, changes, changedAt } = meta;
   const noncurrent = totals.noncurrent && noncurrentTotalsField.write(totals.noncurrent);
   const capped = totals.capped && cappedField.write(totals.capped);
-  const trailing = format === firstFormat ? [] : [format, noncurrent, capped, changes];
+  const trailing = format === firstFormat ? [] : [format, noncurrent, capped, changes, changedAt];
   // Earlier releases read the row only without the fields that they do not know.
   const length = trailing.findLastIndex((field) => field !== undefined) + 1;
   return { key: metaKey, value: encodeFields([...(row.write(meta) as Fields), ...trailing.slice(0, length)]) };
@@ -118,7 +121,7 @@ const nodesField: Field<ReadonlyMap<NodeId, NodeTotals>> = {
 };
 
 const rowLength = 6;
-const row = rowOf<Omit<CatalogMeta, "format" | "changes">>({
+const row = rowOf<Omit<CatalogMeta, "format" | "changes" | "changedAt">>({
   clusterId: { write: uuidField, read: clusterIdOf },
   clusterName: verbatim((value) => textOf(value, 1024)),
   applied: rowOf<LogPosition>({ index: logIndex, term: verbatim((value) => term(integerOf(value))) }),

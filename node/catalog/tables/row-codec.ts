@@ -326,13 +326,14 @@ export function encodeTask(row: TaskRow): Uint8Array {
     uuidField(clientId),
     name,
     taskCodes.indexOf(row.state === "missing" ? row.lane : row.state),
+    ...(row.state === "pendingDeletion" && row.unsaved !== undefined ? [row.unsaved.from, row.unsaved.before] : []),
   ]);
 }
 
 /** @throws {DepositoError} `catalog-damaged` */
 export function decodeTask(node: NodeId, blobId: BlobId, value: Uint8Array): TaskRow {
   return decodeFields(value, "catalog-damaged", `the task of ${node} for the blob ${blobId}`, (fields) => {
-    const [sizeBytes, sha256, clientId, name, state] = fieldsOf(fields, 5);
+    const [sizeBytes, sha256, clientId, name, state, from, before] = fieldsOf(fields, fields.length > 5 ? 7 : 5);
     const blob: BlobInfo = { blobId, sizeBytes: integerOf(sizeBytes), sha256: sha256Of(sha256) };
     return {
       node,
@@ -340,6 +341,7 @@ export function decodeTask(node: NodeId, blobId: BlobId, value: Uint8Array): Tas
       clientId: idOf(clientId),
       name: fileNameOf(name),
       ...taskStateOf(choiceOf(state, taskCodes)),
+      ...(from !== undefined && { unsaved: { from: logIndexOf(from), before: logIndexOf(before) } }),
     };
   });
 }

@@ -11,20 +11,18 @@ import { invariant } from "../../base/invariant.ts";
 import { applyEntries, type CatalogMeta, type CommandResult, readMeta } from "../../catalog/apply/apply.ts";
 import type { DecidedChange } from "../../catalog/events/file-events.ts";
 import type { MemberRecord, TaskRow } from "../../catalog/model/types.ts";
-import type { ChangedRow } from "../../catalog/tables/overlay.ts";
 import type { Entry, LogPosition } from "../../raft/types.ts";
 import type { CatalogStore } from "../../storage/types.ts";
+import type { AppliedRows } from "../change-feed.ts";
 import { depthOf, type QueueDepth } from "../queue-depth.ts";
 import { type ApplyLimits, ApplyQueue } from "./apply-queue.ts";
 import type { Checkpoints } from "./checkpoints.ts";
 import type { LogRetention } from "./log-retention.ts";
 
 /** The changes of one applied batch, reported after they are visible in the catalog. */
-export interface AppliedBatch {
-  readonly applied: LogIndex;
+export interface AppliedBatch extends AppliedRows {
   readonly results: readonly CommandResult[];
   readonly tasks: readonly TaskRow[];
-  readonly fileRows: readonly ChangedRow[];
   readonly decided: readonly DecidedChange[];
   /** The last of the entries that gave an existing version another blob. */
   readonly rewrittenAt: LogIndex | undefined;
@@ -156,6 +154,8 @@ export class Applier {
       results: applied.results,
       tasks: applied.tasks,
       fileRows: applied.fileRows,
+      writes: applied.writes,
+      changedAt: applied.changedAt,
       decided: applied.decided,
       rewrittenAt: applied.rewrittenAt,
       members: applied.members,

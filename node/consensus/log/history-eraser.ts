@@ -20,6 +20,8 @@ const maxCompactionBytes = 128 << 20;
 
 /** A step that resolves to false must be called again later. */
 export class HistoryEraser {
+  /** While this is set, the erasure waits for every snapshot of the catalog to be closed. */
+  isErasingCatalog = false;
   readonly #options: HistoryEraserOptions;
   /** The catalog has synced the entries up to this one. */
   #durable = logIndex(0);
@@ -37,7 +39,8 @@ export class HistoryEraser {
 
   async eraseCatalog(signal: AbortSignal): Promise<boolean> {
     const applied = this.#options.applied();
-    const isErased = await this.#options.catalog.eraseDeleted(signal);
+    this.isErasingCatalog = true;
+    const isErased = await this.#options.catalog.eraseDeleted(signal).finally(() => (this.isErasingCatalog = false));
     this.#durable = applied;
     return isErased;
   }

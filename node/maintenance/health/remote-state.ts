@@ -24,6 +24,7 @@ export interface RemoteView {
   readonly condition: RemoteCondition;
   readonly lastError: RemoteReport["lastError"];
   readonly backupCurrentAt?: RemoteReport["backupCurrentAt"];
+  readonly isPointStalled?: boolean | undefined;
 }
 
 const noRemotes: readonly RemoteView[] = [];
@@ -43,6 +44,7 @@ export function currentRemotes(
       condition: conditionOf(report),
       lastError: report?.lastError,
       backupCurrentAt: report?.backupCurrentAt,
+      ...(report?.isPointStalled && { isPointStalled: true }),
     };
   });
 }

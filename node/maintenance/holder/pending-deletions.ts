@@ -15,6 +15,7 @@ import { inParallel } from "../../storage/blobs/in-parallel.ts";
 import type { MaintenanceOptions } from "../options.ts";
 import { isPacked } from "../remote-replicas.ts";
 import { existsOnDisk } from "../replica-check.ts";
+import { KeptBlobs } from "./kept-blobs.ts";
 import type { ReplicaProofs } from "./replica-proofs.ts";
 import type { ReplicaReporter } from "./replica-reporter.ts";
 
@@ -63,12 +64,14 @@ export class PendingDeletions {
   readonly #dependencies: DeletionDependencies;
   readonly #lanes = new Map<string, Lane>();
   readonly #deleting = new Set<BlobId>();
+  readonly #kept: KeptBlobs;
   readonly #jobs: Job[] = [];
   #isClosed = false;
 
   constructor(options: MaintenanceOptions, dependencies: DeletionDependencies) {
     this.#options = options;
     this.#dependencies = dependencies;
+    this.#kept = new KeptBlobs(options);
   }
 
   start(): void {
@@ -76,9 +79,11 @@ export class PendingDeletions {
   }
 
   /** Returns false if the queue is full. */
-  add({ blob: { blobId, sizeBytes } }: TaskRow): boolean {
+  add(task: TaskRow): boolean {
+    const { blobId, sizeBytes } = task.blob;
     const lanes = [...this.#lanes.values()];
     if (this.#deleting.has(blobId) || lanes.some((lane) => lane.has(blobId))) return true;
+    if (this.#kept.has(blobId) || this.#kept.keep(task)) return true;
     const { self, clock, replication } = this.#options;
     const file = readFileByBlob(replication.catalog, blobId);
     const { remoteId, objectId } = (file && this.#dependencies.proofs.remoteProverOf(file, self)) ?? {};
@@ -129,6 +134,8 @@ export class PendingDeletions {
 
   async #deleteDue(lane: Lane, signal: AbortSignal): Promise<number> {
     const { clients, clock } = this.#options;
+    for (const blobId of this.#kept.release())
+      this.#laneOf(undefined, false).set(blobId, { dueMs: clock.monotonicMs(), bytesToProve: 0, objectId: undefined });
     if (isGathering(lane, clock.monotonicMs())) return pollIntervalMs;
     while (!signal.aborted) {
       const startedMs = clock.monotonicMs();

@@ -1,215 +1,172 @@
 /**
  * Makes one backup on a remote, and deletes those that it supersedes. Any node may do this at any time.
  *
- *   note-backup (begin) ─► snapshot ─► write ─► read back ─► note-backup (finish) ─► delete older ─► note-backup (expire)
+ *   note-backup (begin) ─► snapshot ─► run ─► cover ─► note-backup (finish) ─► delete older ─► note-backup (expire)
  *
  * The begin is committed before the snapshot is taken. An object that the snapshot refers to therefore dies at a later
- * index than the backup's, and `retire-objects` refuses it until the backup has expired. A backup expires only after it
- * has been deleted, so a restore never finds a listed backup whose objects are gone.
+ * index than the backup's, and `retire-objects` refuses it until the backup has expired.
  */
 
-import { readBackup } from "../../backup/read.ts";
-import { writeBackup } from "../../backup/write.ts";
-import { asExpectedError, DepositoError, hasCode } from "../../base/errors.ts";
-import { refusalError } from "../../catalog/commands/refusal-error.ts";
+import { asExpectedError, DepositoError } from "../../base/errors.ts";
 import { hasFeature } from "../../catalog/model/level.ts";
-import type { RemoteBackup, RemoteId, RemoteRecord } from "../../catalog/model/remote-types.ts";
-import type { BackupContents } from "../../catalog/remotes/backup-contents.ts";
-import { isDrained, overtakenBackups, readRemote, readRemotes } from "../../catalog/remotes/read-remotes.ts";
+import { maxRemoteBackups, type RemoteId, type RemoteRecord } from "../../catalog/model/remote-types.ts";
+import type { CatalogView } from "../../catalog/model/types.ts";
+import { type FinishedBackup, isPoint, overtakenBackups } from "../../catalog/remotes/backups.ts";
+import { readRemote, readRemoteScanDue, readRemotes } from "../../catalog/remotes/read-remotes.ts";
 import { lostKeyIds, readClusterKeys } from "../../catalog/tables/cluster-keys.ts";
 import { readMeta } from "../../catalog/tables/meta.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
-import type { ProposalRequest } from "../../consensus/types.ts";
-import { sequenceOf } from "../../remote/marks.ts";
-import type { OpenRemote } from "../../remote/open-remote.ts";
-import { freeReserve } from "../../remote/reserve-objects.ts";
-import type { RemoteStore } from "../../remote/types.ts";
-import type { CatalogSnapshot } from "../../storage/types.ts";
-import type { MaintenanceOptions } from "../options.ts";
-import { openOwned, sharedUpTo } from "../remote/ownership.ts";
-import { listUploads } from "../remote/unknown.ts";
-import { backupKey, readBackupObject, writeBackupObject } from "./backup-object.ts";
+import { openOwned, requireRemote } from "../remote/ownership.ts";
+import { AwaitedBlobs } from "./awaited-blobs.ts";
+import { Chain } from "./chain.ts";
+import { ComingPoint } from "./coming-point.ts";
 import { ContentsCounter } from "./count-contents.ts";
-import { Fingerprint } from "./fingerprint.ts";
+import { expireBackups, noteBackup } from "./expire.ts";
+import { fingerprintOf } from "./fingerprint.ts";
+import { supersededBackups } from "./retention.ts";
+import { copiesOf } from "./runs.ts";
+import {
+  type BackupJob,
+  type BackupOptions,
+  coverOf,
+  listedBackup,
+  saveCover,
+  saveRun,
+  saveWhole,
+  summarize,
+} from "./write-backup.ts";
 
-export interface BackupOptions
-  extends Pick<MaintenanceOptions, "replication" | "remotes" | "clock" | "random" | "logger"> {
-  readonly snapshotCatalog: () => Promise<CatalogSnapshot>;
-  /** Undefined in a cluster that serves no S3, and so seals no client's secret. */
-  readonly sealedSecrets: { sealingKeys(): Promise<readonly Uint8Array[]> } | undefined;
-}
-
-export type FinishedBackup = RemoteBackup & { readonly sizeBytes: number };
-
-interface WrittenBackup {
+export interface MadeBackup {
   readonly backup: FinishedBackup;
-  readonly contents: BackupContents;
-}
-
-interface Job extends BackupOptions {
-  readonly remoteId: RemoteId;
-  readonly remote: OpenRemote;
-  readonly signal: AbortSignal;
+  /** The size of the metadata that it has added to the remote. */
+  readonly sentBytes: number;
+  /** Set if the backup is awaited. The caller must complete or close it. */
+  readonly coming?: ComingPoint | undefined;
 }
 
 /**
- * Resolves once the backup has been read back. It contains every change that was acknowledged before the call.
+ * Resolves once the backup has been read back. It contains every change that was acknowledged before the call. Only the
+ * leader may set `awaitsUploads`.
  * @throws {DepositoError} `node-busy` if the remote is being removed, or a later backup overtook this one; the errors of
  * `RemoteStore`, `openOwned` and `propose`.
  */
-export async function backUp(options: BackupOptions, remoteId: RemoteId, signal: AbortSignal): Promise<FinishedBackup> {
-  const { replication, random, clock, logger } = options;
-  await replication.barrier();
-  const record = activeRemote(options, remoteId);
-  const job = { ...options, remoteId, signal, remote: await openOwned(options, remoteId, signal) };
-  // Failed attempts must not pile up. Only those that can never finish are deleted: any other may replace older ones.
-  await expire(job, overtakenBackups(record.backups));
-  const tolerate = (error: unknown) => {
-    signal.throwIfAborted();
-    logger.warn({ remote: record.name, err: asExpectedError(error) }, "old backups stay until the next one is made");
-  };
-  // Those that had to stay for a copy may have filled the list, which then takes no new backup.
-  await expireSuperseded(job).catch(tolerate);
-  const id = random.uuid();
-  await note(job, { begin: { id, at: clock.wallMs() } });
-  const { backup, contents } = await writeMakingRoom(job, id);
-  await note(job, { finish: backup, ...(storesContents(job) && { contents }) });
-  logger.info({ remote: record.name, backup: id, sizeBytes: backup.sizeBytes }, "backed up the metadata to a remote");
-  await openOwned(job, remoteId, signal)
-    .then(() => expireSuperseded(job))
-    .catch(tolerate);
-  return backup;
+export function backUp(
+  options: BackupOptions,
+  remoteId: RemoteId,
+  signal: AbortSignal,
+  { awaitsUploads = false } = {},
+): Promise<MadeBackup> {
+  const { replication, backupMemory, random, clock, logger } = options;
+  return backupMemory.inTurn(remoteId, signal, async () => {
+    await replication.barrier();
+    const record = readRemote(replication.catalog, remoteId);
+    if (record?.state !== "active")
+      throw new DepositoError(
+        "node-busy",
+        "the remote is being removed and takes no backups: cancel the removal first",
+      );
+    const remote = await openOwned(options, remoteId, signal);
+    const expireSuperseded = () =>
+      expireBackups(options, remoteId, (current) => supersededBackups(current, clock.wallMs()), signal).catch(
+        (error: unknown) => {
+          if (!signal.aborted)
+            logger.warn({ remote: record.name, err: asExpectedError(error) }, "could not delete old backups");
+        },
+      );
+    // Failed attempts must not pile up.
+    await expireBackups(options, remoteId, ({ backups }) => overtakenBackups(backups), signal);
+    // Those that had to stay for a copy may have filled the list, which then takes no new backup.
+    if (record.backups.length >= maxRemoteBackups) await expireSuperseded();
+    const job = { ...options, remoteId, remote, signal, id: random.uuid(), at: clock.wallMs() };
+    const made = await (hasPoints(options) ? backUpChanges(job, awaitsUploads) : backUpWhole(job));
+    logger.info(
+      { remote: record.name, backup: job.id, sizeBytes: made.sentBytes },
+      "backed up the metadata to a remote",
+    );
+    await expireSuperseded();
+    return made;
+  });
 }
 
 export function storesContents({ replication }: BackupOptions): boolean {
   return hasFeature(readLevel(replication.catalog), "backupContents");
 }
 
-export function isFinished(backup: RemoteBackup): backup is FinishedBackup {
-  return backup.sizeBytes !== undefined;
+export function hasPoints({ replication }: BackupOptions): boolean {
+  return hasFeature(readLevel(replication.catalog), "recoveryPoints");
 }
 
-/** The finished backups that no newer ones have replaced, oldest first. */
-export function retainedBackups({ backups, settings }: RemoteRecord): readonly FinishedBackup[] {
-  return backups.filter(isFinished).slice(-Math.max(1, settings.keepBackups));
+/** Whether a new backup's first scan has yet to mark the existing files for their upload. */
+export function isAssigningFiles(view: CatalogView, { isBackup, backups }: RemoteRecord): boolean {
+  return isBackup === true && readRemoteScanDue(view) !== undefined && !backups.some(isPoint);
 }
 
-function activeRemote({ replication }: BackupOptions, remoteId: RemoteId): RemoteRecord {
-  const record = readRemote(replication.catalog, remoteId);
-  if (record?.state === "active") return record;
-  throw new DepositoError("node-busy", "the remote is being removed and takes no backups: cancel the removal first");
+async function backUpChanges(job: BackupJob, awaitsUploads: boolean): Promise<MadeBackup> {
+  const { id, at, remoteId, replication, backupMemory, random } = job;
+  const record = requireRemote(job, remoteId);
+  const fingerprint = fingerprintOf(replication.catalog, record);
+  const chain = chainFor(job, record);
+  const next = chain.next();
+  const created = copiesOf(random.uuid());
+  const reused = next.earlier.flatMap((run) => copiesOf(run.id));
+  await noteBackup(job, remoteId, { begin: { id, at }, plan: { reused, created, isAwaited: awaitsUploads } });
+
+  await using resources = new AsyncDisposableStack();
+  const blobs = new AwaitedBlobs();
+  const stopAwaiting = () => void backupMemory.awaited.delete(blobs);
+  if (awaitsUploads) backupMemory.awaited.add(blobs);
+  resources.defer(stopAwaiting);
+  const view = await chain.snapshot(job.snapshotCatalog);
+  resources.defer(() => {
+    stopAwaiting();
+    return view.close();
+  });
+  const fits = await blobs.find(view, remoteId);
+  const lacksBlobs = blobs.waiting.size + blobs.uploaded.length > 0;
+
+  const run = await saveRun(job, view, chain, { ...next, id: created[0] });
+  const counts = chain.copyCounts();
+  const canBePoint = fits && !(isAssigningFiles(view, record) && counts.hasExcluded);
+  const summary = summarize(view, counts, canBePoint && !lacksBlobs);
+  const runs = [...next.earlier.map((each) => ({ id: each.id, sizeBytes: each.sizeBytes })), run];
+  const cover = { ...(await coverOf(job, view)), runs, summary, remoteIds: readRemotes(view).map((each) => each.id) };
+  const sizeBytes = await saveCover(job, view, cover);
+  const lastIndex = readMeta(view).applied.index;
+  await noteBackup(job, remoteId, {
+    finish: { id, sizeBytes, fingerprint },
+    summary,
+    run: { lastIndex, objectIds: created, sizeBytes: run.sizeBytes },
+    contents: counts.contents(job),
+  });
+  chain.add(next, run, lastIndex);
+  const made = { backup: { ...listedBackup(job), sizeBytes }, sentBytes: sizeBytes + created.length * run.sizeBytes };
+  if (!awaitsUploads || !canBePoint || !lacksBlobs) return made;
+  return { ...made, coming: new ComingPoint(job, { view, cover, counts, blobs, resources: resources.move() }) };
 }
 
-function listedBackup(job: Job, id: string): RemoteBackup {
-  const backup = activeRemote(job, job.remoteId).backups.find((each) => each.id === id);
-  if (backup !== undefined) return backup;
-  throw new DepositoError("node-busy", "a later backup has overtaken this one: see deposito remote ls");
+function chainFor({ replication, backupMemory }: BackupJob, record: RemoteRecord): Chain {
+  const known = backupMemory.chains.get(record.id);
+  if (known?.canGoOn(replication.catalog, record)) return known;
+  backupMemory.forget(record.id);
+  const chain = new Chain(replication, record);
+  backupMemory.chains.set(record.id, chain);
+  return chain;
 }
 
-async function writeAndVerify(job: Job, begun: RemoteBackup): Promise<WrittenBackup> {
-  const { remote, remotes, sealedSecrets, random, signal } = job;
-  const { id, at } = begun;
-  const object = { store: remote.store, keys: remote.keys, id };
-  const encode = (keys: readonly Uint8Array[] = []) => keys.map((key) => Buffer.from(key).toString("base64"));
-  const sealingKeys = {
-    clients: encode(await sealedSecrets?.sealingKeys()),
-    remotes: encode((await remotes.secrets()).sealingKeys),
-  };
+async function backUpWhole(job: BackupJob): Promise<MadeBackup> {
+  const { id, at, remoteId, replication } = job;
+  const fingerprint = fingerprintOf(replication.catalog, requireRemote(job, remoteId));
+  await noteBackup(job, remoteId, { begin: { id, at } });
   const view = await job.snapshotCatalog();
-  let sizeBytes: number;
-  let counter: ContentsCounter;
   try {
-    const { clusterId, applied } = readMeta(view);
-    const record = readRemote(view, job.remoteId);
-    const mark = sequenceOf(record?.mark?.name);
-    const previousAt = record?.backups.findLast(isFinished)?.at ?? at;
-    const lostKeys = lostKeyIds(readClusterKeys(view));
-    counter = new ContentsCounter({ backupId: id, previousAt }, readRemotes(view).length, lostKeys);
-    const drainedRemotes = readRemotes(view).flatMap((each) => (isDrained(view, each) ? each.id : []));
-    // Read after the snapshot, so that they open whatever it holds.
-    const keys = { sealingKeys, encryptedRemoteKeys: encode(remotes.encryptionKeys()) };
-    const cover = { clusterId, remoteId: job.remoteId, index: applied.index, at, mark, drainedRemotes, ...keys };
-    sizeBytes = await writeBackupObject(object, { cover, file: writeBackup(view, new Date(at)) }, random, signal);
+    const counts = new ContentsCounter(readRemotes(view).length, lostKeyIds(readClusterKeys(view)));
+    const sizeBytes = await saveWhole(job, view, counts);
+    await noteBackup(job, remoteId, {
+      finish: { id, sizeBytes, fingerprint },
+      ...(storesContents(job) && { contents: counts.contents(job) }),
+    });
+    return { backup: { ...listedBackup(job), sizeBytes }, sentBytes: sizeBytes };
   } finally {
     await view.close();
   }
-  const fingerprint = new Fingerprint();
-  await readBackupObject(object, signal, (_, file) =>
-    readBackup(file, async (rows) => {
-      fingerprint.add(rows);
-      counter.add(rows);
-    }),
-  );
-  return { backup: { ...begun, sizeBytes, fingerprint: fingerprint.finish() }, contents: counter.finish() };
-}
-
-/** Makes room on a full remote: first the reserve, then the oldest backups. The newest one always stays. */
-async function writeMakingRoom(job: Job, id: string): Promise<WrittenBackup> {
-  const { remote, signal } = job;
-  let isReserveFreed = false;
-  for (;;)
-    try {
-      return await writeAndVerify(job, listedBackup(job, id));
-    } catch (error) {
-      if (!hasCode(error, "remote-full")) throw error;
-      await openOwned(job, job.remoteId, signal);
-      await abortUploads(remote.store, id, signal);
-      if (!isReserveFreed) {
-        await freeReserve(remote.store, signal);
-        isReserveFreed = true;
-        continue;
-      }
-      const { backups } = activeRemote(job, job.remoteId);
-      const [oldest] = unshared(job, backups.slice(0, Math.max(0, backups.findLastIndex(isFinished))));
-      if (oldest === undefined) throw error;
-      await expire(job, [oldest]);
-    }
-}
-
-/** Keeps the newest finished backups, and those that were begun after them. Unknown ones stay too. */
-async function expireSuperseded(job: Job): Promise<void> {
-  const record = activeRemote(job, job.remoteId);
-  const { backups } = record;
-  const kept = new Set<RemoteBackup>(retainedBackups(record));
-  await expire(
-    job,
-    backups.slice(0, Math.max(0, backups.findLastIndex(isFinished))).filter((backup) => !kept.has(backup)),
-  );
-}
-
-/** Leaves out the backups that a copy of this cluster may count on. */
-function unshared(job: Job, backups: readonly RemoteBackup[]): readonly RemoteBackup[] {
-  const upTo = sharedUpTo(job, job.remoteId);
-  return backups.filter(({ index }) => upTo === undefined || index > upTo);
-}
-
-async function expire(job: Job, superseded: readonly RemoteBackup[]): Promise<void> {
-  const backups = unshared(job, superseded);
-  if (backups.length === 0) return;
-  await deleteBackups(job.remote.store, backups, job.signal);
-  await note(job, { expire: backups.map(({ id }) => id) });
-}
-
-export async function deleteBackups(
-  store: RemoteStore,
-  backups: readonly RemoteBackup[],
-  signal: AbortSignal,
-): Promise<void> {
-  for (const { id } of backups.filter((backup) => !isFinished(backup))) await abortUploads(store, id, signal);
-  await store.delete(
-    backups.map(({ id }) => backupKey(id)),
-    signal,
-  );
-}
-
-async function abortUploads(store: RemoteStore, id: string, signal: AbortSignal): Promise<void> {
-  for (const { key, uploadId } of await listUploads(store, backupKey(id), signal))
-    await store.abortUpload(key, uploadId, signal);
-}
-
-type Note = Omit<Extract<ProposalRequest, { readonly type: "note-backup" }>, "type" | "remoteId">;
-
-async function note({ replication, remoteId }: Job, change: Note): Promise<void> {
-  const outcome = await replication.propose({ type: "note-backup", remoteId, ...change });
-  if (outcome.type === "refused") throw refusalError(outcome);
 }

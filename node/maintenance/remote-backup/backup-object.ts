@@ -3,6 +3,9 @@
  *
  *   u32 length │ cover, in JSON │ a backup file (`backup/format.ts`)
  *
+ * From level 9, the cover lists the runs with the catalog's rows (`runs.ts`), and the file has only the rows to lay
+ * over them: the locations of late uploads, and the level, from which an older release sees that it is too old.
+ *
  * The cover orders the backups, and holds the keys that open the catalog's sealed rows. They are derived from the
  * cluster's secret and do not reveal it, so a backup lets nobody speak to the cluster as a node.
  */
@@ -17,7 +20,8 @@ import type { RandomSource } from "../../base/random-source.ts";
 import type { Keyring } from "../../remote/format/keyring.ts";
 import { openStream, sealStream } from "../../remote/format/sealed-stream.ts";
 import { backupsPrefix, listObjects } from "../../remote/layout.ts";
-import { type ObjectPage, type RemoteStore, type UploadedPart, uploadLimits } from "../../remote/types.ts";
+import type { ObjectPage, RemoteStore } from "../../remote/types.ts";
+import { uploadStream } from "../../remote/upload-stream.ts";
 
 const sealingKeys = z.array(z.base64());
 const coverSchema = z.object({
@@ -35,6 +39,16 @@ const coverSchema = z.object({
   sealingKeys: z.object({ clients: sealingKeys, remotes: sealingKeys }),
   /** The keys that the encryption key gives for the remotes' secrets, the current one first. They open no file. */
   encryptedRemoteKeys: sealingKeys.optional(),
+  /** The base first. Absent if the file has all rows. */
+  runs: z
+    .array(z.object({ id: z.uuid(), sizeBytes: z.int() }))
+    .readonly()
+    .optional(),
+  summary: z
+    .object({ isPoint: z.boolean(), files: z.int(), missingFiles: z.int(), keyNames: z.array(z.string()).readonly() })
+    .optional(),
+  /** All remotes of the cluster. Older backups may refer to one that has been removed since. */
+  remoteIds: z.array(z.int()).optional(),
 });
 
 export type BackupCover = z.infer<typeof coverSchema>;
@@ -93,25 +107,7 @@ export async function writeBackupObject(
     yield* content.file;
   }
   const key = backupKey(id);
-  await using reader = new ByteReader(sealStream(keys, key, plain(), random));
-  let part = await reader.take(uploadLimits.minPartBytes);
-  if (part.length < uploadLimits.minPartBytes) {
-    await store.put(key, part, signal);
-    return part.length;
-  }
-  const uploadId = await store.beginUpload(key, signal);
-  const parts: UploadedPart[] = [];
-  let sizeBytes = 0;
-  for (; part.length > 0; part = await reader.take(uploadLimits.minPartBytes)) {
-    const number = parts.length + 1;
-    parts.push({ number, etag: await store.putPart(key, uploadId, number, part, signal) });
-    sizeBytes += part.length;
-  }
-  await store.completeUpload(key, uploadId, parts, signal).catch((error: unknown) => {
-    // An earlier attempt may have completed it. Reading it back tells.
-    if (!hasCode(error, "remote-not-found")) throw error;
-  });
-  return sizeBytes;
+  return await uploadStream(store, [key], sealStream(keys, key, plain(), random), signal);
 }
 
 /**

@@ -1,32 +1,125 @@
-/** Reads a retained backup in full, for the inventory and `remote verify`, and records if it is gone or damaged. */
+/** Checks kept backups and their runs, for the inventory, the scrub and `remote verify`, and repairs or records damage. */
 
-import { readBackup } from "../../backup/read.ts";
 import { hasCode } from "../../base/errors.ts";
+import { Pacer } from "../../base/flow/pacer.ts";
+import type { ObjectId, RemoteObject } from "../../catalog/model/remote-types.ts";
+import { type FinishedBackup, isFinished, isPoint, isRun, mayRefer } from "../../catalog/remotes/backups.ts";
+import { readRemotes } from "../../catalog/remotes/read-remotes.ts";
+import { dataKey } from "../../remote/layout.ts";
+import { unlessForeign } from "../../remote/owner.ts";
+import { reportCheck } from "../remote/check-object.ts";
 import type { RemoteContext } from "../remote/context.ts";
 import { storesEvidence } from "../remote/ownership.ts";
-import { type FinishedBackup, retainedBackups } from "./back-up.ts";
-import { backupKey, isBackupDamage, readBackupObject, readTwice } from "./backup-object.ts";
+import { backupKey, isBackupDamage, readTwice } from "./backup-object.ts";
+import { openRemoteBackup } from "./open-backup.ts";
+import { keptBackups } from "./retention.ts";
+import { copiesOf, type Run, repairCopy, verifyCopy } from "./runs.ts";
 
-/** Returns false if the backup is needed and cannot be read. @throws the errors of `RemoteStore` and of `propose` */
-export async function checkBackup(context: RemoteContext, { id }: FinishedBackup): Promise<boolean> {
+/**
+ * Reads the backup's own object, and also all its rows if `readsRuns` says so. Returns false if the backup is needed and
+ * cannot be read.
+ * @throws the errors of `RemoteStore` and of `propose`
+ */
+export async function checkBackup(
+  context: RemoteContext,
+  { id }: FinishedBackup,
+  readsRuns: (runs: readonly Run[]) => boolean = () => false,
+): Promise<boolean> {
   const { store, keys } = await context.open();
   try {
-    await readTwice(() =>
-      readBackupObject({ store, keys, id }, context.signal, (_, file) => readBackup(file, async () => undefined)),
-    );
+    const pacer = new Pacer(context.clock);
+    await readTwice(async () => {
+      const { cover, read } = await openRemoteBackup({ store, keys, id }, context.signal);
+      if (cover.runs === undefined || readsRuns(cover.runs)) await read(() => pacer.next());
+    });
     return true;
   } catch (error) {
     if (!isBackupDamage(error)) throw error;
     await context.barrier();
     // A backup that a newer one has replaced is deleted before it expires.
-    if (retainedBackups(context.record()).every((backup) => backup.id !== id)) return true;
+    if (keptBackups(context.record(), context.clock.wallMs()).every((backup) => backup.id !== id)) return true;
     context.logger.warn({ backup: id, error: error.message }, "a backup on the remote is damaged or gone");
     const isGone =
       hasCode(error, "remote-not-found") &&
       (await store.list(backupKey(id), undefined, context.signal)).objects.length === 0;
     const note = { type: "note-backup", remoteId: context.id } as const;
-    if (isGone) await context.propose({ ...note, expire: [id] });
-    else if (storesEvidence(context.options)) await context.propose({ ...note, damaged: id });
+    const damaged = storesEvidence(context.options) ? id : undefined;
+    if (isGone) await context.propose({ ...note, damaged, expire: [id] });
+    else if (damaged !== undefined) await context.propose({ ...note, damaged });
+    return false;
+  }
+}
+
+/** Whether the object is a copy of a run that a finished backup may need. */
+export function isKeptRun(context: RemoteContext, object: RemoteObject): boolean {
+  return isRun(object) && backupsWith(context, object).length > 0;
+}
+
+function backupsWith(context: RemoteContext, run: RemoteObject): readonly FinishedBackup[] {
+  return context
+    .record()
+    .backups.filter(isFinished)
+    .filter((backup) => mayRefer(backup, run));
+}
+
+/**
+ * Reads one copy of a run, and writes it again from the other if it is damaged. If both are, it records the backups
+ * that are lost with them. Returns whether the copy was intact, or is of no use to any backup.
+ * @throws the errors of `RemoteStore` and of `propose`
+ */
+export async function checkRun(context: RemoteContext, object: RemoteObject): Promise<boolean> {
+  const { signal, logger } = context;
+  const { objectId } = object;
+  const remote = await context.open();
+  const intactSize = (copy: ObjectId) =>
+    readTwice(() => verifyCopy(remote, copy, signal)).catch((error: unknown) => {
+      if (!isBackupDamage(error)) throw error;
+    });
+  let isIntact = (await intactSize(objectId)) !== undefined;
+  if (!isIntact) {
+    const [runId, second] = copiesOf(objectId);
+    const id = objectId === runId ? second : runId;
+    const sizeBytes = await intactSize(id);
+    if (sizeBytes === undefined) {
+      isIntact = true;
+      for (const backup of backupsWith(context, object))
+        if (!(await checkBackup(context, backup, (runs) => runs.some((run) => run.id === runId)))) isIntact = false;
+    } else {
+      logger.warn({ objectId }, "one of the two copies of a backup's rows is damaged or gone");
+      const owned = await unlessForeign(context.openForDeleting());
+      if (owned !== undefined) await repairCopy(owned, objectId, { id, sizeBytes }, signal);
+    }
+  }
+  await reportCheck(context, object, [], []);
+  return isIntact;
+}
+
+/** Whether only backups need this object of blobs, and one of them is not known to have damage. */
+export function isOnlyInHistory({ options: { replication } }: RemoteContext, object: RemoteObject): boolean {
+  if (object.state !== "stored" || object.liveBlobs > 0 || isRun(object)) return false;
+  const backups = readRemotes(replication.catalog).flatMap((remote) => remote.backups);
+  return backups.some((backup) => isPoint(backup) && !backup.hasDamage && mayRefer(backup, object));
+}
+
+/**
+ * Asks for the last byte of such an object, and records if it is gone. No more can be checked, because the keys of its
+ * blobs need ids that only the backups have.
+ * @throws the errors of `RemoteStore` and of `propose`
+ */
+export async function checkHistoryObject(
+  context: RemoteContext,
+  { objectId, sizeBytes }: RemoteObject,
+): Promise<boolean> {
+  const { store } = await context.open();
+  try {
+    await readTwice(() =>
+      Array.fromAsync(store.get(dataKey(objectId), { offset: sizeBytes - 1, length: 1 }, context.signal)),
+    );
+    return true;
+  } catch (error) {
+    if (!isBackupDamage(error)) throw error;
+    context.logger.warn({ objectId }, "the remote has lost files of earlier recovery points");
+    await context.propose({ type: "note-backup", remoteId: context.id, lostObject: objectId });
     return false;
   }
 }

@@ -1,57 +1,17 @@
 /**
- * Tells whether a new backup would differ from an earlier one in anything that a restore needs. The catalog's digest
- * cannot: it changes with every log entry, including those that record a backup or a scrub.
+ * Stands for the level and the keys under which a backup is made. When they change, a new backup follows at once, and
+ * shares no run with earlier ones: those hold the rows that a rotation or an encryption is meant to leave behind.
  */
 
-import { createHash } from "node:crypto";
-import { readRemotes } from "../../catalog/remotes/read-remotes.ts";
-import { table } from "../../catalog/tables/key-space.ts";
-import type { Row } from "../../catalog/tables/read-rows.ts";
-import { isRemotesKey } from "../../catalog/tables/remote-keys.ts";
+import { hash } from "node:crypto";
+import type { RemoteRecord } from "../../catalog/model/remote-types.ts";
+import type { CatalogView } from "../../catalog/model/types.ts";
+import { readClusterKeys } from "../../catalog/tables/cluster-keys.ts";
+import { readEncryptionRun } from "../../catalog/tables/encryption-run.ts";
+import { readLevel } from "../../catalog/tables/read-rows.ts";
 
-/** Tables that the cluster keeps about itself, or that follow from the files' records. */
-const bookkeeping: ReadonlySet<number | undefined> = new Set([
-  table.members,
-  table.recount,
-  table.lastReport,
-  table.remoteScan,
-  table.remoteTotals,
-  table.bucketTotals,
-  table.folderEntries,
-  table.subfolder,
-  table.task,
-  table.blob,
-  table.remoteTask,
-  table.remoteObject,
-  table.objectEntry,
-  table.backupContents,
-  table.backlog,
-  table.outbox,
-  table.command,
-  table.commandJournal,
-  table.response,
-  table.responseJournal,
-  table.meta,
-]);
-
-export class Fingerprint {
-  readonly #hash = createHash("sha256");
-
-  /** Takes all rows of a catalog, in key order. */
-  add(rows: readonly Row[]): void {
-    for (const { key, value } of rows) {
-      if (bookkeeping.has(key[0])) continue;
-      if (isRemotesKey(key))
-        this.#hash.update(
-          readRemotes({ get: () => value })
-            .map(({ changedBy }) => changedBy)
-            .join(),
-        );
-      else this.#hash.update(`${key.length} ${value.length} `).update(key).update(value);
-    }
-  }
-
-  finish(): string {
-    return this.#hash.digest("hex").slice(0, 32);
-  }
+export function fingerprintOf(view: CatalogView, { keyCheck }: RemoteRecord): string {
+  const run = readEncryptionRun(view);
+  const facts = [readLevel(view), keyCheck, readClusterKeys(view).revision, run?.since, run?.isRunning];
+  return hash("sha256", facts.join()).slice(0, 12);
 }

@@ -10,6 +10,7 @@ import { DepositoError } from "../../base/errors.ts";
 import type { ClientId } from "../../base/ids.ts";
 import { isHidden, originalName } from "../../catalog/model/names.ts";
 import { intactLocation } from "../../catalog/placement/remote-replica.ts";
+import { defaultBackup, isPartial } from "../../catalog/remotes/backups.ts";
 import { readRemotes } from "../../catalog/remotes/read-remotes.ts";
 import { isFileKey } from "../../catalog/tables/keys.ts";
 import { fileOfRow } from "../../catalog/tables/read-rows.ts";
@@ -25,14 +26,17 @@ import {
   readTwice,
   type StoredBackup,
 } from "./backup-object.ts";
+import { openRemoteBackup } from "./open-backup.ts";
 import { encryptedRemoteKeys, openSecrets, type RowChanges, restoredRows } from "./restored-rows.ts";
 
 export interface RestoreRequest
   extends Pick<RowChanges, "address" | "credentials" | "sealingKeys" | "isEncryptionKeyLost"> {
   readonly store: RemoteStore;
   readonly recoveryKey: MasterKey;
-  /** Default: the newest intact backup. */
+  /** Default: the newest intact recovery point, or before the first one the newest intact backup. */
   readonly backupId: string | undefined;
+  /** Leaves out the backups that were made after this time. */
+  readonly asOfMs?: number | undefined;
   /** Whether the new cluster takes over the remotes. */
   readonly ownership: "leave" | "take" | "take-if-idle";
   readonly nowMs: number;
@@ -56,6 +60,8 @@ export interface RestorePlan {
   readonly lost: LostFiles;
   /** `isSealed`: the new cluster's secret does not open its keys and credentials, so its files cannot be read. */
   readonly otherRemotes: readonly { readonly name: string; readonly isSealed: boolean }[];
+  /** Whether files in it were still waiting for their upload. */
+  readonly isPartial: boolean;
   /** The ids and times of the newer backups on the remote. */
   readonly newer: readonly string[];
 }
@@ -81,8 +87,16 @@ export async function planRestore(request: RestoreRequest): Promise<RestorePlan>
     const listed = survey.candidates.map(({ id, cover }) => `${id} (${timeOf(cover)})`).join(", ");
     throw new DepositoError("config-invalid", `the remote has no intact backup ${backupId}: choose one of ${listed}`);
   }
+  const old = wanted.filter(({ cover }) => cover.at <= (request.asOfMs ?? cover.at));
+  if (old.length === 0) {
+    const oldest = wanted.reduce((one, other) => (other.cover.at < one.cover.at ? other : one));
+    throw new DepositoError(
+      "config-invalid",
+      `the remote has no backup that is so old: the oldest is of ${timeOf(oldest.cover)}`,
+    );
+  }
   requireConsent(request, survey);
-  for (const candidate of wanted) {
+  for (const candidate of byPreference(old)) {
     try {
       return await readTwice(() => verify(request, survey, candidate));
     } catch (error) {
@@ -91,6 +105,17 @@ export async function planRestore(request: RestoreRequest): Promise<RestorePlan>
     }
   }
   throw noIntactBackup(backupId);
+}
+
+/** The order in which to try the backups. A predecessor's points come after all backups of its successor. */
+function* byPreference(newestFirst: readonly Candidate[]): Generator<Candidate, void> {
+  for (let left = newestFirst; ; ) {
+    const ofCluster = left.filter(({ cover }) => cover.clusterId === left[0]?.cover.clusterId);
+    const cover = defaultBackup(ofCluster.map((each) => each.cover).toReversed());
+    if (cover === undefined) return;
+    yield* left.filter((each) => each.cover === cover);
+    left = left.filter((each) => each.cover !== cover);
+  }
 }
 
 async function surveyRemote({ store, recoveryKey, onDamaged, signal }: RestoreRequest): Promise<Survey> {
@@ -137,14 +162,14 @@ function requireConsent({ ownership, nowMs }: RestoreRequest, { candidates }: Su
 
 async function verify(request: RestoreRequest, survey: Survey, chosen: Candidate): Promise<RestorePlan> {
   const { store, signal } = request;
-  const { id, cover } = chosen;
+  const { id } = chosen;
   const { keys, owner } = survey;
+  const { cover, read: readStored } = await openRemoteBackup({ store, keys, id }, signal);
   const takeOver = request.ownership === "leave" ? undefined : { owner: owner?.clusterId };
   const revise = restoredRows(cover, { ...request, keys, takeOver, backup: chosen });
-  const read: RestorePlan["read"] = (onRows) =>
-    readBackupObject({ store, keys, id }, signal, (_, file) => readRevisedBackup(file, revise, onRows));
+  const read: RestorePlan["read"] = (onRows) => readRevisedBackup(readStored, revise, onRows);
   const newer = survey.candidates.slice(0, survey.candidates.indexOf(chosen));
-  const removed = new Set(newer.flatMap((each) => each.cover.drainedRemotes ?? []));
+  const removed = new Set(newer.flatMap((each) => removedSince(cover, each.cover)));
   const lost: LostFiles = { count: 0, bytes: 0, examples: [] };
   let otherRemotes: RestorePlan["otherRemotes"] = [];
   const newKeys = [...request.sealingKeys.remotes, ...encryptedRemoteKeys(cover)];
@@ -157,7 +182,19 @@ async function verify(request: RestoreRequest, survey: Survey, chosen: Candidate
           .map((remote) => ({ name: remote.name, isSealed: !openSecrets(remote, newKeys) }));
     }
   });
-  return { id, header, read, lost, otherRemotes, newer: newer.map((each) => `${each.id} (${timeOf(each.cover)})`) };
+  return {
+    id,
+    header,
+    read,
+    lost,
+    otherRemotes,
+    isPartial: isPartial(cover),
+    newer: newer.map((each) => `${each.id} (${timeOf(each.cover)})`),
+  };
+}
+
+function removedSince(older: BackupCover, { drainedRemotes = [], remoteIds }: BackupCover): readonly number[] {
+  return [...drainedRemotes, ...(older.remoteIds ?? []).filter((id) => remoteIds?.includes(id) === false)];
 }
 
 function countIfLost(lost: LostFiles, row: BackupRow, removedRemotes: ReadonlySet<number>): void {

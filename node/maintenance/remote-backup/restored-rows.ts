@@ -95,7 +95,12 @@ function restoredRemote(remote: RemoteRecord, cover: BackupCover, changes: RowCh
     heldUpTo: logIndex(cover.index),
     backups: remote.backups.map((backup) => ({
       ...backup,
-      ...(isSource && backup.id === changes.backup.id && { sizeBytes: changes.backup.sizeBytes }),
+      ...(isSource &&
+        backup.id === changes.backup.id && {
+          sizeBytes: changes.backup.sizeBytes,
+          ...(cover.summary && { summary: cover.summary, finishedAtIndex: logIndex(cover.index + 1) }),
+        }),
+      isAwaited: undefined,
       // So that the new cluster makes a backup of its own at once.
       fingerprint: undefined,
     })),

@@ -1,117 +1,199 @@
 /** Decides when the leader backs up the metadata to one remote. A check that finds nothing to do sends no request. */
 
+import { asExpectedError } from "../../base/errors.ts";
+import { unlessAborted } from "../../base/flow/abort.ts";
+import { backoffMs } from "../../base/flow/backoff.ts";
+import { memoryBudgets } from "../../base/memory-budgets.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
-import type { RemoteId, RemoteRecord } from "../../catalog/model/remote-types.ts";
+import type { RemoteBackup, RemoteId, RemoteRecord } from "../../catalog/model/remote-types.ts";
 import { readCountedBackup } from "../../catalog/remotes/backup-contents.ts";
-import { objectOfRow, readRemote, readRemoteScanDue, readRemoteTotals } from "../../catalog/remotes/read-remotes.ts";
-import { readEncryptionRun } from "../../catalog/tables/encryption-run.ts";
-import { table } from "../../catalog/tables/key-space.ts";
-import { allRowsRange } from "../../catalog/tables/keys.ts";
+import { isFinished, isPartial, isRun, mayRefer, recentBackups } from "../../catalog/remotes/backups.ts";
+import { objectOfRow, readRemote, readRemotes, readRemoteTotals } from "../../catalog/remotes/read-remotes.ts";
 import { rangePages } from "../../catalog/tables/range-pages.ts";
+import { objectRange } from "../../catalog/tables/remote-keys.ts";
 import { noPreviousOwner } from "../../remote/owner.ts";
 import type { MaintenanceOptions } from "../options.ts";
-import { openOwned } from "../remote/ownership.ts";
-import { type BackupOptions, backUp, isFinished, storesContents } from "./back-up.ts";
-import { Fingerprint } from "./fingerprint.ts";
+import { openOwned, requireRemote } from "../remote/ownership.ts";
+import { defaultRemoteTuning, type RemoteTuning } from "../remote/tuning.ts";
+import { backUp, hasPoints, isAssigningFiles, storesContents } from "./back-up.ts";
+import type { ComingPoint } from "./coming-point.ts";
+import { expireBackups, noteBackup } from "./expire.ts";
+import { fingerprintOf } from "./fingerprint.ts";
+import { PointProgress } from "./point-progress.ts";
+import { keptBackups, supersededBackups } from "./retention.ts";
+import type { BackupOptions } from "./write-backup.ts";
 
 const pollMs = 1000;
-/** A backup costs as much as the catalog is large, so a trickle of uploads waits for the schedule. */
-const backlog = { files: 100, bytes: 64 << 20 } as const;
-/** The backup after a backlog keeps this share of the interval from the one before: a minute by default. */
-const earlyShare = 1 / 15;
+/** How often an idle leader looks for backups that have aged out. */
+const thinEveryMs = 60_000;
 
 /** Lives as long as this node leads. */
 export class BackupSchedule {
   readonly #options: BackupOptions;
   readonly #remoteId: RemoteId;
-  readonly #rewrittenAt: () => number | undefined;
-  #hadBacklog = false;
-  /** Set while the cluster's backup may lack a metadata backup from after its first uploads. */
-  #awaitsFiles: boolean | undefined;
-  /** Set from a rewrite by the encryption job until the backup that follows the job and its uploads. */
-  #followsRewrite = false;
-  /** Set until a backup succeeds, so that retries do not scan the catalog again. */
-  #isWanted = false;
-  /** The last scan that found nothing to back up. */
-  #unchanged = { atMs: Number.NEGATIVE_INFINITY, applied: 0 };
+  readonly #tuning: RemoteTuning;
+  readonly #progress: PointProgress;
+  #coming: ComingPoint | undefined;
+  /** The backups ahead of the interval since the last time that none was needed. */
+  #early = { count: 0, nextMs: Number.NEGATIVE_INFINITY };
+  /** When this leader last found the newest backup current. */
+  #currentMs = Number.NEGATIVE_INFINITY;
+  #thinnedMs = Number.NEGATIVE_INFINITY;
 
-  /** `rewrittenAt` returns the last log entry with which the encryption job replaced a blob. */
-  constructor(options: BackupOptions, remoteId: RemoteId, rewrittenAt: () => number | undefined = () => undefined) {
+  constructor(options: BackupOptions, remoteId: RemoteId, tuning: RemoteTuning = defaultRemoteTuning) {
     this.#options = options;
     this.#remoteId = remoteId;
-    this.#rewrittenAt = rewrittenAt;
+    this.#tuning = tuning;
+    this.#progress = new PointProgress(options.clock);
   }
 
   /**
-   * Completes a take-over, and makes a backup if one is due. Returns the delay before the next step.
+   * Completes a take-over and the coming point, and makes a backup if one is due. Returns the delay before the next step.
    * @throws {DepositoError} as `backUp`
    */
   async step(signal: AbortSignal): Promise<number> {
-    const { replication, remotes, clock } = this.#options;
-    const record = readRemote(replication.catalog, this.#remoteId);
-    if (record?.state !== "active") return pollMs;
-    await completeTakeOver(this.#options, record, signal);
-    if (record.settings.backupEveryMs === 0) return pollMs;
-    const { presentBytes, missingFiles, missingBytes } = readRemoteTotals(replication.catalog, record.id);
-    this.#hadBacklog ||= missingFiles >= backlog.files || missingBytes >= backlog.bytes;
-    // After damage or an upgrade, only a new backup tells what a restore brings back, even if no file has changed.
-    const isUncounted =
-      storesContents(this.#options) && typeof readCountedBackup(replication.catalog, record) === "string";
-    const hasDrained = (this.#hadBacklog || isUncounted) && missingFiles === 0;
-    const intervalMs = record.settings.backupEveryMs * (hasDrained ? earlyShare : 1);
-    this.#awaitsFiles ??= record.backups.filter(isFinished).length <= 1;
-    // By bytes, because the markers of empty folders are uploaded too.
-    this.#awaitsFiles ||= presentBytes === 0;
-    const isUploaded = presentBytes > 0 && missingFiles === 0 && readRemoteScanDue(replication.catalog) === undefined;
-    // Until then a restore would bring back no file, however few they are.
-    const isFirst = record.isBackup === true && this.#awaitsFiles && isUploaded;
-    // A peer may have reported an entry that this node has not applied.
-    const reported = this.#rewrittenAt() ?? 0;
-    this.#followsRewrite ||=
-      reported <= replication.applied && reported > (record.backups.findLast(isFinished)?.index ?? 0);
-    // A backup from before the uploads could not bring the rewritten files back from the remote.
-    if (this.#followsRewrite && missingFiles === 0 && readEncryptionRun(replication.catalog)?.isRunning !== true) {
-      this.#followsRewrite = false;
-      this.#isWanted = true;
+    const options = this.#options;
+    const { replication, remotes, clock } = options;
+    const record = () => requireRemote(options, this.#remoteId);
+    if (readRemote(replication.catalog, this.#remoteId)?.state !== "active")
+      return await this.close().then(() => pollMs);
+    await completeTakeOver(options, record(), signal);
+    this.#progress.note(record(), readRemoteTotals(replication.catalog, this.#remoteId), this.#coming?.blobs);
+    remotes.notePointStalled(this.#remoteId, this.#progress.idleMs > 2 * this.#patienceMs(record()));
+    await this.#advancePoint(record());
+    // The nodes keep blobs for an awaited backup, also for one of an earlier leader.
+    for (const { id, isAwaited } of record().backups)
+      if (isAwaited && id !== this.#coming?.id) await noteBackup(options, this.#remoteId, { givenUp: id });
+    const isEarly = this.#isEarlyDue(record());
+    if (isEarly || (await this.#isDue(record(), signal))) await this.#backUp(record(), isEarly, signal);
+    else if (clock.monotonicMs() - this.#thinnedMs >= thinEveryMs && !record().isForeign && !record().isReadOnly) {
+      this.#thinnedMs = clock.monotonicMs();
+      await expireBackups(options, this.#remoteId, (current) => supersededBackups(current, clock.wallMs()), signal);
     }
-    if (!this.#isWanted && (isFirst || this.#isDue(record, intervalMs))) {
-      const { applied } = replication;
-      // The scan may miss a change that is made while it runs.
-      const comparedAt = clock.wallMs();
-      this.#isWanted = isUncounted || (applied !== this.#unchanged.applied && (await this.#isWorthIt(record, signal)));
-      if (!this.#isWanted) this.#unchanged = { atMs: clock.monotonicMs(), applied };
-      if (isFirst) this.#awaitsFiles = false;
-      if (hasDrained) this.#hadBacklog = false;
-      if (!this.#isWanted) (await remotes.open(record)).noteBackupCurrent(comparedAt);
-    }
-    if (this.#isWanted) await backUp(this.#options, record.id, signal);
-    this.#isWanted = false;
     return pollMs;
   }
 
-  #isDue({ backups }: RemoteRecord, intervalMs: number): boolean {
-    const { clock } = this.#options;
-    const newest = backups.findLast(isFinished);
-    // A backup without a fingerprint is the previous cluster's.
-    if (newest?.fingerprint === undefined) return true;
-    // The absolute value, so that a clock that was once far ahead does not suspend backups.
-    const ageMs = Math.abs(clock.wallMs() - newest.at);
-    return Math.min(ageMs, clock.monotonicMs() - this.#unchanged.atMs) >= intervalMs;
+  async close(): Promise<void> {
+    const coming = this.#coming;
+    this.#coming = undefined;
+    await coming?.close();
   }
 
-  /** Whether the catalog has changed, or an older backup must be rotated out so that dead objects can be deleted. */
-  async #isWorthIt({ backups }: RemoteRecord, signal: AbortSignal): Promise<boolean> {
-    const newest = backups.findLast(isFinished)?.fingerprint;
-    if (newest === undefined) return true;
-    const oldestIndex = Math.min(...backups.map(({ index }) => index));
-    const fingerprint = new Fingerprint();
-    for await (const rows of rangePages(this.#options.replication, allRowsRange)) {
-      signal.throwIfAborted();
-      const objects = rows.filter(({ key }) => key[0] === table.remoteObject).map(objectOfRow);
-      if (objects.some(({ deadAtIndex = 0 }) => deadAtIndex > oldestIndex)) return true;
-      fingerprint.add(rows);
+  #patienceMs({ settings }: RemoteRecord): number {
+    return Math.max(settings.backupEveryMs, this.#tuning.scanEveryMs);
+  }
+
+  async #advancePoint(record: RemoteRecord): Promise<void> {
+    const coming = this.#coming;
+    if (coming === undefined) return;
+    const { maxRetryMs, probeEveryMs } = this.#tuning;
+    if (!(await coming.check(record, maxRetryMs))) return await this.#giveUp();
+    if (coming.blobs.waiting.size > 0) return;
+    try {
+      await coming.complete(2 * probeEveryMs);
+    } catch (error) {
+      if (!asExpectedError(error).code.startsWith("remote-")) await this.#giveUp();
+      throw error;
     }
-    return fingerprint.finish() !== newest;
+    this.#early = { count: 0, nextMs: Number.NEGATIVE_INFINITY };
+    this.#thinnedMs = Number.NEGATIVE_INFINITY;
+    await this.close();
+  }
+
+  #giveUp(): Promise<void> {
+    this.#progress.noteGivenUp();
+    return this.close();
+  }
+
+  async #backUp(record: RemoteRecord, isEarly: boolean, signal: AbortSignal): Promise<void> {
+    const { replication, remotes, clock } = this.#options;
+    const { missingBytes } = readRemoteTotals(replication.catalog, record.id);
+    // A full remote must be able to free what the point holds. After many deletions, a new point comes sooner.
+    const { lastError } = await remotes.open(record);
+    const wasFull =
+      lastError?.code === "remote-full" && Math.abs(clock.wallMs() - lastError.at) < this.#patienceMs(record);
+    if (this.#coming && (wasFull || this.#coming.blobs.waitingBytesFor(record.id) > 2 * missingBytes))
+      await this.#giveUp();
+    const { coming } = await backUp(this.#options, record.id, signal, { awaitsUploads: this.#coming === undefined });
+    this.#coming ??= coming;
+    if (!isEarly) return;
+    const count = this.#early.count + 1;
+    const delayMs = backoffMs({ firstMs: pollMs, maxMs: this.#patienceMs(record) }, count);
+    this.#early = { count, nextMs: clock.monotonicMs() + delayMs };
+  }
+
+  /** Whether a restore lacks files, and a backup now could change that. The attempts slow down to the interval. */
+  #isEarlyDue(record: RemoteRecord): boolean {
+    const { replication, clock } = this.#options;
+    const { catalog } = replication;
+    if (this.#coming !== undefined) return false;
+    if (!this.#lacksFiles(record)) {
+      this.#early = { count: 0, nextMs: Number.NEGATIVE_INFINITY };
+      return false;
+    }
+    const maxBacklog = hasPoints(this.#options) ? memoryBudgets().awaitedBlobs : 0;
+    const isReady =
+      readRemoteTotals(catalog, record.id).missingFiles <= maxBacklog && !isAssigningFiles(catalog, record);
+    return isReady && clock.monotonicMs() >= this.#early.nextMs;
+  }
+
+  #lacksFiles(record: RemoteRecord): boolean {
+    const { catalog } = this.#options.replication;
+    const newest = record.backups.findLast(isFinished);
+    if (newest === undefined) return false;
+    // Also without an interval: an operator has asked for that backup.
+    if (isPartial(newest)) return true;
+    if (record.settings.backupEveryMs === 0 || !storesContents(this.#options)) return false;
+    const counted = readCountedBackup(catalog, record);
+    if (typeof counted === "string") return true;
+    // The first files do not wait for the interval. By bytes, because the markers of empty folders are uploaded too.
+    const hasNoFiles = counted.contents.scopes.every(({ saved }) => saved.length === 0);
+    return (
+      record.isBackup === true &&
+      hasNoFiles &&
+      this.#hasChangedSince(newest) &&
+      readRemoteTotals(catalog, record.id).presentBytes > 0
+    );
+  }
+
+  async #isDue(record: RemoteRecord, signal: AbortSignal): Promise<boolean> {
+    const { replication, remotes, clock } = this.#options;
+    const { backupEveryMs } = record.settings;
+    if (backupEveryMs === 0) return false;
+    const newest = record.backups.findLast(isFinished);
+    if (newest?.fingerprint !== fingerprintOf(replication.catalog, record)) return true;
+    const nowMs = clock.wallMs();
+    // The absolute value, so that a clock that was once far ahead does not suspend backups.
+    if (Math.min(Math.abs(nowMs - newest.at), clock.monotonicMs() - this.#currentMs) < backupEveryMs) return false;
+    await unlessAborted(signal, replication.barrier());
+    if (this.#hasChangedSince(newest) || (this.#coming === undefined && this.#lacksFiles(record))) return true;
+    if (await this.#holdsDeletedFiles(record, signal)) return true;
+    this.#currentMs = clock.monotonicMs();
+    (await remotes.open(record)).noteBackupCurrent(nowMs);
+    return false;
+  }
+
+  #hasChangedSince({ index }: RemoteBackup): boolean {
+    return this.#options.replication.changes.changedAt > index;
+  }
+
+  /** Whether a backup that only the count keeps must be rotated out, so that the objects of deleted files can go. */
+  async #holdsDeletedFiles(record: RemoteRecord, signal: AbortSignal): Promise<boolean> {
+    const { replication, clock } = this.#options;
+    const { settings, historyMs = 0 } = record;
+    const nowMs = clock.wallMs();
+    const lasting = keptBackups({ ...record, settings: { ...settings, keepBackups: 1 } }, nowMs);
+    const outdated = recentBackups(record).filter(
+      (backup) =>
+        !lasting.includes(backup) && this.#hasChangedSince(backup) && Math.abs(nowMs - backup.at) >= historyMs,
+    );
+    for (const { id } of outdated.length === 0 ? [] : readRemotes(replication.catalog))
+      for await (const rows of rangePages(replication, objectRange(id))) {
+        signal.throwIfAborted();
+        const dead = rows.map(objectOfRow).filter((object) => object.deadAtIndex !== undefined && !isRun(object));
+        if (dead.some((object) => outdated.some((backup) => mayRefer(backup, object)))) return true;
+      }
+    return false;
   }
 }
 

@@ -2,7 +2,6 @@
 
 import { asExpectedError, DepositoError } from "../../base/errors.ts";
 import type { BlobId } from "../../base/ids.ts";
-import { readFileByBlob } from "../../catalog/tables/read-rows.ts";
 import { reportLoss } from "../../peers/rpc/serve-calls.ts";
 import { presentSources } from "../read-sources.ts";
 import type { LeaderContext } from "./context.ts";
@@ -13,12 +12,13 @@ import type { LeaderContext } from "./context.ts";
  * @throws {DepositoError} `blob-not-found` if no holder can supply them at the moment; the signal's reason
  */
 export async function* readFromNodes(
-  { options, signal, reportLost }: LeaderContext,
+  context: LeaderContext,
   blobId: BlobId,
   { start, end }: { readonly start: number; readonly end: number },
 ): AsyncGenerator<Uint8Array, void, void> {
-  const { self, replication, holder, peers, clients } = options;
-  const record = readFileByBlob(replication.catalog, blobId);
+  const { options, signal, reportLost } = context;
+  const { self, holder, peers, clients } = options;
+  const record = context.fileOf(blobId);
   if (record !== undefined && start === end) return;
   let offset = start;
   let cause: DepositoError | undefined;

@@ -14,14 +14,17 @@ import type {
   RemoteTask,
   RemoteTotals,
 } from "../../catalog/model/remote-types.ts";
+import type { FileRecord } from "../../catalog/model/types.ts";
 import { objectOfRow, readObject, readRemoteTotals, remoteTaskOfRow } from "../../catalog/remotes/read-remotes.ts";
 import { rangePages } from "../../catalog/tables/range-pages.ts";
 import { readFileByBlob } from "../../catalog/tables/read-rows.ts";
 import { objectRange, remoteTaskRange } from "../../catalog/tables/remote-keys.ts";
+import { type BlobIdentity, sealedSize } from "../../remote/format/sealed-blob.ts";
 import type { OpenRemote } from "../../remote/open-remote.ts";
 import type { LostReplica } from "../../storage/local-holder.ts";
 import type { ReplicaProofs } from "../holder/replica-proofs.ts";
 import type { MaintenanceOptions } from "../options.ts";
+import type { AwaitedBlobs } from "../remote-backup/awaited-blobs.ts";
 import { BackupReserve } from "../remote-backup/reserve.ts";
 import { ClientPacer } from "./client-pacer.ts";
 import { openOwned, requireRemote, requireUnshared } from "./ownership.ts";
@@ -43,11 +46,19 @@ export class RemoteContext {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly tuning: RemoteTuning;
+  /** The blobs of the coming points, on any remote. */
+  readonly awaited: ReadonlySet<AwaitedBlobs>;
   readonly #pacer: ClientPacer;
   readonly #reserve: BackupReserve;
   readonly #writing = new Set<ObjectId>();
 
-  constructor(options: MaintenanceOptions, { id, name }: RemoteRecord, signal: AbortSignal) {
+  constructor(
+    options: MaintenanceOptions,
+    { id, name }: RemoteRecord,
+    signal: AbortSignal,
+    awaited: ReadonlySet<AwaitedBlobs> = new Set(),
+  ) {
+    this.awaited = awaited;
     this.options = options;
     this.id = id;
     this.signal = signal;
@@ -93,8 +104,15 @@ export class RemoteContext {
   }
 
   needsUpload(blobId: BlobId): boolean {
-    const remote = readFileByBlob(this.options.replication.catalog, blobId)?.remote;
-    return remote?.id === this.id && remote.state === "missing" && this.isActive;
+    const file = readFileByBlob(this.options.replication.catalog, blobId);
+    if (!this.isActive || (file !== undefined && file.remote?.id !== this.id)) return false;
+    return file?.remote?.state === "missing" || this.awaited.values().some((blobs) => blobs.needs(this.id, blobId));
+  }
+
+  /** The blob's file, or the replaced one that a coming point has. */
+  fileOf(blobId: BlobId): FileRecord | undefined {
+    const awaited = () => [...this.awaited].flatMap((blobs) => blobs.fileOf(blobId) ?? []);
+    return readFileByBlob(this.options.replication.catalog, blobId) ?? awaited()[0];
   }
 
   /** Call it for each piece of work, since credentials and keys may change. */
@@ -158,10 +176,24 @@ export class RemoteContext {
     return this.propose({ type: "begin-object", remoteId: this.id, ...row, at: this.clock.wallMs() });
   }
 
-  finishObject(objectId: ObjectId, sizeBytes: number, written: readonly WrittenBlob[]): Promise<void> {
+  async finishObject(
+    objectId: ObjectId,
+    sizeBytes: number,
+    written: readonly (WrittenBlob & BlobIdentity)[],
+  ): Promise<void> {
     const entries = written.map(({ blobId, offset, from }) => ({ blobId, offset, from }));
     const at = this.clock.wallMs();
-    return this.propose({ type: "finish-object", remoteId: this.id, objectId, sizeBytes, entries, at });
+    const object = { remoteId: this.id, objectId };
+    await this.propose({ type: "finish-object", ...object, sizeBytes, entries, at });
+    for (const blobs of this.awaited)
+      blobs.noteUploads(
+        written.map((blob) => ({
+          ...object,
+          blobId: blob.blobId,
+          offset: blob.offset,
+          sealedBytes: sealedSize(blob.sizeBytes),
+        })),
+      );
   }
 
   async retireObjects(objectIds: readonly ObjectId[]): Promise<void> {

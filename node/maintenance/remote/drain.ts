@@ -6,12 +6,15 @@
  */
 
 import type { RemoteId, RemoteRecord } from "../../catalog/model/remote-types.ts";
+import { defaultBackup, isFinished, recentBackups } from "../../catalog/remotes/backups.ts";
 import { isDrained, readRemotes, readRemoteTotals } from "../../catalog/remotes/read-remotes.ts";
 import { backupsPrefix, dataPrefix, listObjects } from "../../remote/layout.ts";
 import type { OpenRemote } from "../../remote/open-remote.ts";
 import { unlessForeign } from "../../remote/owner.ts";
 import { freeReserve } from "../../remote/reserve-objects.ts";
-import { type BackupOptions, backUp, deleteBackups, isFinished } from "../remote-backup/back-up.ts";
+import { backUp } from "../remote-backup/back-up.ts";
+import { deleteBackups } from "../remote-backup/expire.ts";
+import type { BackupOptions } from "../remote-backup/write-backup.ts";
 import type { RemoteContext } from "./context.ts";
 import type { ObjectCollector } from "./object-collector.ts";
 import { sharedUpTo, storesEvidence } from "./ownership.ts";
@@ -22,7 +25,9 @@ export class Drain {
   readonly #collector: ObjectCollector;
   readonly #backupOptions: BackupOptions;
   /** When the remote was found empty, and the other remotes that have got a backup since. */
-  #drained: { readonly atMs: number; readonly changedBy: number; readonly renewed: Set<RemoteId> } | undefined;
+  #drained:
+    | { readonly atMs: number; readonly index: number; readonly changedBy: number; readonly renewed: Set<RemoteId> }
+    | undefined;
 
   constructor(context: RemoteContext, collector: ObjectCollector, backupOptions: BackupOptions) {
     this.#context = context;
@@ -67,8 +72,8 @@ export class Drain {
     const { options, clock, tuning, signal, id, logger } = this.#context;
     const { changedBy } = this.#context.record();
     if (this.#drained?.changedBy !== changedBy)
-      this.#drained = { atMs: clock.monotonicMs(), changedBy, renewed: new Set() };
-    const { atMs, renewed } = this.#drained;
+      this.#drained = { atMs: clock.monotonicMs(), index: options.replication.applied, changedBy, renewed: new Set() };
+    const { atMs, index, renewed } = this.#drained;
     for (const other of readRemotes(options.replication.catalog)) {
       if (other.id === id || other.state !== "active" || !other.backups.some(isFinished) || renewed.has(other.id))
         continue;
@@ -77,7 +82,12 @@ export class Drain {
       await unlessForeign(backUp(this.#backupOptions, other.id, signal));
       renewed.add(other.id);
     }
-    return true;
+    // Until a partial backup is followed by a point, a restore takes the one before.
+    const awaitsPoint = (other: RemoteRecord) =>
+      renewed.has(other.id) && !this.#isFailing(other) && (defaultBackup(recentBackups(other))?.index ?? index) < index;
+    return (
+      clock.monotonicMs() - atMs >= tuning.drainWaitMs || !readRemotes(options.replication.catalog).some(awaitsPoint)
+    );
   }
 
   /** Another remote that is being removed takes no new backup, and keeps its old ones if the removal is cancelled. */
@@ -89,9 +99,12 @@ export class Drain {
   }
 
   #isUploading(remote: RemoteRecord): boolean {
-    const { replication, remotes } = this.#context.options;
-    const isFailing = remotes.states().some(({ id, failure }) => id === remote.id && failure !== undefined);
-    return !isFailing && readRemoteTotals(replication.catalog, remote.id).missingFiles > 0;
+    const { catalog } = this.#context.options.replication;
+    return !this.#isFailing(remote) && readRemoteTotals(catalog, remote.id).missingFiles > 0;
+  }
+
+  #isFailing(remote: RemoteRecord): boolean {
+    return this.#context.options.remotes.states().some(({ id, failure }) => id === remote.id && failure !== undefined);
   }
 
   /** Frees the prefix, unless objects remain. Their keys are in `owner`. */

@@ -7,11 +7,18 @@ import { isDeepStrictEqual } from "node:util";
 import { DepositoError } from "../../base/errors.ts";
 import { logIndex } from "../../base/ids.ts";
 import type { RemoteObject } from "../../catalog/model/remote-types.ts";
+import { defaultBackup, isFinished, isRun, recentBackups } from "../../catalog/remotes/backups.ts";
 import { dataKey } from "../../remote/layout.ts";
 import type { RemoteStore } from "../../remote/types.ts";
-import { isFinished } from "../remote-backup/back-up.ts";
 import { listBackupObjects } from "../remote-backup/backup-object.ts";
-import { checkBackup } from "../remote-backup/check-backup.ts";
+import {
+  checkBackup,
+  checkHistoryObject,
+  checkRun,
+  isKeptRun,
+  isOnlyInHistory,
+} from "../remote-backup/check-backup.ts";
+import type { Run } from "../remote-backup/runs.ts";
 import { checkObject, liveBlobsOf } from "./check-object.ts";
 import type { RemoteContext } from "./context.ts";
 import { storesEvidence } from "./ownership.ts";
@@ -19,11 +26,13 @@ import { type DataPage, readDataPage, unknownBackups, unknownUploads } from "./u
 
 /** A hostile store can invent keys forever. */
 const maxPages = 100_000;
+const trialEveryInventories = 7;
 
 /** Returns the step of the job, which takes an inventory at once, daily, and whenever the remote is in doubt. */
 export function inventoryJob(context: RemoteContext): () => Promise<number> {
   const { clock, tuning } = context;
   let last = { cause: "", atMs: Number.NEGATIVE_INFINITY };
+  let restoredMs = clock.monotonicMs();
   return async () => {
     const { url, bucket, prefix, doubtedAt } = context.record();
     // A read that finds one replica gone says nothing about the others in its object.
@@ -37,8 +46,23 @@ export function inventoryJob(context: RemoteContext): () => Promise<number> {
       await takeInventory(context);
       last = now;
     }
+    if (context.isActive && now.atMs - restoredMs >= trialEveryInventories * tuning.listEveryMs) {
+      await tryDefaultBackup(context);
+      restoredMs = now.atMs;
+    }
     return tuning.pollMs;
   };
+}
+
+/** Only reading all rows shows that the runs add up to the catalog. An operator who turns the scrub off wants no such reads. */
+async function tryDefaultBackup(context: RemoteContext): Promise<void> {
+  const record = context.record();
+  const { scrubBytesPerDay, scrubRequestsPerDay } = record.settings;
+  const backup = defaultBackup(recentBackups(record));
+  const fitsBudget = (runs: readonly Run[]) =>
+    runs.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) <= scrubBytesPerDay;
+  if (backup?.summary !== undefined && scrubBytesPerDay * scrubRequestsPerDay > 0)
+    await checkBackup(context, backup, fitsBudget);
 }
 
 async function takeInventory(context: RemoteContext): Promise<void> {
@@ -54,7 +78,8 @@ async function takeInventory(context: RemoteContext): Promise<void> {
   if (backups > 0) await noteUnknown(context, since, { objects: 0, bytes: 0, ...context.record().unknown, backups });
   const unknown = { objects: 0, bytes: 0, backups };
   for await (const page of compareObjects(context, store)) {
-    for (const object of page.absent) await checkObject(context, object);
+    for (const object of page.absent)
+      await (isRun(object) ? checkRun : object.liveBlobs > 0 ? checkObject : checkHistoryObject)(context, object);
     unknown.objects += page.unknown.length;
     unknown.bytes += page.unknown.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
   }
@@ -79,13 +104,13 @@ export async function noteUnknown(
 }
 
 interface Comparison extends Pick<DataPage, "unknown"> {
-  /** Objects with replicas that count as intact, which the listing lacks, has in another size, or has in an archive. */
+  /** Objects that files or backups count on, which the listing lacks, has in another size, or has in an archive. */
   readonly absent: readonly RemoteObject[];
 }
 
 /** Walks the listing and the rows together, which have the same order. An object stored meanwhile may seem absent. */
 export async function* compareObjects(context: RemoteContext, store: RemoteStore): AsyncGenerator<Comparison, void> {
-  const rows = liveObjects(context);
+  const rows = neededObjects(context);
   let row = await rows.next();
   let after: string | undefined;
   for (let pages = 0; pages < maxPages; pages++) {
@@ -94,8 +119,10 @@ export async function* compareObjects(context: RemoteContext, store: RemoteStore
     const sizes = new Map(listed.flatMap(({ key, sizeBytes, isArchived }) => (isArchived ? [] : [[key, sizeBytes]])));
     for (; !row.done && (next === undefined || dataKey(row.value.objectId) <= next); row = await rows.next()) {
       const object = row.value;
-      if (sizes.get(dataKey(object.objectId)) === object.sizeBytes) continue;
-      if ((await liveBlobsOf(context, object)).some(({ isDamaged }) => !isDamaged))
+      const sizeBytes = sizes.get(dataKey(object.objectId));
+      // A restored catalog lacks the size of its own run.
+      if (sizeBytes === object.sizeBytes || (sizeBytes !== undefined && object.sizeBytes === 0)) continue;
+      if (object.liveBlobs === 0 || (await liveBlobsOf(context, object)).some(({ isDamaged }) => !isDamaged))
         yield { unknown: [], absent: [object] };
     }
     if (next === undefined) return;
@@ -104,6 +131,11 @@ export async function* compareObjects(context: RemoteContext, store: RemoteStore
   throw new DepositoError("remote-damaged", `the remote's listing did not end after ${maxPages} pages`);
 }
 
-async function* liveObjects(context: RemoteContext): AsyncGenerator<RemoteObject, void> {
-  for await (const objects of context.objects()) yield* objects.filter(({ liveBlobs }) => liveBlobs > 0);
+async function* neededObjects(context: RemoteContext): AsyncGenerator<RemoteObject, void> {
+  for await (const objects of context.objects()) yield* objects.filter((object) => isNeeded(context, object));
+}
+
+/** Whether a file or a backup counts on the object. */
+export function isNeeded(context: RemoteContext, object: RemoteObject): boolean {
+  return object.liveBlobs > 0 || isKeptRun(context, object) || isOnlyInHistory(context, object);
 }

@@ -117,6 +117,7 @@ export class MultipartUploader {
       await this.#seal(upload, range, buffer);
       const etag = await (await context.openForWriting()).store.putPart(key, uploadId, number, buffer, signal);
       spareBuffers.push(buffer);
+      for (const blobs of context.awaited) blobs.notePart(upload.blob.blobId);
       return { number, etag };
     });
   }
@@ -146,6 +147,7 @@ export class MultipartUploader {
     await inParallel(parts, concurrency, async (range) => {
       if (!verified.has(range.offset)) await requireIntact(this.#context, { objectId, keyNumber, entries, range });
       verified.add(range.offset);
+      for (const blobs of this.#context.awaited) blobs.notePart(blob.blobId);
     });
   }
 

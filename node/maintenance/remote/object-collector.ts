@@ -12,7 +12,7 @@
  */
 
 import type { RemoteObject } from "../../catalog/model/remote-types.ts";
-import { isNeededByBackup } from "../../catalog/remotes/read-remotes.ts";
+import { isNeededByBackup } from "../../catalog/remotes/backups.ts";
 import { dataKey } from "../../remote/layout.ts";
 import type { RemoteContext } from "./context.ts";
 import { sharedUpTo } from "./ownership.ts";

@@ -32,7 +32,7 @@ export class RemoteJobs {
   }
 
   #update(): void {
-    const { replication, remotes, onFatal } = this.#options;
+    const { replication, remotes, backupMemory, onFatal } = this.#options;
     let records: readonly RemoteRecord[];
     try {
       records = readRemotes(replication.catalog);
@@ -44,7 +44,10 @@ export class RemoteJobs {
     const ids = records.map(({ id }) => id);
     const led = replication.raft().role === "leader" ? records.filter(({ state }) => state !== "lost") : [];
     this.#stopAllBut(led.map(({ id }) => id));
-    for (const id of this.#known) if (!ids.includes(id)) remotes.forget(id);
+    for (const id of this.#known.filter((known) => !ids.includes(known))) {
+      remotes.forget(id);
+      backupMemory.forget(id);
+    }
     this.#known = ids;
     for (const record of led) if (!this.#stoppers.has(record.id)) this.#startJobs(record);
   }

@@ -21,8 +21,8 @@ import type { RemoteObject, RemoteRecord } from "../../catalog/model/remote-type
 import { mayRelease } from "../../catalog/remotes/follow-rule.ts";
 import { readFileByBlob } from "../../catalog/tables/read-rows.ts";
 import type { MaintenanceOptions } from "../options.ts";
-import type { BackupOptions } from "../remote-backup/back-up.ts";
 import { BackupSchedule } from "../remote-backup/schedule.ts";
+import type { BackupOptions } from "../remote-backup/write-backup.ts";
 import { readFromNodes } from "./blob-source.ts";
 import { liveBlobsOf, reportCheck } from "./check-object.ts";
 import { type LeaderContext, type LocalReplicas, RemoteContext } from "./context.ts";
@@ -44,11 +44,13 @@ export async function runJobs(options: RemoteJobOptions, record: RemoteRecord, s
   // Every job and every request in flight listens to it.
   setMaxListeners(0, signal);
   const { proofs, reportLost } = options;
-  const context = Object.assign(new RemoteContext(options, record, signal), { proofs, reportLost });
+  const context = Object.assign(new RemoteContext(options, record, signal, options.backupMemory.awaited), {
+    proofs,
+    reportLost,
+  });
   const collector = new ObjectCollector(context);
   const scrub = new RemoteScrub(context);
-  const rewrittenAt = () => options.gossip.of(options.self)?.status.coverage?.rewrittenAt;
-  const backups = new BackupSchedule(options, record.id, rewrittenAt);
+  const backups = new BackupSchedule(options, record.id, context.tuning);
   const definitions: readonly JobDefinition[] = [
     { name: "owner-check", step: ownerStep(context, new Drain(context, collector, options)) },
     ...uploadJobs(context),
@@ -67,6 +69,7 @@ export async function runJobs(options: RemoteJobOptions, record: RemoteRecord, s
   for (const job of jobs) job.wake();
   await waitForAbort(signal);
   await Promise.all(jobs.map((job) => job.close()));
+  await backups.close();
 }
 
 type Step = JobDefinition["step"];

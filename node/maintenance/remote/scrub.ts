@@ -3,7 +3,9 @@
 import { sleep } from "../../base/flow/abort.ts";
 import type { Job } from "../../base/flow/job.ts";
 import type { ObjectId, RemoteObject } from "../../catalog/model/remote-types.ts";
+import { isRun } from "../../catalog/remotes/backups.ts";
 import type { PackedBlob } from "../../remote/format/sealed-blob.ts";
+import { checkRun, isKeptRun } from "../remote-backup/check-backup.ts";
 import { liveBlobsOf, reportCheck, slicesOf } from "./check-object.ts";
 import type { RemoteContext } from "./context.ts";
 import { storesEvidence } from "./ownership.ts";
@@ -54,6 +56,11 @@ export class RemoteScrub {
 
   async #check(object: RemoteObject, progress: { slices: number }, job: Job): Promise<void> {
     const context = this.#context;
+    if (isRun(object)) {
+      await job.idleUntil(this.#pay({ ...object, entries: [], range: { offset: 0, length: object.sizeBytes } }, 0));
+      if (isKeptRun(context, object)) await checkRun(context, object);
+      return;
+    }
     const blobs = await liveBlobsOf(context, object);
     let damaged: readonly PackedBlob[] = [];
     for (const slice of slicesOf(context, object, blobs).slice(progress.slices)) {
@@ -112,9 +119,13 @@ export class RemoteScrub {
     return due.map(({ objectId }) => objectId);
   }
 
-  #isDue({ liveBlobs, verifiedAt = 0 }: RemoteObject): boolean {
+  #isDue(object: RemoteObject): boolean {
+    const { liveBlobs, verifiedAt = 0 } = object;
     const { clock, tuning } = this.#context;
     // The absolute value, so that a clock that was once far ahead exempts no object.
-    return liveBlobs > 0 && Math.abs(clock.wallMs() - verifiedAt) >= tuning.minScrubAgeMs;
+    return (
+      (liveBlobs > 0 || isKeptRun(this.#context, object)) &&
+      Math.abs(clock.wallMs() - verifiedAt) >= tuning.minScrubAgeMs
+    );
   }
 }

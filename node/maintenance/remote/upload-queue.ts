@@ -1,7 +1,7 @@
 /**
  * Turns a remote's upload tasks into packs and single blobs, for the jobs that send them. Each size class has its own
  * pass over the tasks, so that no class waits for another, and a pass goes on after a failure, so that no blob is tried
- * twice before the others have had their turn.
+ * twice before the others have had their turn. The blobs that a recovery point waits for go first.
  */
 
 import { hasCode } from "../../base/errors.ts";
@@ -58,7 +58,10 @@ export class UploadQueue {
     } finally {
       for (const { blobId } of batch) this.#inFlight.delete(blobId);
     }
-    for (const blobId of unreadable) this.#postpone(blobId);
+    for (const blobId of unreadable) {
+      this.#postpone(blobId);
+      for (const awaited of this.#context.awaited) awaited.noteUnreadable(blobId, clock.monotonicMs());
+    }
   }
 
   async #next(): Promise<Batch> {
@@ -78,6 +81,7 @@ export class UploadQueue {
     /** The batch that the last pass left unfilled. */
     let waiting: { count: number; readonly sinceMs: number; grewMs: number } | undefined;
     while (!signal.aborted) {
+      yield* this.#awaitedBatches();
       let batch: BlobIdentity[] = [];
       let batchBytes = 0;
       let scanned = 0;
@@ -91,6 +95,7 @@ export class UploadQueue {
           if (batch.length < maxBlobs && batchBytes < tuning.packBytes) continue;
           yield this.#claim(batch);
           [batch, batchBytes, waiting] = [[], 0, undefined];
+          yield* this.#awaitedBatches();
         }
       }
       const nowMs = clock.monotonicMs();
@@ -104,6 +109,23 @@ export class UploadQueue {
         }
       }
       await sleep(clock, Math.min(tuning.pollMs * (1 + Math.floor(scanned / tasksPerPoll)), tuning.maxRetryMs), signal);
+    }
+  }
+
+  /** One pass, whose last batch does not wait to be filled. */
+  *#awaitedBatches(): Generator<Batch, void> {
+    const { awaited, id, tuning } = this.#context;
+    const { minBytes, maxBytes, maxBlobs } = this.#sizeClass;
+    for (const { waiting } of awaited) {
+      let [batch, batchBytes]: [BlobIdentity[], number] = [[], 0];
+      for (const { remoteId, blobId, sizeBytes } of waiting.values()) {
+        if (remoteId !== id || sizeBytes < minBytes || sizeBytes > maxBytes || !this.#isDue(blobId)) continue;
+        batchBytes += sizeBytes;
+        if (batch.push({ blobId, sizeBytes }) < maxBlobs && batchBytes < tuning.packBytes) continue;
+        yield this.#claim(batch);
+        [batch, batchBytes] = [[], 0];
+      }
+      if (batch.length > 0) yield this.#claim(batch);
     }
   }
 

@@ -5,14 +5,16 @@
 
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import type { ObjectId, RemoteObject, RemoteRecord } from "../../catalog/model/remote-types.ts";
+import { defaultBackup, isRun, recentBackups } from "../../catalog/remotes/backups.ts";
 import type { PackedBlob } from "../../remote/format/sealed-blob.ts";
 import { ownerKey } from "../../remote/layout.ts";
 import { unlessForeign } from "../../remote/owner.ts";
 import type { MaintenanceOptions } from "../options.ts";
-import { retainedBackups } from "../remote-backup/back-up.ts";
-import { checkBackup } from "../remote-backup/check-backup.ts";
+import { checkBackup, checkHistoryObject, checkRun } from "../remote-backup/check-backup.ts";
+import { keptBackups } from "../remote-backup/retention.ts";
 import { liveBlobsOf, reportCheck, slicesOf } from "./check-object.ts";
 import { RemoteContext } from "./context.ts";
+import { isNeeded } from "./inventory.ts";
 import { confirmDamage } from "./read-object.ts";
 import { idInKey } from "./unknown.ts";
 
@@ -48,12 +50,20 @@ export async function verifyRemote(
   const { clock, tuning } = context;
   const cursor = after === undefined ? undefined : parseCursor(after);
   const endMs = clock.monotonicMs() + tuning.verifyPageMs;
-  const backups = cursor === undefined ? retainedBackups(record) : [];
+  const backups = cursor === undefined ? keptBackups(record, clock.wallMs()) : [];
   const totals = { files: 0, bytes: 0, damagedFiles: 0, backups: backups.length, damagedBackups: 0 };
   if (cursor === undefined) await verifyOwner(context);
-  for (const backup of backups) if (!(await checkBackup(context, backup))) totals.damagedBackups += 1;
+  const chosen = defaultBackup(recentBackups(record));
+  for (const backup of backups)
+    if (!(await checkBackup(context, backup, () => backup === chosen))) totals.damagedBackups += 1;
   let hasRead = false;
   for await (const object of objectsFrom(context, cursor?.objectId)) {
+    if (object.liveBlobs === 0) {
+      if (hasRead && clock.monotonicMs() >= endMs) return { ...totals, next: `${object.objectId}.0` };
+      hasRead = true;
+      if (!(await (isRun(object) ? checkRun : checkHistoryObject)(context, object))) totals.damagedBackups += 1;
+      continue;
+    }
     const blobs = await liveBlobsOf(context, object);
     let slices = object.objectId === cursor?.objectId ? cursor.slices : 0;
     let damaged: readonly PackedBlob[] = [];
@@ -86,8 +96,9 @@ async function verifyOwner(context: RemoteContext): Promise<void> {
 
 async function* objectsFrom(context: RemoteContext, first: ObjectId | undefined): AsyncGenerator<RemoteObject, void> {
   const resumed = first && context.object(first);
-  if (resumed !== undefined && resumed.liveBlobs > 0) yield resumed;
-  for await (const objects of context.objects(first)) yield* objects.filter(({ liveBlobs }) => liveBlobs > 0);
+  if (resumed !== undefined && isNeeded(context, resumed)) yield resumed;
+  for await (const objects of context.objects(first))
+    for (const object of objects) if (isNeeded(context, object)) yield object;
 }
 
 function parseCursor(text: string): Cursor {

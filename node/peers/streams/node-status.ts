@@ -89,6 +89,8 @@ const remoteReport = z.object({
   failure: z.string().optional(),
   /** When this node last found nothing to add to the newest backup there, or 0. Older nodes omit it. */
   backupCurrentAt: nonNegativeInt.optional(),
+  /** A recovery point is overdue, and comes no closer. */
+  isPointStalled: z.boolean().optional(),
   lastError: z.object({ at: nonNegativeInt, code: z.string(), message: z.string() }).optional(),
 });
 

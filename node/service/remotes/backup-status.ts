@@ -1,5 +1,5 @@
 /**
- * Answers "is it backed up?" from the stored contents of the newest backup that a restore could use. Rules and the
+ * Answers "is it backed up?" from the stored contents of the backup that a restore would take. Rules and the
  * remotes' present totals play no part: a restore knows only the replicas that its backup lists.
  */
 
@@ -13,6 +13,7 @@ import {
   readCountedBackup,
   scopeOf,
 } from "../../catalog/remotes/backup-contents.ts";
+import { isFinished } from "../../catalog/remotes/backups.ts";
 import { readClusterKeys } from "../../catalog/tables/cluster-keys.ts";
 import { readClient, readLevel } from "../../catalog/tables/read-rows.ts";
 import { currentFileTotals } from "../../catalog/tables/totals.ts";
@@ -109,7 +110,7 @@ function judge(
   const { contents } = source;
   const counted = contents.scopes.find((each) => each.scope === scope);
   if (counted === undefined && contents.isTruncated) return undefined;
-  const { saved, excluded, waiting, waitingSince, damaged, missingVersions } = counted ?? emptyScope(scope);
+  const { saved, excluded, waiting, damaged, missingVersions } = counted ?? emptyScope(scope);
   const filesOn = (id: RemoteId) => saved.find(({ remoteId }) => remoteId === id)?.files ?? 0;
   const holders = remotes.filter((each) => filesOn(each.record.id) > 0 && isReadable(each, source));
   const files = holders.reduce((sum, { record }) => sum + filesOn(record.id), 0);
@@ -123,15 +124,12 @@ function judge(
   };
   const needsBackup = hasFiles === "perhaps" ? excluded + waiting + unavailable > 0 : hasFiles;
   if (files === 0) return needsBackup ? { ...facts, state: "none" } : { ...facts, ...nothing, state: "empty" };
-  // A busy server always has a few recent files in flight. They only move the time back.
-  const hasBacklog = waitingSince !== undefined && (waitingSince < contents.previousAt || waiting > files);
-  if (hasBacklog || excluded + unavailable > 0) return { ...facts, state: "partial" };
-  return { ...facts, state: "complete", until: completeUntil(source, waitingSince) };
+  if (excluded + waiting + unavailable > 0) return { ...facts, state: "partial" };
+  return { ...facts, state: "complete", until: completeUntil(source) };
 }
 
-/** An unchanged catalog is not backed up again, so its backup reaches up to when the leader last compared the two. */
-function completeUntil({ backup, remote }: Source, waitingSince: WallMs | undefined): WallMs {
-  return waitingSince === undefined
-    ? Math.max(backup.at, remote.backupCurrentAt ?? 0)
-    : Math.min(backup.at, waitingSince);
+/** An unchanged catalog is not backed up again, so the newest backup reaches up to when the leader last found that. */
+function completeUntil({ backup, remote }: Source): WallMs {
+  const isNewest = backup.id === remote.record.backups.findLast(isFinished)?.id;
+  return Math.max(backup.at, isNewest ? (remote.backupCurrentAt ?? 0) : 0);
 }

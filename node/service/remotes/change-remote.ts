@@ -4,13 +4,14 @@ import { asExpectedError, DepositoError, hasCode } from "../../base/errors.ts";
 import type { ClusterId } from "../../base/ids.ts";
 import type { CommandOf } from "../../catalog/commands/command-types.ts";
 import type { RemoteRecord } from "../../catalog/model/remote-types.ts";
+import { mayRefer } from "../../catalog/remotes/backups.ts";
 import { readMeta } from "../../catalog/tables/meta.ts";
 import { RemoteContext } from "../../maintenance/remote/context.ts";
 import { compareObjects } from "../../maintenance/remote/inventory.ts";
 import { openOwned, requireUnshared, takeOwnership } from "../../maintenance/remote/ownership.ts";
 import { unknownBackups } from "../../maintenance/remote/unknown.ts";
-import { retainedBackups } from "../../maintenance/remote-backup/back-up.ts";
 import { backupKey, listBackupObjects } from "../../maintenance/remote-backup/backup-object.ts";
+import { keptBackups } from "../../maintenance/remote-backup/retention.ts";
 import { type Keyring, keyCheckOf, rotateKeyring } from "../../remote/format/keyring.ts";
 import { formatRecoveryKey } from "../../remote/format/recovery-key.ts";
 import { dataKey } from "../../remote/layout.ts";
@@ -148,11 +149,20 @@ async function requireComplete(context: RemoteContext, store: RemoteStore): Prom
   const endMs = clock.monotonicMs() + comparisonMs;
   const first = await inStep("list the objects", async () => {
     // Backups are replaced all the time, so one of them is enough.
-    const [backups, listed] = [retainedBackups(context.record()), await listBackupObjects(store, context.signal)];
+    const [backups, listed] = [
+      keptBackups(context.record(), clock.wallMs()),
+      await listBackupObjects(store, context.signal),
+    ];
     const newest = backups.at(-1);
     if (newest && !backups.some(({ id }) => listed.some((each) => each.id === id))) return backupKey(newest.id);
-    for await (const { absent } of compareObjects(context, store))
-      if (absent.length > 0 || clock.monotonicMs() >= endMs) return absent[0] && dataKey(absent[0].objectId);
+    // The backups that the copy has must be whole.
+    const copied = backups.filter(({ id }) => listed.some((each) => each.id === id));
+    for await (const { absent } of compareObjects(context, store)) {
+      const lacking = absent.find(
+        (object) => object.liveBlobs > 0 || copied.some((backup) => mayRefer(backup, object)),
+      );
+      if (lacking !== undefined || clock.monotonicMs() >= endMs) return lacking && dataKey(lacking.objectId);
+    }
     return undefined;
   });
   if (first !== undefined)

@@ -2,11 +2,12 @@
 
 import { DepositoError } from "../../base/errors.ts";
 import { readRemotes } from "../../catalog/remotes/read-remotes.ts";
+import type { BackupOptions } from "../../maintenance/remote-backup/write-backup.ts";
 import type { ServiceOptions } from "../options.ts";
 import { findRemote, summaryOf } from "./find-remote.ts";
 import type { RemoteOperations } from "./types.ts";
 
-export function remoteOperations(options: ServiceOptions): RemoteOperations {
+export function remoteOperations(options: ServiceOptions & BackupOptions): RemoteOperations {
   const { replication } = options;
   return {
     names: () =>
@@ -45,10 +46,8 @@ export function remoteOperations(options: ServiceOptions): RemoteOperations {
         throw new DepositoError("precondition-failed", `${remote.name} is being removed: cancel the removal first`);
       const { backUp } = await import("../../maintenance/remote-backup/back-up.ts");
       const { inStep } = await import("./try-store.ts");
-      const { at, sizeBytes } = await inStep("back up", () =>
-        backUp({ sealedSecrets: undefined, ...options }, remote.id, signal),
-      );
-      return { name: remote.name, at, sizeBytes };
+      const { backup, sentBytes } = await inStep("back up", () => backUp(options, remote.id, signal));
+      return { name: remote.name, at: backup.at, sizeBytes: sentBytes };
     },
   };
 }

@@ -3,7 +3,7 @@ import { randomBytes, randomUUID } from "node:crypto";
 import { test } from "node:test";
 import type { ClusterId } from "../../../node/base/ids.ts";
 import { systemRandom } from "../../../node/base/random-source.ts";
-import { maxRemoteBackups, type RemoteRecord } from "../../../node/catalog/model/remote-types.ts";
+import { maxRemoteBackups } from "../../../node/catalog/model/remote-types.ts";
 import { openOwned } from "../../../node/maintenance/remote/ownership.ts";
 import { readBackupObject, writeBackupObject } from "../../../node/maintenance/remote-backup/backup-object.ts";
 import { BackupSchedule } from "../../../node/maintenance/remote-backup/schedule.ts";
@@ -12,9 +12,6 @@ import { readOwner } from "../../../node/remote/owner.ts";
 import { checkOwner } from "../../remote/support/ownership.ts";
 import { chunksOf, collect } from "../../support/in-process-cluster.ts";
 import { clusterWithRemote, intervalMs, signal } from "./support.ts";
-
-/** The listed backups as `backUp` returns them, which is without the index of the entry that finished them. */
-const listed = ({ backups }: RemoteRecord) => backups.map((backup) => ({ ...backup, finishedAtIndex: undefined }));
 
 test("Remote backup: it is in the catalog before it is sent, shows no name, and only the oldest of its own are deleted", async (t) => {
   const { cluster, store, record, backUp, storedIds } = await clusterWithRemote(t);
@@ -28,7 +25,7 @@ test("Remote backup: it is in the catalog before it is sent, shows no name, and 
 
   const [, ...kept] = [await backUp(), await backUp(), await backUp()];
 
-  assert.deepEqual(listed(record()), kept);
+  assert.deepEqual(record().backups, kept);
   assert.ok(record().backups.every(({ index, finishedAtIndex }) => Number(finishedAtIndex) > index));
   assert.deepEqual(storedIds(), [...kept.map(({ id }) => id), unknown, "readme"].sort());
   assert.ok(store.objects.values().every((bytes) => !bytes.includes("telling")));
@@ -38,15 +35,15 @@ test("Remote backup: one that does not read back replaces none, and such attempt
   const { store, record, backUp, storedIds } = await clusterWithRemote(t, { keepBackups: 1 });
   const good = await backUp();
   store.beforeCall = ({ method, key }) => {
-    if (method === "get" && key !== "owner") store.objects.get(key)?.fill(0, 100, 120);
+    if (method === "get" && key.startsWith("backups/")) store.objects.get(key)?.fill(0, 100, 120);
   };
 
   for (let count = 0; count < 5; count++) await assert.rejects(backUp(), { code: "remote-damaged" });
 
-  assert.deepEqual([listed(record())[0], record().backups.length, storedIds().length], [good, 4, 4]);
+  assert.deepEqual([record().backups[0], record().backups.length, storedIds().length], [good, 4, 4]);
   store.beforeCall = undefined;
   const next = await backUp();
-  assert.deepEqual([listed(record()), storedIds()], [[next], [next.id]]);
+  assert.deepEqual([record().backups, storedIds()], [[next], [next.id]]);
 });
 
 test("Remote backup: one that later attempts may delete cannot finish, and so replaces none", async (t) => {
@@ -60,7 +57,7 @@ test("Remote backup: one that later attempts may delete cannot finish, and so re
 
   await assert.rejects(backUp(), /overtaken/);
 
-  assert.deepEqual(listed(record())[0], good);
+  assert.deepEqual(record().backups[0], good);
   assert.ok(storedIds().includes(good.id));
 });
 
@@ -88,7 +85,7 @@ test("Remote backup: superseded ones expire first, so that a full list does not 
 
   const next = await backUp();
 
-  assert.deepEqual(listed(record()), [next]);
+  assert.deepEqual(record().backups, [next]);
 });
 
 test("Remote backup: a large one goes in parts", async (t) => {
@@ -123,16 +120,13 @@ test("Backup schedule: a change is backed up after the interval, and an idle clu
   assert.equal(options.remotes.states()[0]?.backupCurrentAt, cluster.clock.wallMs());
 });
 
-test("Backup schedule: one backup follows at once when the encryption job is stopped after a rewrite", async (t) => {
+test("Backup schedule: one backup follows at once when the encryption job is stopped", async (t) => {
   const { options, record } = await clusterWithRemote(t, { keepBackups: 9 });
   const { replication } = options;
-  let rewrittenAt = 0;
-  const schedule = new BackupSchedule(options, record().id, () => rewrittenAt);
+  const schedule = new BackupSchedule(options, record().id);
   const count = () => schedule.step(signal).then(() => record().backups.length);
-  await count();
   await replication.propose({ type: "request-encryption", isRunning: true });
-  rewrittenAt = replication.applied;
-  assert.equal(await count(), 1);
+  assert.deepEqual([await count(), await count()], [1, 1]);
 
   await replication.propose({ type: "request-encryption", isRunning: false });
 

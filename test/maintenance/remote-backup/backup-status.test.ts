@@ -142,20 +142,17 @@ test("Backup status: an encrypted file needs the key, and does not count while t
   assert.partialDeepStrictEqual(said(), { state: "complete", files: 2, needsEncryptionKey: true });
 });
 
-test("Backup status: a file in flight moves the time back, and is missing once two backups lack it", async (t) => {
+test("Backup status: a backup with a file in flight leaves the claim and the restore with the last point", async (t) => {
   const { cluster, said, lead, put, save, backUp, restore } = await start(t);
-  await save("far/a", "far/b");
+  const { at } = await save("far/a", "far/b");
   lead(undefined);
   await cluster.pass(100);
-  const { updatedAt } = await put("far/c", 10);
-  await cluster.pass(100);
+  await put("far/b", 20);
 
   await backUp();
 
-  assert.partialDeepStrictEqual(said(), { state: "complete", until: updatedAt, files: 2, missing: { waiting: 1 } });
+  assert.partialDeepStrictEqual(said(), { state: "complete", until: at, files: 2, missing: noneMissing });
   assert.deepEqual(await restore(), ["far/a", "far/b"]);
-  await backUp();
-  assert.partialDeepStrictEqual(said(), { state: "partial", missing: { waiting: 1 } });
 });
 
 test("Backup status: an idle store is backed up until the leader last found it unchanged", async (t) => {
@@ -169,12 +166,12 @@ test("Backup status: an idle store is backed up until the leader last found it u
 
 test("Backup status: a lost object ends the claim until a backup follows its repair, which comes early", async (t) => {
   const backupEveryMs = 150_000;
-  const { cluster, service, store, said, save, dataKeys, untilUploaded, restore } = await start(t, {
+  const { cluster, service, store, said, save, untilUploaded, restore } = await start(t, {
     settings: { backupEveryMs },
   });
   await cluster.until(() => said()?.state === "empty", "the first backup is written");
   const { at } = await save("far/a");
-  for (const key of dataKeys()) store.objects.delete(key);
+  store.objects.delete(`data/${(await cluster.record(0, "far/a")).remote?.location?.objectId}`);
 
   await cluster.advanceUntilSettled(service.remotes.verify(offsite.name, undefined, signal));
   await untilUploaded();
@@ -274,12 +271,12 @@ test("Backup status: there is none below level 8, and an idle store gets one aft
 
 test("Backup status: with any number of buckets, the counts fit in a command and the store's are whole", async (t) => {
   const file = await (await start(t)).put("far/a", 10);
-  const counter = new ContentsCounter({ backupId: systemRandom.uuid(), previousAt: 0 }, 1, new Set());
+  const counter = new ContentsCounter(1, new Set());
   const names = Array.from({ length: 10_000 }, (_, at) => parseFileName(`${String(at).padStart(63, "0")}/a`));
 
   counter.add(names.map((name) => ({ key: fileKey(file.clientId, name), value: encodeFile({ ...file, name }) })));
 
-  const contents = counter.finish();
+  const contents = counter.contents({ id: systemRandom.uuid(), at: 0 });
   assert.deepEqual([contents.isTruncated, contents.scopes[0]?.waiting], [true, names.length]);
   assert.ok(encodeFields([backupContentsField.write(contents)]).length < maxProposalBytes);
 });

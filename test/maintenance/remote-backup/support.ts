@@ -7,8 +7,10 @@ import { silentLogger } from "../../../node/base/telemetry/logger.ts";
 import type { RemoteRecord, RemoteSettings } from "../../../node/catalog/model/remote-types.ts";
 import { readRemotes } from "../../../node/catalog/remotes/read-remotes.ts";
 import { readMeta } from "../../../node/catalog/tables/meta.ts";
-import { type BackupOptions, backUp } from "../../../node/maintenance/remote-backup/back-up.ts";
+import { backUp } from "../../../node/maintenance/remote-backup/back-up.ts";
+import { BackupMemory } from "../../../node/maintenance/remote-backup/backup-memory.ts";
 import { planRestore, type RestoreRequest } from "../../../node/maintenance/remote-backup/plan-restore.ts";
+import type { BackupOptions } from "../../../node/maintenance/remote-backup/write-backup.ts";
 import { keyCheckOf, newestKey, newKeyring } from "../../../node/remote/format/keyring.ts";
 import { createTestRemotes } from "../../remote/support/test-remotes.ts";
 import { InProcessCluster } from "../../support/in-process-cluster.ts";
@@ -49,7 +51,7 @@ export async function clusterWithRemote(t: TestContext, changed: Partial<RemoteS
     clock,
     random: systemRandom,
     logger: silentLogger,
-    sealedSecrets: undefined,
+    backupMemory: new BackupMemory(),
     snapshotCatalog: async () => replication.catalog.snapshot(),
   };
   const damaged: string[] = [];
@@ -75,7 +77,7 @@ export async function clusterWithRemote(t: TestContext, changed: Partial<RemoteS
     damaged,
     add,
     record,
-    backUp: () => backUp(options, record().id, signal),
+    backUp: async () => (await backUp(options, record().id, signal)).backup,
     plan: (changes: Partial<RestoreRequest> = {}) => planRestore({ ...request, ...changes }),
     storedIds: () => [...store.objects.keys()].flatMap((key) => /^backups\/(.*)/.exec(key)?.[1] ?? []).sort(),
   };

@@ -17,6 +17,7 @@ import { routeRequest } from "../../../node/api/s3/router.ts";
 import { systemClock } from "../../../node/base/clock.ts";
 import type { CommandId } from "../../../node/base/ids.ts";
 import type { CatalogView } from "../../../node/catalog/model/types.ts";
+import { BackupMemory } from "../../../node/maintenance/remote-backup/backup-memory.ts";
 import * as members from "../../../node/service/cluster/members.ts";
 import { setStoreSettings } from "../../../node/service/cluster/store-settings.ts";
 import { policyChange } from "../../../node/service/folders/bucket-policies.ts";
@@ -104,7 +105,11 @@ const service = {
     cleanUp: change,
     s3: { edit: change, versioning: () => undefined, find: async () => ({ type: "version", record }) },
   },
-  remotes: { ...remoteOperations(real), names: () => [{ id: 9, name: "far", state: "active" }], resolve: () => 9 },
+  remotes: {
+    ...remoteOperations({ ...real, backupMemory: new BackupMemory() }),
+    names: () => [{ id: 9, name: "far", state: "active" }],
+    resolve: () => 9,
+  },
   setStoreSettings: setStoreSettings.bind(undefined, real),
   addMember: members.addMember.bind(undefined, real),
   setMember: members.setMember.bind(undefined, real),

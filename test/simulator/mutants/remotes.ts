@@ -38,9 +38,9 @@ export const remoteMutants: readonly Mutant[] = [
     foundBy: ["BackupsComplete"],
     edits: [
       {
-        file: "catalog/remotes/read-remotes.ts",
-        from: "backups.some(mayRefer)",
-        to: "backups.slice(-1).some(mayRefer)",
+        file: "catalog/remotes/backups.ts",
+        from: "backups.some((backup) => mayRefer(backup, object))",
+        to: "backups.slice(-1).some((backup) => mayRefer(backup, object))",
       },
     ],
   },

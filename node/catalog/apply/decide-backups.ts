@@ -1,0 +1,128 @@
+/**
+ * Decides `note-backup`, which keeps a remote's list of backups (`remotes/backups.ts`).
+ *
+ * An object stays for the backups within its span of log entries. So a backup that refers to an object outside the
+ * file records, a run or a late upload, widens that object's span.
+ */
+
+import { type BlobId, type LogIndex, logIndex } from "../../base/ids.ts";
+import type { CommandOf } from "../commands/command-types.ts";
+import { hasFeature } from "../model/level.ts";
+import {
+  maxRemoteBackups,
+  type ObjectId,
+  type RemoteBackup,
+  type RemoteId,
+  type RemoteObject,
+  type RemoteRecord,
+} from "../model/remote-types.ts";
+import {
+  refuseExpiredBackup,
+  refuseInactiveRemote,
+  refuseOvertakenBackup,
+  refuseTooManyBackups,
+} from "../model/stored-refusals.ts";
+import type { Outcome, WallMs } from "../model/types.ts";
+import { forgetBackupContents, putBackupContents } from "../remotes/backup-contents.ts";
+import { isRun, mayRefer, overtakenBackups, runKeyNumber } from "../remotes/backups.ts";
+import { readObject, readRemotes } from "../remotes/read-remotes.ts";
+import { changeObject, putRemote } from "../remotes/write-remotes.ts";
+import type { Draft } from "../tables/draft.ts";
+
+type Note = CommandOf<"note-backup">;
+
+export function decideNoteBackup(draft: Draft, index: LogIndex, remote: RemoteRecord, note: Note): Outcome {
+  const { begin, plan, finish, run, late, expire = [], contents, lostObject } = note;
+  const kept = remote.backups.filter(({ id }) => !expire.includes(id));
+  if (finish !== undefined && !kept.some(({ id }) => id === finish.id)) return refuseExpiredBackup();
+  if (overtakenBackups(kept).some(({ id }) => id === finish?.id)) return refuseOvertakenBackup();
+  const awaited = kept.find(({ id, isAwaited }) => isAwaited && id === late?.backupId);
+  if (late !== undefined && (awaited === undefined || !areStored(draft, late.objects))) return refuseExpiredBackup();
+  const backups = kept.map((backup) => changedBackup(backup, index, note));
+  if (begin !== undefined && !backups.some(({ id }) => id === begin.id)) {
+    if (remote.state !== "active") return refuseInactiveRemote(remote.name);
+    if (backups.length >= maxRemoteBackups) return refuseTooManyBackups(maxRemoteBackups);
+    const reused = plan?.reused.map((objectId) => ({ remoteId: remote.id, objectId })) ?? [];
+    if (!areStored(draft, reused)) return refuseExpiredBackup();
+    backups.push({ ...begin, index, sizeBytes: undefined, ...(plan?.isAwaited === true && { isAwaited: true }) });
+    widenSpans(draft, reused, index);
+    for (const objectId of plan?.created ?? []) addRun(draft, index, { remoteId: remote.id, objectId }, begin.at);
+  }
+  if (late !== undefined && awaited !== undefined) widenSpans(draft, late.objects, awaited.index);
+  for (const objectId of run?.objectIds ?? []) {
+    const object = readObject(draft, remote.id, objectId);
+    if (object !== undefined && isRun(object) && object.liveBlobs === 0)
+      changeObject(draft, object, { ...object, sizeBytes: run?.sizeBytes ?? 0, blobId: undefined });
+  }
+  const hasPoints = hasFeature(draft.cluster.level, "recoveryPoints");
+  // Damage calls for a new backup that builds on no earlier one.
+  const changed = {
+    ...remote,
+    backups,
+    ...(hasPoints && (note.damaged ?? lostObject) !== undefined && { damagedAt: index }),
+  };
+  putRemote(draft, remote.id, changed);
+  if (hasPoints && note.damaged === undefined) forgetBackupContents(draft, remote, expire);
+  if (contents !== undefined) putBackupContents(draft, changed, contents);
+  if (lostObject !== undefined) markDamage(draft, remote.id, lostObject);
+  return { type: "done" };
+}
+
+function changedBackup(backup: RemoteBackup, index: LogIndex, note: Note): RemoteBackup {
+  const { finish, summary, run, damaged, givenUp } = note;
+  if (backup.id === finish?.id) {
+    if (summary === undefined) return { ...backup, ...finish, finishedAtIndex: index };
+    const finishedAtIndex = run === undefined ? backup.finishedAtIndex : logIndex(Math.min(run.lastIndex + 1, index));
+    return { ...backup, ...finish, finishedAtIndex, summary, ...(summary.isPoint && { isAwaited: undefined }) };
+  }
+  if (backup.id === damaged) return { ...backup, sizeBytes: undefined, isAwaited: undefined };
+  return backup.id === givenUp ? { ...backup, isAwaited: undefined } : backup;
+}
+
+type ObjectName = Pick<RemoteObject, "remoteId" | "objectId">;
+
+function areStored(draft: Draft, objects: readonly ObjectName[]): boolean {
+  return objects.every(({ remoteId, objectId }) => readObject(draft, remoteId, objectId)?.state === "stored");
+}
+
+function widenSpans(draft: Draft, objects: readonly ObjectName[], backupIndex: LogIndex): void {
+  for (const { remoteId, objectId } of objects) {
+    const object = readObject(draft, remoteId, objectId);
+    if (object === undefined) continue;
+    const { storedAtIndex = 0, deadAtIndex } = object;
+    changeObject(draft, object, {
+      ...object,
+      storedAtIndex: logIndex(Math.min(storedAtIndex, backupIndex)),
+      deadAtIndex: deadAtIndex === undefined ? undefined : logIndex(Math.max(deadAtIndex, backupIndex + 1)),
+    });
+  }
+}
+
+/** The row precedes the snapshot, so that a cluster that is restored from the backup knows the run, and keeps it. */
+function addRun(draft: Draft, index: LogIndex, name: ObjectName, at: WallMs): void {
+  if (readObject(draft, name.remoteId, name.objectId) !== undefined) return;
+  changeObject(draft, undefined, {
+    ...name,
+    keyNumber: runKeyNumber,
+    state: "stored",
+    sizeBytes: 0,
+    // Until the run is written, garbage collection must look for the parts of its upload.
+    blobId: name.objectId as string as BlobId,
+    liveBytes: 0,
+    liveBlobs: 0,
+    storedAtIndex: index,
+    deadAtIndex: logIndex(index + 1),
+    createdAt: at,
+    verifiedAt: at,
+  });
+}
+
+/** Marks the backups, on any remote, that may refer to a damaged object. */
+export function markDamage(draft: Draft, remoteId: RemoteId, objectId: ObjectId): void {
+  const object = hasFeature(draft.cluster.level, "recoveryPoints") ? readObject(draft, remoteId, objectId) : undefined;
+  if (object === undefined) return;
+  const mark = (backup: RemoteBackup): RemoteBackup =>
+    mayRefer(backup, object) ? { ...backup, hasDamage: true } : backup;
+  for (const remote of readRemotes(draft))
+    putRemote(draft, remote.id, { ...remote, backups: remote.backups.map(mark) });
+}

@@ -1,0 +1,96 @@
+/**
+ * What a remote's list of backups means: which one a restore takes, and which objects and blobs must stay for them.
+ *
+ *            begin                  finish                   its blobs are uploaded, finish
+ *   (none) ────────► unfinished ──────────────► partial ────────────────────────────────────► point
+ *                         └──────────────────── finish, with no blob to wait for ───────────────┘
+ *
+ * A backup from below level 9 has no summary, and is neither partial nor a point.
+ */
+
+import type { RemoteBackup, RemoteObject, RemoteRecord } from "../model/remote-types.ts";
+import type { CatalogView, TaskRow } from "../model/types.ts";
+import { readRemote, readRemotes } from "./read-remotes.ts";
+
+export type FinishedBackup = RemoteBackup & { readonly sizeBytes: number };
+type Summarized = Pick<RemoteBackup, "summary">;
+
+/** A run names its key itself, and no key has this number. */
+export const runKeyNumber = 0;
+
+/** Whether the object holds rows of backups, and no blobs. */
+export function isRun({ keyNumber }: RemoteObject): boolean {
+  return keyNumber === runKeyNumber;
+}
+
+export function isFinished(backup: RemoteBackup): backup is FinishedBackup {
+  return backup.sizeBytes !== undefined;
+}
+
+export function isPoint({ summary }: Summarized): boolean {
+  return summary?.isPoint === true;
+}
+
+export function isPartial({ summary }: Summarized): boolean {
+  return summary?.isPoint === false;
+}
+
+/**
+ * The backup that a restore takes, of `backups` from oldest to newest: the newest point, or before the first point the
+ * newest backup. A point without files does not stand in the way of a later backup.
+ */
+export function defaultBackup<Backup extends Summarized>(backups: readonly Backup[]): Backup | undefined {
+  const point = backups.findLast(isPoint);
+  return (point?.summary?.files ?? 0) > 0 ? point : backups.at(-1);
+}
+
+/** The finished backups that stay whatever their age, oldest first. A point replaces the partial backups before it. */
+export function recentBackups({ backups, settings, isBackup, historyMs = 0 }: RemoteRecord): readonly FinishedBackup[] {
+  const finished = backups.filter(isFinished);
+  const whole = finished.findLast((backup) => !isPartial(backup));
+  const useful = finished.filter((backup) => !isPartial(backup) || backup.index > (whole?.index ?? 0));
+  const counted = useful.slice(-Math.max(1, settings.keepBackups));
+  // Cold storage must free the space of deleted files even while it is too full for the next point.
+  const keepsWhole = isBackup === true || historyMs > 0;
+  return useful.filter((backup) => counted.includes(backup) || backup.isAwaited || (keepsWhole && backup === whole));
+}
+
+/** The unfinished backups after which two others were begun. They cannot finish, so their objects may be deleted. */
+export function overtakenBackups(backups: RemoteRecord["backups"]): RemoteRecord["backups"] {
+  return backups.slice(0, -2).filter((backup) => !isFinished(backup));
+}
+
+/** A backup shows the catalog at some entry from its `index` on, and before its `finishedAtIndex`. */
+function mayShow({ index, finishedAtIndex }: RemoteBackup, from: number, before: number): boolean {
+  return index < before && (finishedAtIndex === undefined || from < finishedAtIndex);
+}
+
+/** Whether the backup may refer to the stored object, or is about to. */
+export function mayRefer(backup: RemoteBackup, object: RemoteObject): boolean {
+  const { storedAtIndex = 0, deadAtIndex = Number.POSITIVE_INFINITY } = object;
+  if (backup.isAwaited && !isRun(object)) return backup.index < deadAtIndex;
+  // Equal indexes: the object was dead on arrival, for example because its files were deleted during the upload.
+  return deadAtIndex !== storedAtIndex && mayShow(backup, storedAtIndex, deadAtIndex);
+}
+
+/**
+ * Whether a dead object, to which no file refers any more, must stay for a backup that is retained or being written.
+ * False for a live object, which the caller must keep for its files.
+ */
+export function isNeededByBackup(view: CatalogView, object: RemoteObject): boolean {
+  const { remoteId, deadAtIndex } = object;
+  if (deadAtIndex === undefined) return false;
+  // A remote that is being removed waits for its own backups only: those on other remotes could delay it for weeks.
+  const isShared = readRemote(view, remoteId)?.state === "active" && !isRun(object);
+  const remotes = readRemotes(view).filter(({ id, state }) => state !== "lost" && (id === remoteId || isShared));
+  return remotes.some(({ backups }) => backups.some((backup) => mayRefer(backup, object)));
+}
+
+/** Whether a coming point needs the blob of this pending deletion. */
+export function isAwaitedByBackup(view: CatalogView, task: TaskRow): boolean {
+  if (task.state !== "pendingDeletion" || task.unsaved === undefined) return false;
+  const { from, before } = task.unsaved;
+  return readRemotes(view).some(
+    ({ state, backups }) => state === "active" && backups.some((each) => each.isAwaited && mayShow(each, from, before)),
+  );
+}

@@ -1,0 +1,167 @@
+/** Writes the objects of one backup, and reads each back. `back-up.ts` records them in the catalog. */
+
+import { runRow } from "../../backup/merge.ts";
+import { readBackup, verifyRows } from "../../backup/read.ts";
+import { headerOf, writeBackup, writeRows } from "../../backup/write.ts";
+import { DepositoError, hasCode } from "../../base/errors.ts";
+import { Pacer } from "../../base/flow/pacer.ts";
+import type { BackupSummary, RemoteBackup, RemoteId, RemoteRecord } from "../../catalog/model/remote-types.ts";
+import type { CatalogReader, CatalogView, Write } from "../../catalog/model/types.ts";
+import { isPoint } from "../../catalog/remotes/backups.ts";
+import { isDrained, readRemote, readRemotes } from "../../catalog/remotes/read-remotes.ts";
+import { readClusterKeys } from "../../catalog/tables/cluster-keys.ts";
+import { levelKey } from "../../catalog/tables/keys.ts";
+import { readMeta } from "../../catalog/tables/meta.ts";
+import { dataKey } from "../../remote/layout.ts";
+import { sequenceOf } from "../../remote/marks.ts";
+import type { OpenRemote } from "../../remote/open-remote.ts";
+import { freeReserve } from "../../remote/reserve-objects.ts";
+import type { CatalogSnapshot } from "../../storage/types.ts";
+import type { MaintenanceOptions } from "../options.ts";
+import { openOwned, requireRemote } from "../remote/ownership.ts";
+import type { BackupMemory } from "./backup-memory.ts";
+import {
+  type BackupCover,
+  type BackupObject,
+  backupKey,
+  readBackupObject,
+  writeBackupObject,
+} from "./backup-object.ts";
+import type { Chain, NextRun } from "./chain.ts";
+import type { ContentsCounter } from "./count-contents.ts";
+import { abortUploads, expireBackups } from "./expire.ts";
+import { openRemoteBackup } from "./open-backup.ts";
+import { supersededBackups } from "./retention.ts";
+import { copiesOf, type Run, readRun, verifyCopy, writeRun } from "./runs.ts";
+
+export interface BackupOptions
+  extends Pick<MaintenanceOptions, "replication" | "remotes" | "clock" | "random" | "logger"> {
+  readonly snapshotCatalog: () => Promise<CatalogSnapshot>;
+  readonly backupMemory: BackupMemory;
+  /** Undefined in a cluster that serves no S3, and so seals no client's secret. */
+  readonly sealedSecrets?: { sealingKeys(): Promise<readonly Uint8Array[]> } | undefined;
+}
+
+export interface BackupJob extends BackupOptions, Pick<RemoteBackup, "id" | "at"> {
+  readonly remoteId: RemoteId;
+  readonly remote: OpenRemote;
+  readonly signal: AbortSignal;
+}
+
+export async function coverOf(
+  { remoteId, at, remotes, sealedSecrets }: BackupJob,
+  view: CatalogView,
+): Promise<BackupCover> {
+  const encode = (keys: readonly Uint8Array[] = []) => keys.map((key) => Buffer.from(key).toString("base64"));
+  const { clusterId, applied } = readMeta(view);
+  return {
+    clusterId,
+    remoteId,
+    index: applied.index,
+    at,
+    mark: sequenceOf(readRemote(view, remoteId)?.mark?.name),
+    drainedRemotes: readRemotes(view).flatMap((each) => (isDrained(view, each) ? each.id : [])),
+    // Read after the snapshot, so that they open whatever it holds.
+    sealingKeys: {
+      clients: encode(await sealedSecrets?.sealingKeys()),
+      remotes: encode((await remotes.secrets()).sealingKeys),
+    },
+    encryptedRemoteKeys: encode(remotes.encryptionKeys()),
+  };
+}
+
+export function summarize(view: CatalogView, counts: ContentsCounter, isPoint: boolean): BackupSummary {
+  const keyNames =
+    readClusterKeys(view)
+      .keys.at(-1)
+      ?.wraps.map(({ name }) => name) ?? [];
+  return { isPoint, ...counts.totals(), keyNames };
+}
+
+/** Writes the chain's next run. A base is verified against the catalog's digest, and counted. */
+export async function saveRun(
+  job: BackupJob,
+  view: CatalogReader,
+  chain: Chain,
+  { id, ...next }: NextRun & Pick<Run, "id">,
+): Promise<Run> {
+  const { remote, random, clock, signal } = job;
+  const header = headerOf(view, new Date(job.at));
+  const copies = copiesOf(id);
+  const pacer = new Pacer(clock);
+  const run = await makingRoom(job, copies.map(dataKey), () =>
+    writeRun({ ...objectOf(job), id }, { header, pages: chain.rows(view, next, pacer) }, random, signal),
+  );
+  if (next.earlier.length > 0) await verifyCopy(remote, copies[0], signal);
+  else
+    await verifyRows(header, readRun(remote, run, signal, [copies[0]]), (rows) => {
+      chain.counts.add(rows);
+      return pacer.next();
+    });
+  await verifyCopy(remote, copies[1], signal);
+  return run;
+}
+
+/** Writes the object that makes a backup of the cover's runs, which with `changes` give `view`. Returns its size. */
+export async function saveCover(
+  job: BackupJob,
+  view: CatalogView,
+  cover: BackupCover,
+  changes: readonly Write[] = [],
+): Promise<number> {
+  const rows = [{ key: levelKey, value: view.get(levelKey) }, ...changes]
+    .map(runRow)
+    .sort((a, b) => Buffer.compare(a.key, b.key));
+  const sizeBytes = await saveObject(job, cover, () => writeRows(headerOf(view, new Date(job.at)), [rows]));
+  const found = await openRemoteBackup(objectOf(job), job.signal);
+  if (isPoint(found.cover) !== isPoint(cover))
+    throw new DepositoError("remote-damaged", `the remote still returns the earlier form of backup ${job.id}`);
+  return sizeBytes;
+}
+
+/** Writes all rows into the backup's own object, which the releases below level 9 can read. Returns its size. */
+export async function saveWhole(job: BackupJob, view: CatalogReader, counts: ContentsCounter): Promise<number> {
+  const sizeBytes = await saveObject(job, await coverOf(job, view), () => writeBackup(view, new Date(job.at)));
+  await readBackupObject(objectOf(job), job.signal, (_, file) => readBackup(file, async (rows) => counts.add(rows)));
+  return sizeBytes;
+}
+
+function saveObject(job: BackupJob, cover: BackupCover, file: () => AsyncIterable<Uint8Array>): Promise<number> {
+  return makingRoom(job, [backupKey(job.id)], () => {
+    // Nothing would ever delete the object of a backup that has expired.
+    listedBackup(job);
+    return writeBackupObject(objectOf(job), { cover, file: file() }, job.random, job.signal);
+  });
+}
+
+/** @throws {DepositoError} `node-busy` if the backup has expired */
+export function listedBackup(job: BackupJob): RemoteBackup {
+  const backup = requireRemote(job, job.remoteId).backups.find(({ id }) => id === job.id);
+  if (backup !== undefined) return backup;
+  throw new DepositoError("node-busy", "a later backup has overtaken this one: see deposito remote ls");
+}
+
+function objectOf({ remote: { store, keys }, id }: BackupJob): BackupObject {
+  return { store, keys, id };
+}
+
+/** Makes room on a full remote: first the reserve, then the backups that only their count keeps, but never the newest. */
+async function makingRoom<Result>(
+  job: BackupJob,
+  keys: readonly string[],
+  write: () => Promise<Result>,
+): Promise<Result> {
+  const { remote, remoteId, clock, signal } = job;
+  const oldestSpare = (record: RemoteRecord) =>
+    supersededBackups({ ...record, settings: { ...record.settings, keepBackups: 1 } }, clock.wallMs()).slice(0, 1);
+  for (let failures = 0; ; failures++)
+    try {
+      return await write();
+    } catch (error) {
+      if (!hasCode(error, "remote-full")) throw error;
+      await openOwned(job, remoteId, signal);
+      for (const key of keys) await abortUploads(remote.store, key, signal);
+      if (failures === 0) await freeReserve(remote.store, signal);
+      else if ((await expireBackups(job, remoteId, oldestSpare, signal)).length === 0) throw error;
+    }
+}
