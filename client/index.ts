@@ -97,7 +97,9 @@ export type { BackupStatusJson, RemoteStatusJson } from "./remote-status-wire.ts
 export type {
   AddedRemote,
   AddRemoteRequest,
+  BackupSelection,
   ChangedRemote,
+  ListedBackup,
   RemoteBackup,
   RemoteEdit,
   RemoteJson,

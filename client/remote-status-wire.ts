@@ -11,6 +11,15 @@ const unknownContent = z.object({ objects: count, bytes: count, backups: count }
     "What the last inventory found there that this cluster does not know. Only `remote prune` deletes it. Omitted if there is nothing",
 });
 
+export const remoteHistory = z
+  .object({
+    since: time.meta({ description: "The time of the oldest backup there that is not partial" }),
+    bytes: count.meta({
+      description: "What replaced and deleted files, and the metadata, take there. For a client, it is rounded down",
+    }),
+  })
+  .meta({ id: "RemoteHistory", description: "How far back a remote's backups reach. Omitted before the first one" });
+
 export const remoteStatus = z.object({
   name: z.string(),
   state: z.enum(["up", "unknown", "unreachable", "refused", "full", "foreign"]).meta({
@@ -29,6 +38,10 @@ export const remoteStatus = z.object({
   backupOverdue: z.boolean().optional().meta({
     description: "True if there is no backup, or the newest has lacked changes for two intervals. Omitted otherwise",
   }),
+  pointStalled: z.boolean().optional().meta({
+    description: "True if the next recovery point is overdue and comes no closer. Omitted otherwise",
+  }),
+  history: remoteHistory.optional(),
   contested: z.boolean().optional().meta({
     description:
       "True if a copy or the original of this cluster has used the remote too, so that older objects and backups stay until a take-over. Omitted otherwise",
@@ -72,7 +85,9 @@ export const backupStatus = z
     missing: z
       .object({
         excluded: count.meta({ description: "Files that had no remote" }),
-        waiting: count.meta({ description: "Files that were still to be uploaded" }),
+        waiting: count.meta({
+          description: "Files that were still to be uploaded. If the state is `complete`, they are newer than `until`",
+        }),
         unavailable: count.meta({
           description: "Files that are damaged there, under a lost key, or on a remote that does not count",
         }),

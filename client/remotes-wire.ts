@@ -2,6 +2,7 @@
 
 import { z } from "zod";
 import { remoteNamePattern, remoteNameRule } from "./base/remote-address.ts";
+import { remoteHistory } from "./remote-status-wire.ts";
 
 const count = z.int().min(0);
 // Generators need the type: their Java does not compile for a boolean enum.
@@ -52,7 +53,19 @@ const settings = z.object({
   backupEverySeconds: count
     .max(365 * 86_400)
     .meta({ description: "How often a metadata backup is written there; 0 means never" }),
-  keepBackups: z.int().min(1).max(100).meta({ description: "How many metadata backups are kept there" }),
+  keepBackups: z
+    .int()
+    .min(1)
+    .max(100)
+    .meta({ description: "How many metadata backups are kept there, besides the history" }),
+  historySeconds: count
+    .max(730 * 86_400)
+    .optional()
+    .meta({
+      description:
+        "How far back recovery points are kept: one for each hour of the last day, and one for each day. 0 means no history. " +
+        "A shorter period deletes points. Default: 30 days for a new backup without `keepBackups`, otherwise unset. Needs cluster level 9",
+    }),
 });
 
 /** The body of `POST /v1/cluster/remotes`. */
@@ -93,6 +106,7 @@ export const remoteEntry = z
     ...settings.shape,
     stored: filesAndBytes.meta({ description: "The files and versions that have a replica there" }),
     pending: filesAndBytes.meta({ description: "Those that are still to be uploaded" }),
+    history: remoteHistory.optional(),
     leavesObjects,
     contested: onlyTrue.optional().meta({
       description:
@@ -144,7 +158,9 @@ export const remoteVerificationPage = z
     bytes: count,
     damagedFiles: count.meta({ description: "Those whose replica there is missing or wrong" }),
     backups: count.optional().meta({ description: "The metadata backups that were checked. Omitted by older nodes" }),
-    damagedBackups: count.optional(),
+    damagedBackups: count
+      .optional()
+      .meta({ description: "The damaged or missing objects that backups need. It can exceed `backups`" }),
     next,
   })
   .meta({ id: "RemoteVerificationPage" });
@@ -171,11 +187,53 @@ export const remotePruningPage = z
   .meta({ id: "RemotePruningPage" });
 export type PruningPage = z.infer<typeof remotePruningPage>;
 
+const listedBackup = z
+  .object({
+    id: z.string(),
+    at: z.iso.datetime(),
+    index: count.meta({ description: "The backup has every change up to this log index" }),
+    kind: z.enum(["point", "partial", "legacy"]).meta({
+      description:
+        "`point`: a recovery point, which waits for no upload; `partial`: some files were still to be uploaded; `legacy`: made below cluster level 9",
+    }),
+    files: count.optional().meta({ description: "The current files that a restore brings back. Omitted for `legacy`" }),
+    missingFiles: count.optional().meta({ description: "Those that it does not. Omitted for `legacy`" }),
+    hasDamage: z.boolean().meta({ description: "Whether an object that it may need was found damaged or gone" }),
+    isDefault: z.boolean().meta({ description: "Whether a restore takes it, unless told otherwise" }),
+    encryptionKeys: z.array(z.string()).optional().meta({
+      description: "The names of the encryption keys, any of which opens the restored cluster. Omitted for `legacy`",
+    }),
+    wouldExpire: onlyTrue.optional().meta({ description: "The settings in the query would delete it" }),
+  })
+  .meta({ id: "ListedBackup" });
+export type ListedBackup = z.infer<typeof listedBackup>;
+
+export const backupList = z
+  .object({ name, backups: z.array(listedBackup).meta({ description: "From oldest to newest" }) })
+  .meta({ id: "BackupList" });
+export type BackupListJson = z.infer<typeof backupList>;
+
+/** The body of `POST /v1/cluster/remotes/{remote}/forget`. It has exactly one of the fields. */
+export const backupSelection = z
+  .strictObject({
+    ids: z.array(z.string().max(64)).min(1).max(1024).optional().meta({
+      description:
+        "These backups. A dry run refuses an id that is not listed, and a real run takes it as removed already",
+    }),
+    before: z.iso.datetime({ offset: true }).optional().meta({
+      description:
+        "The backups before this time, except the newest, the newest recovery point and one that is becoming a point",
+    }),
+  })
+  .meta({ id: "BackupSelection" });
+export type BackupSelection = z.infer<typeof backupSelection>;
+
 export const remoteBackup = z
   .object({
     name,
     at: z.iso.datetime(),
     bytes: count,
+    ...listedBackup.pick({ id: true, index: true, kind: true }).partial().shape,
     encryptionKey: z
       .string()
       .optional()
@@ -195,6 +253,11 @@ export const remoteRemoval = z
     neededBytes: count.meta({ description: "The most space that the nodes need to take the replicas back" }),
     freeBytes: count.meta({ description: "The space that the nodes have for replicas" }),
     leavesObjects,
+    backups: count.optional().meta({ description: "How many backups go with the remote. Omitted by older nodes" }),
+    dependentRemotes: z
+      .array(z.string())
+      .optional()
+      .meta({ description: "Other remotes, whose existing backups lose the files that lie on this one" }),
     ruleCount: count.meta({ description: "How many folder rules name the remote" }),
     rules: z.array(z.object({ clientId: z.string(), folder: z.string() })).meta({ description: "The first of them" }),
   })

@@ -5,6 +5,7 @@ import { exitCodes } from "../../node/process/exit-codes.ts";
 import type { RecoveryTarget } from "../../node/server/server.ts";
 import { addressingOption } from "../options/common-options.ts";
 import { type OptionRules, type OptionScope, withOptionRules } from "../options/option-rules.ts";
+import { parseInclusiveTime } from "../options/time.ts";
 import type { BackupOptions, RestoreOptions, SalvageOptions } from "./commands.ts";
 import { exitWithError } from "./exit-with-error.ts";
 
@@ -35,6 +36,7 @@ const restoreRules: OptionRules = {
   "--addressing": { needs: ["--from-remote"] },
   "--store-ca": { needs: ["--from-remote"] },
   "--backup": { needs: ["--from-remote"] },
+  "--as-of": { needs: ["--from-remote"], conflicts: ["--backup"] },
   "--read-only": { needs: ["--from-remote"], conflicts: ["--take-over"] },
   "--take-over": { needs: ["--from-remote"] },
   "--encryption-key-lost": { needs: ["--from-remote"] },
@@ -85,7 +87,7 @@ function addRestoreCommand(program: Command): void {
       .option("--from <file>", "the backup file; use the same one on every node")
       .option(
         "--from-remote <url/bucket[/prefix]>",
-        "restore the newest intact backup on this remote, with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY",
+        "restore the newest recovery point on this remote, with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY",
       )
       .option("--recovery-key-file <file>", "the remote's recovery key; default: DEPOSITO_RECOVERY_KEY, or a prompt")
       .option("--region <name>", "the S3 service's region; default: AWS_REGION, or us-east-1")
@@ -94,7 +96,12 @@ function addRestoreCommand(program: Command): void {
         "--store-ca <file>",
         "the CA certificate to verify the S3 service with; default: the system's authorities",
       )
-      .option("--backup <id>", "restore this backup of the remote instead of the newest")
+      .option("--backup <id>", "restore this backup of the remote instead, even a partial one")
+      .option(
+        "--as-of <time>",
+        "restore the last recovery point up to a time such as 2026-12-20T18:00, or an age such as 2h",
+        parseInclusiveTime,
+      )
       .option("--read-only", "rehearse: the new cluster never writes to its remotes or deletes there")
       .option("--take-over", "confirm that the old cluster is gone, although it made a backup in the last day")
       .option(

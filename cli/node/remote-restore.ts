@@ -20,6 +20,7 @@ export interface RemoteRestoreFlags {
   readonly addressing?: RemoteAddress["addressing"];
   readonly storeCa?: string | undefined;
   readonly backup?: string | undefined;
+  readonly asOf?: Date | undefined;
   readonly readOnly?: boolean | undefined;
   readonly takeOver?: boolean | undefined;
   readonly encryptionKeyLost?: boolean | undefined;
@@ -36,6 +37,7 @@ export async function readRemoteSource(
     credentials: readRemoteCredentials(variables),
     recoveryKey: await readRecoveryKey(flags.recoveryKeyFile, variables, stop),
     backupId: flags.backup,
+    asOfMs: flags.asOf?.getTime(),
     isEncryptionKeyLost: flags.encryptionKeyLost,
     ownership: flags.readOnly ? "leave" : flags.takeOver ? "take" : "take-if-idle",
     onDamaged: (id, { message }) =>
@@ -66,8 +68,18 @@ async function readRecoveryKey(file: string | undefined, variables: NodeJS.Proce
   return await password({ message: "Recovery key", mask: true }, { signal });
 }
 
+/** `newer` begins with the newest. */
+function describeNewer(newer: readonly string[], { backup, asOf }: RemoteRestoreFlags): string {
+  if (newer.length === 0) return "If you expected a later time, the remote may be hiding newer backups";
+  const named = newer.slice(0, 3);
+  const rest = newer.length > named.length ? `, and ${newer.length - named.length} more` : "";
+  const list = `These newer backups stay on the remote: ${named.join(", ")}${rest}`;
+  if ((backup ?? asOf) !== undefined) return list;
+  return `${list}. They are partial or damaged. --backup ID restores a partial one, without the files that were not uploaded yet`;
+}
+
 export function describeRemoteBackup(
-  { id, header, lost, otherRemotes, newer }: RemoteBackup,
+  { id, header, lost, otherRemotes, newer, isPartial }: RemoteBackup,
   flags: RemoteRestoreFlags,
 ): readonly string[] {
   const unnamed = lost.count - lost.examples.length;
@@ -77,8 +89,9 @@ export function describeRemoteBackup(
     ...(unnamed > 0 ? [`  and ${unnamed} more; once the cluster runs, deposito status --files lists lost files`] : []),
   ];
   return [
-    `this is backup ${id}. Changes after ${header.madeAt} are lost. ${newer.length === 0 ? "If you expected a later time, the remote may be hiding newer backups" : `These newer backups stay on the remote: ${newer.join(", ")}`}`,
-    ...(lost.count === 0 ? ["every file and version in it was on a remote when it was made"] : lostLines),
+    `this is backup ${id}. Changes after ${header.madeAt} are lost. ${describeNewer(newer, flags)}`,
+    ...(isPartial ? ["it is partial, not a recovery point: files were still waiting for their upload"] : []),
+    ...(lost.count === 0 ? ["every file and version in it had reached a remote"] : lostLines),
     ...otherRemotes.map(({ name, isSealed }) =>
       isSealed
         ? `the remote ${name} cannot be read, and neither can the files that only it has: its keys are sealed under an earlier cluster secret. Start the server with that secret as DEPOSITO_OTHER_SECRET, or run deposito remote remove ${name} --accept-data-loss`

@@ -3,7 +3,7 @@
  * The server judges the cluster's health, and this file only shows the result.
  */
 
-import { backupText } from "../../client/display/backup-status.ts";
+import { backupHistory, backupText } from "../../client/display/backup-status.ts";
 import { failureCostText } from "../../client/display/failure-cost.ts";
 import { shownFileCount } from "../../client/display/file-count.ts";
 import { ageText, timeText, timeWithSeconds } from "../../client/display/format.ts";
@@ -50,11 +50,17 @@ export async function describeCluster(status: ClusterStatusJson, output: Output)
   return [...lines, "", ...table, ...remoteLines, ...webhookLines];
 }
 
-function backupLines({ backup }: ClusterStatusJson, output: Output): readonly string[] {
+function backupLines(status: ClusterStatusJson, output: Output): readonly string[] {
+  const { backup } = status;
   if (backup === undefined) return [];
   const { headline, details, needsAttention } = backupText(backup, output.texts.backupStatus, timeWithSeconds);
   const line = details === "" ? headline : `${headline}. ${details}`;
-  return [needsAttention ? output.styled("yellow", line) : line];
+  const { backupStatus: labels, locale } = output.texts;
+  const history = backupHistory(status);
+  return [
+    needsAttention ? output.styled("yellow", line) : line,
+    ...(history ? [labels.history(timeText(history.since), statusSizeText(history.bytes, status, locale))] : []),
+  ];
 }
 
 function remoteTable(status: ClusterStatusJson, output: Output): Promise<readonly string[]> {

@@ -33,7 +33,18 @@ export const englishRemotes = {
   needsOldKeyHint: (name: string) => `keep both recovery keys until deposito remote backup ${name} succeeds`,
   nextStep: (name: string) => `To put replicas there, a client runs: deposito rule set FOLDER/ --remote ${name}`,
   none: "There are no remotes. An operator adds one with deposito remote add.",
-  columns: ["name", "state", "address", "files", "size", "to upload", "rate limit", "scrub per day", "backups"],
+  columns: [
+    "name",
+    "state",
+    "address",
+    "files",
+    "size",
+    "to upload",
+    "rate limit",
+    "scrub per day",
+    "backups",
+    "history",
+  ],
   states: { active: "active", draining: "draining", lost: "given up" },
   every: (age: string, kept: number) => `every ${age}, keep ${kept}`,
   nothingToChange: (name: string) => `nothing to change for ${name}`,
@@ -50,9 +61,38 @@ export const englishRemotes = {
     `${name}: ${counted(files, "file is", "files are")} damaged or missing there`,
   damagedHint: "the cluster uploads them again from its nodes; deposito status --files lists those that it cannot",
   verifiedBackups: (name: string, backups: number, damaged: number) =>
-    `${name}: checked ${counted(backups, "backup", "backups")}; ${damaged} damaged`,
-  damagedBackups: (name: string) => `${name}: backups are damaged or missing there`,
-  damagedBackupsHint: (name: string) => `deposito remote backup ${name} writes a new one`,
+    `${name}: checked ${counted(backups, "backup", "backups")}; ${damaged === 0 ? "0 damaged" : `${damaged} of their objects damaged or missing`}`,
+  damagedBackups: (name: string) => `${name}: objects of backups were damaged or missing there`,
+  damagedBackupsHint: (name: string) =>
+    `the cluster repairs metadata from its second copy; deposito remote points ${name} shows what is left, and deposito remote backup ${name} writes a new backup`,
+  keepsHistory: (name: string, period: string) =>
+    `The history will reach back ${period}, so deleted and replaced files take space there for that long. To change it: deposito remote set ${name} --history PERIOD`,
+  keepsNoHistory: (kept: number) =>
+    `There is no history: the remote keeps only the latest ${counted(kept, "backup", "backups")}.`,
+  historyOff: "off",
+  backTo: (time: string) => `back to ${time}`,
+  endsHistory: (backups: number) =>
+    `the cluster gives up its history there: ${counted(backups, "backup", "backups")}, with the deleted and replaced files`,
+  othersLoseFiles: (name: string, others: string) =>
+    `the existing recovery points on ${others} lose the files that lie on ${name}`,
+  points: {
+    columns: ["id", "time", "kind", "files", "missing", "notes"],
+    kinds: { point: "point", partial: "partial", legacy: "earlier release" },
+    isDefault: "a restore takes this",
+    hasDamage: "may have damaged files",
+    needsKey: (names: readonly string[]) => `needs the key ${names.join(" or ")}`,
+    none: (name: string) => `There is no backup yet. To make one: deposito remote backup ${name} --wait`,
+    idsOrTime: "give either the ids of backups or --before",
+    listHint: (name: string) => `deposito remote points ${name} lists them`,
+    wouldDelete: (count: number) => `would delete ${counted(count, "backup", "backups")}`,
+    willDelete: (count: number) => `the cluster will delete ${counted(count, "backup", "backups")}`,
+    deleted: (count: number) => `deleted ${counted(count, "backup", "backups")}`,
+    risk: "They may hold the only copy of files that were deleted or replaced since.",
+    losesDefault:
+      "This includes the newest recovery point. Until the next one, a restore gives an older state, or lacks files.",
+    newestStay: "--before leaves the newest backup, the newest recovery point, and a backup that is becoming a point.",
+    spaceReturns: "The space returns after about an hour.",
+  },
   readOnly: "read-only",
   keptBackups: (name: string, backups: number) =>
     `The remote has ${counted(backups, "backup", "backups")} that this cluster does not know, perhaps with files that it lacks. Nothing of that is deleted: deposito remote prune ${name} --dry-run lists it.`,
@@ -139,6 +179,7 @@ export const portugueseRemotes: typeof englishRemotes = {
     "limite de taxa",
     "verificação por dia",
     "backups",
+    "histórico",
   ],
   states: { active: "ativo", draining: "esvaziando", lost: "abandonado" },
   every: (age, kept) => `a cada ${age}, mantém ${kept}`,
@@ -157,9 +198,38 @@ export const portugueseRemotes: typeof englishRemotes = {
     `${name}: ${counted(files, "arquivo está danificado ou ausente", "arquivos estão danificados ou ausentes")} lá`,
   damagedHint: "o cluster os envia de novo a partir dos nós; deposito status --files lista os que não puder enviar",
   verifiedBackups: (name, backups, damaged) =>
-    `${name}: ${counted(backups, "backup verificado", "backups verificados")}; ${damaged} com dano`,
-  damagedBackups: (name) => `${name}: há backups danificados ou ausentes lá`,
-  damagedBackupsHint: (name) => `deposito remote backup ${name} grava um novo`,
+    `${name}: ${counted(backups, "backup verificado", "backups verificados")}; ${counted(damaged, "objeto", "objetos")} com dano`,
+  damagedBackups: (name) => `${name}: havia objetos de backups danificados ou ausentes lá`,
+  damagedBackupsHint: (name) =>
+    `o cluster repara os metadados com a segunda cópia; deposito remote points ${name} mostra o que resta, e deposito remote backup ${name} grava um novo backup`,
+  keepsHistory: (name, period) =>
+    `O histórico cobrirá ${period}, então arquivos apagados e substituídos ocupam espaço lá por esse tempo. Para alterar: deposito remote set ${name} --history PERÍODO`,
+  keepsNoHistory: (kept) =>
+    `Não há histórico: o remoto mantém só ${counted(kept, "backup recente", "backups recentes")}.`,
+  historyOff: "desligado",
+  backTo: (time) => `desde ${time}`,
+  endsHistory: (backups) =>
+    `o cluster abre mão do histórico de lá: ${counted(backups, "backup", "backups")}, com os arquivos apagados e substituídos`,
+  othersLoseFiles: (name, others) =>
+    `os pontos de recuperação existentes em ${others} perdem os arquivos que estão em ${name}`,
+  points: {
+    columns: ["id", "horário", "tipo", "arquivos", "ausentes", "notas"],
+    kinds: { point: "ponto", partial: "parcial", legacy: "versão anterior" },
+    isDefault: "a restauração usa este",
+    hasDamage: "pode ter arquivos danificados",
+    needsKey: (names) => `precisa da chave ${names.join(" ou ")}`,
+    none: (name) => `Ainda não há backup. Para fazer um: deposito remote backup ${name} --wait`,
+    idsOrTime: "informe ou os ids dos backups ou --before",
+    listHint: (name) => `deposito remote points ${name} mostra a lista`,
+    wouldDelete: (count) => `apagaria ${counted(count, "backup", "backups")}`,
+    willDelete: (count) => `o cluster apagará ${counted(count, "backup", "backups")}`,
+    deleted: (count) => `apagou ${counted(count, "backup", "backups")}`,
+    risk: "Eles podem conter a única cópia de arquivos que foram apagados ou substituídos depois.",
+    losesDefault:
+      "Isso inclui o ponto de recuperação mais recente. Até o próximo, a restauração traz um estado mais antigo ou incompleto.",
+    newestStay: "--before preserva o último backup, o último ponto de recuperação e um backup prestes a virar ponto.",
+    spaceReturns: "O espaço é liberado em cerca de uma hora.",
+  },
   readOnly: "somente leitura",
   keptBackups: (name, backups) =>
     `O remoto tem ${counted(backups, "backup", "backups")} que este cluster não conhece, talvez com arquivos que lhe faltam. Nada disso é apagado: deposito remote prune ${name} --dry-run mostra a lista.`,

@@ -1,6 +1,7 @@
 /** Words the answer to "is it backed up?", for the console and the command line. */
 
 import type { BackupStatusJson } from "../remote-status-wire.ts";
+import type { ClusterStatusJson } from "../wire.ts";
 
 const counted = (locale: string, one: string, many: string) => (count: number) =>
   (count === 1 ? one : many).replace("#", count.toLocaleString(locale));
@@ -22,6 +23,9 @@ const en = {
     overdue: (remote: string) => `The next backup to ${remote} is overdue.`,
   },
   later: "Later changes follow with the next backup.",
+  history: (time: string, size: string) => `The backup reaches back to ${time}. Its history takes ${size}.`,
+  noPoint: (remote: string) =>
+    `The latest changes are not backed up: the uploads to ${remote} fail or make no progress.`,
   needsKey: "A restore needs the encryption key, which no backup contains.",
   noFiles: (remote: string) => `The last backup to ${remote} has none of the files.`,
   missing: {
@@ -50,6 +54,8 @@ const pt: Labels = {
     overdue: (remote) => `O próximo backup em ${remote} está atrasado.`,
   },
   later: "Alterações posteriores entram no próximo backup.",
+  history: (time, size) => `O backup permite voltar até ${time}. O histórico ocupa ${size}.`,
+  noPoint: (remote) => `As últimas alterações estão sem backup: os envios para ${remote} falham ou não avançam.`,
   needsKey: "A restauração precisa da chave de criptografia, que nenhum backup contém.",
   noFiles: (remote) => `O último backup em ${remote} não tem nenhum dos arquivos.`,
   missing: {
@@ -79,6 +85,13 @@ interface BackupText {
 
 export function backupNeedsAttention({ state, reason }: BackupStatusJson): boolean {
   return state === "none" || state === "partial" || reason !== undefined;
+}
+
+/** The history on the cluster's backup, or else on the remote to restore from. Undefined while no backup counts. */
+export function backupHistory({ backup, remotes = [] }: ClusterStatusJson) {
+  if (backup === undefined || backup.state === "none") return undefined;
+  return (remotes.find((each) => each.backup && !each.draining) ?? remotes.find(({ name }) => name === backup.remote))
+    ?.history;
 }
 
 export function backupText(backup: BackupStatusJson, labels: Labels, timeText: (iso: string) => string): BackupText {

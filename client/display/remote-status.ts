@@ -61,8 +61,8 @@ export function activeRemotes(remotes: readonly RemoteStatusJson[]): readonly st
 }
 
 export function remoteStateText(remote: RemoteStatusJson, labels: RemoteStatusLabels): string {
-  const { state, draining, backupOverdue } = remote;
-  return [labels.states[state], draining && labels.draining, backupOverdue && labels.backupOverdue]
+  const { state, draining, backupOverdue, pointStalled } = remote;
+  return [labels.states[state], draining && labels.draining, (backupOverdue ?? pointStalled) && labels.backupOverdue]
     .filter(Boolean)
     .join(", ");
 }

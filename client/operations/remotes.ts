@@ -2,10 +2,14 @@
 
 import { sleep } from "../base/abortable.ts";
 import type { Abortable, Connection } from "../connection/connection.ts";
+import type { RemoteStatusJson } from "../remote-status-wire.ts";
 import type {
   AddedRemote,
   AddRemoteRequest,
+  BackupListJson,
+  BackupSelection,
   ChangedRemote,
+  ListedBackup,
   PruningPage,
   RemoteBackup,
   RemoteEdit,
@@ -19,6 +23,8 @@ import type { ClusterStatusJson } from "../wire.ts";
 const path = "/v1/cluster/remotes";
 const pathOf = (name: string, suffix = "") => `${path}/${encodeURIComponent(name)}${suffix}`;
 const pollMs = 500;
+/** The cluster level from which there are recovery points. */
+export const recoveryPointLevel = 9;
 const remote = { name: "string", state: "string" } as const;
 
 export type RemoteVerification = Omit<VerificationPage, "next">;
@@ -31,6 +37,8 @@ export interface BackupProgress {
   readonly bytes: number;
   readonly totalBytes: number;
 }
+
+type WaitOptions = Abortable & { readonly onProgress?: (soFar: BackupProgress) => void };
 
 export interface RemoveRemoteOptions extends Abortable {
   /** Only report what the removal needs, or what it would lose. */
@@ -119,27 +127,61 @@ export class Remotes {
     return this.#connection.requestJson<RemoteBackup>(request, { at: "string" });
   }
 
-  /**
-   * Waits until the remote has the files that it lacks now, or fails, and then backs up the metadata. `cluster().backup`
-   * then says what a restore brings back. The cluster does the same if nobody waits.
-   */
-  async completeBackup(
+  /** Lists the backups, oldest first. Given settings change nothing: `wouldExpire` marks the backups that they would delete. */
+  async backups(
     name: string,
-    { onProgress, ...options }: Abortable & { readonly onProgress?: (soFar: BackupProgress) => void } = {},
-  ): Promise<RemoteBackup> {
-    // A busy cluster always has a backlog, so the goal is fixed once all files have been given their remote.
-    let goal: number | undefined;
-    for (; ; await sleep(pollMs, options.signal)) {
-      const { remotes = [], files: all } = await this.#status(options);
-      const status = remotes.find((each) => each.name.toLowerCase() === name.toLowerCase());
-      if (status === undefined || status.draining || (status.state !== "up" && status.state !== "unknown")) break;
-      const { files, bytes, backlog } = status;
-      onProgress?.({ files, totalFiles: files + backlog.files, bytes, totalBytes: bytes + backlog.bytes });
-      if (!all.isExact) continue;
-      goal ??= files + backlog.files;
-      if (files >= goal || backlog.files <= all.unreadable) break;
+    { historySeconds, keepBackups, signal }: Abortable & Pick<RemoteEdit, "historySeconds" | "keepBackups"> = {},
+  ): Promise<readonly ListedBackup[]> {
+    const query = Object.entries({ historySeconds, keepBackups })
+      .flatMap(([key, value]) => (value === undefined ? [] : `${key}=${value}`))
+      .join("&");
+    const request = { method: "GET", path: pathOf(name, `/backups${query && `?${query}`}`), signal };
+    return (await this.#connection.requestJson<BackupListJson>(request, { backups: "list" })).backups;
+  }
+
+  /** Deletes backups for good, and returns them. To delete exactly what a dry run has shown, pass its ids. */
+  async forget(
+    name: string,
+    selection: BackupSelection,
+    { dryRun = false, signal }: Abortable & { readonly dryRun?: boolean } = {},
+  ): Promise<readonly ListedBackup[]> {
+    const request = { method: "POST", path: pathOf(name, `/forget?dryRun=${dryRun}`), json: selection, signal };
+    return (await this.#connection.requestJson<BackupListJson>(request, { backups: "list" })).backups;
+  }
+
+  /**
+   * Backs up, and waits for a recovery point with every change from before the call. If the remote fails meanwhile or
+   * the point stalls, the result's `kind` is `partial`. Below cluster level 9, it waits for the uploads and then backs
+   * up. `cluster().backup` then says what a restore brings back. The cluster does the same if nobody waits.
+   */
+  async completeBackup(name: string, options: WaitOptions = {}): Promise<RemoteBackup> {
+    const { signal } = options;
+    await this.#untilReady(name, options);
+    const made = await this.backUp(name, { signal });
+    if (made.kind !== "partial") return made;
+    for (;;) {
+      await sleep(pollMs, signal);
+      const status = followUploads(await this.#status({ signal }), name, options);
+      const point = (await this.backups(name, { signal })).findLast(({ kind }) => kind === "point");
+      if (point !== undefined && point.index >= (made.index ?? 0))
+        return { ...made, id: point.id, at: point.at, index: point.index, kind: point.kind };
+      if (status === undefined || status.pointStalled) return made;
     }
-    return await this.backUp(name, options);
+  }
+
+  /** Waits until all files have been given their remote and, if no point will wait for them, are uploaded. */
+  async #untilReady(name: string, options: WaitOptions): Promise<void> {
+    const { signal } = options;
+    // A busy cluster always has a backlog, so the goal is fixed.
+    for (let goal: number | undefined; ; await sleep(pollMs, signal)) {
+      const cluster = await this.#status({ signal });
+      const status = followUploads(cluster, name, options);
+      if (status === undefined) return;
+      if (!cluster.files.isExact) continue;
+      if (cluster.level >= recoveryPointLevel) return;
+      goal ??= status.files + status.backlog.files;
+      if (status.files >= goal || status.backlog.files <= cluster.files.unreadable) return;
+    }
   }
 
   /** Starts to move the remote's replicas to the nodes. The cluster forgets the remote when it is empty. */
@@ -154,4 +196,18 @@ export class Remotes {
     const request = { method: "DELETE", path: pathOf(name, "/drain"), isChange: true, ...options };
     return this.#connection.requestJson<RemoteJson>(request, remote);
   }
+}
+
+/** Reports the progress, and returns the remote's status. Returns undefined if the remote takes no uploads. */
+function followUploads(
+  { remotes = [] }: ClusterStatusJson,
+  name: string,
+  { onProgress }: WaitOptions,
+): RemoteStatusJson | undefined {
+  const status = remotes.find((each) => each.name.toLowerCase() === name.toLowerCase());
+  if (status === undefined || status.draining || (status.state !== "up" && status.state !== "unknown"))
+    return undefined;
+  const { files, bytes, backlog } = status;
+  onProgress?.({ files, totalFiles: files + backlog.files, bytes, totalBytes: bytes + backlog.bytes });
+  return status;
 }

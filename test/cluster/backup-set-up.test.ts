@@ -135,3 +135,28 @@ test("remote backup: it says what a restore brings back, and --wait includes a f
   assert.match(stderr, /^Backed up until \S+ \d\d:\d\d:\d\d\./m);
   assert.equal(await places(client), "files/a 1/1+, files/b 1/1+, files/c 1/1+");
 });
+
+test("remote backup: --wait ends while a file is overwritten all the time, and restore --as-of brings back its point", async (t) => {
+  const { client, operator, address, run, setUp } = await start(t);
+  await client.put("files/a", "first");
+  const [, key = ""] = /key: (.*)/.exec((await run([...setUp, "--keep-backups", "100"])).stdout) ?? [];
+  await client.put("files/a", "second");
+  const stop = new AbortController();
+  const overwrite = async () => {
+    while (!stop.signal.aborted) await client.put("files/busy", randomBytes(10));
+  };
+  const [{ stdout }] = await Promise.all([
+    run(["remote", "backup", "offsite", "--wait", "--json"]).finally(() => stop.abort()),
+    overwrite(),
+  ]);
+  const { id, at } = JSON.parse(stdout) as { id: string; at: string };
+  await client.put("files/a", "third");
+  await operator.remotes.completeBackup("offsite");
+
+  const restored = await InProcessServer.create(t);
+  const restore = ["restore", restored.directory, "--from-remote", address, "--read-only", "--as-of", at];
+  const notes = await runDeposito(restore, { ...storeKey, DEPOSITO_RECOVERY_KEY: key });
+  assert.match(notes.stdout + notes.stderr, new RegExp(`this is backup ${id}.*newer backups stay`));
+  await restored.start();
+  assert.equal(await new Response((await restored.client().get("files/a")).stream).text(), "second");
+});

@@ -4,7 +4,7 @@ import type { Command } from "commander";
 import { backupText } from "../../../client/display/backup-status.ts";
 import { timeText, timeWithSeconds } from "../../../client/display/format.ts";
 import { sizeText } from "../../../client/display/sizes.ts";
-import type { BackupStatusJson } from "../../../client/remote-status-wire.ts";
+import type { BackupStatusJson, ClusterStatusJson, RemoteBackup } from "../../../client/index.ts";
 import { clusterCommand } from "../../cluster-command.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import type { CommonOptions, Session } from "../../session.ts";
@@ -20,7 +20,7 @@ export function addRemoteBackup(remote: Command): void {
     .description(
       "Writes an encrypted backup of the metadata to the remote, reads it back, and says what a restore would bring back.",
     )
-    .option("--wait", "first wait until the remote has the current files; exit with 6 if the backup still lacks files");
+    .option("--wait", "wait for a recovery point with the current files; exit with 6 if none comes, or it lacks files");
   clusterCommand(command, { "--wait": "always" }).run(backUp);
 }
 
@@ -33,22 +33,22 @@ async function backUp(session: Session, name: string, { wait }: BackupOptions): 
   if (made.encryptionKey !== undefined) output.note(texts.backupNeedsKey(made.encryptionKey));
   // Without --wait, the exit code says only whether the backup was written.
   const status = operator.cluster({ signal });
-  const backup = (await (wait ? status : status.catch(() => undefined)))?.backup;
-  if (backup === undefined) return;
-  if (wait) return requireComplete(session, backup);
-  output.note(answerOf(session, backup));
-  if (backup.missing.waiting > 0) output.note(texts.waitHint(made.name));
+  if (wait) return requireComplete(session, made, await status);
+  const backup = (await status.catch(() => undefined))?.backup;
+  if (backup !== undefined) output.note(answerOf(session, backup));
+  if (made.kind === "partial" || (backup?.missing.waiting ?? 0) > 0) output.note(texts.waitHint(made.name));
 }
 
 /** @throws {DepositoProblem} if the store fails. @throws {CommandError} `unavailable` if files are still missing there */
 export async function followBackup(session: Session, name: string): Promise<void> {
   const { output, signal } = session;
   const { remotes: texts } = output.texts;
-  const { encryptionKey } = await completeBackup(session, name);
-  if (encryptionKey !== undefined) output.note(texts.backupNeedsKey(encryptionKey));
-  const { backup } = await session.operator().cluster({ signal });
-  if (backup === undefined || backup.reason === "pending") return output.note(texts.backupGoesOn);
-  requireComplete(session, backup);
+  const made = await completeBackup(session, name);
+  if (made.encryptionKey !== undefined) output.note(texts.backupNeedsKey(made.encryptionKey));
+  const status = await session.operator().cluster({ signal });
+  const isUncounted = status.backup === undefined || status.backup.reason === "pending";
+  if (isUncounted && made.kind !== "partial") return output.note(texts.backupGoesOn);
+  requireComplete(session, made, status);
 }
 
 async function completeBackup(session: Session, name: string) {
@@ -65,11 +65,15 @@ async function completeBackup(session: Session, name: string) {
   return made;
 }
 
-function requireComplete(session: Session, backup: BackupStatusJson): void {
+function requireComplete(session: Session, { name, kind }: RemoteBackup, { backup }: ClusterStatusJson): void {
+  const { remotes: texts, backupStatus: labels } = session.output.texts;
+  if (kind === "partial") throw new CommandError("unavailable", labels.noPoint(name), texts.backupGoesOn);
+  if (backup === undefined) return;
   const answer = answerOf(session, backup);
-  // Files in folders that opt out are reported, but they were not asked for.
-  if (backup.reason !== undefined || backup.missing.waiting + backup.missing.unavailable > 0)
-    throw new CommandError("unavailable", answer, session.output.texts.remotes.backupGoesOn);
+  // Files that came after the point, or whose folders opt out, are reported, but they were not asked for.
+  const isWhole = kind === "point" && backup.state === "complete";
+  if (backup.reason !== undefined || (!isWhole && backup.missing.waiting + backup.missing.unavailable > 0))
+    throw new CommandError("unavailable", answer, texts.backupGoesOn);
   session.output.note(answer);
 }
 

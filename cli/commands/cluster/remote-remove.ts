@@ -64,24 +64,31 @@ async function remove(session: Session, name: string, options: RemoveOptions): P
 
 function describe({ output }: Session, removal: RemoteRemoval, { dryRun, acceptDataLoss }: RemoveOptions): string[] {
   const { remotes: texts, locale } = output.texts;
-  const { name, stored, onlyThere, ruleCount, rules } = removal;
+  const { name, stored, onlyThere, ruleCount, rules, backups = 0, dependentRemotes = [] } = removal;
   const size = sizeText(stored.bytes, locale);
   const named = rules.map(({ clientId, folder }) => `  ${clientId}  ${folder || "/"}`);
   const ruleLines =
     ruleCount === 0 ? [] : [texts.namedBy(ruleCount), ...named, ...(ruleCount > rules.length ? ["  …"] : [])];
+  const history = [
+    ...(backups > 0 ? [texts.endsHistory(backups)] : []),
+    ...(dependentRemotes.length > 0 ? [texts.othersLoseFiles(name, dependentRemotes.join(", "))] : []),
+  ];
   if (acceptDataLoss)
     return [
       ...(dryRun ? [texts.wouldLose(onlyThere.files)] : [`${name}  ${texts.states.lost}`, texts.lost(onlyThere.files)]),
+      ...history,
       ...ruleLines,
     ];
   const state = dryRun ? texts.wouldDrain(stored.files, size) : texts.draining(name, stored.files, size);
   const space = texts.space(sizeText(removal.neededBytes, locale), sizeText(removal.freeBytes, locale));
   const staying = removal.leavesObjects === true ? [texts.objectsStay] : [texts.deletesObjects(name)];
-  if (removal.backup && onlyThere.files === 0) return [texts.endsBackup(name, stored.files, size), ...staying];
+  if (removal.backup && onlyThere.files === 0)
+    return [texts.endsBackup(name, stored.files, size), ...history, ...staying];
   return [
     state,
     space,
     ...(onlyThere.files > 0 ? [texts.keepOneReplica(onlyThere.files)] : []),
+    ...history,
     ...staying,
     ...ruleLines,
   ];

@@ -1,4 +1,4 @@
-/** `deposito remote add|ls|set|verify|backup|prune|remove`: lets an operator manage the S3 buckets that hold encrypted replicas. */
+/** `deposito remote`: lets an operator manage the S3 buckets that hold encrypted replicas. */
 
 import { type Command, InvalidArgumentError } from "commander";
 import { parseRemoteAddress, remoteNamePattern, remoteNameRule } from "../../../client/base/remote-address.ts";
@@ -23,6 +23,7 @@ import { loadCaCertificates } from "../../profile/certificate-authority.ts";
 import type { CommonOptions, Session } from "../../session.ts";
 import { addRemoteBackup, followBackup } from "./remote-backup.ts";
 import { readRegion, readRemoteCredentials } from "./remote-credentials.ts";
+import { addRemotePoints, backupsCutOff, confirmDeletion, noteCutOff } from "./remote-points.ts";
 import { addRemoteRemove } from "./remote-remove.ts";
 
 interface SettingOptions extends CommonOptions {
@@ -34,6 +35,8 @@ interface SettingOptions extends CommonOptions {
   /** In seconds. */
   readonly backupEvery?: number;
   readonly keepBackups?: number;
+  /** In seconds. */
+  readonly history?: number;
 }
 
 interface AddOptions extends SettingOptions {
@@ -47,6 +50,7 @@ interface SetOptions extends SettingOptions {
   readonly rotateKey?: true;
   readonly takeOver?: true;
   readonly acceptDataLoss?: true;
+  readonly force?: true;
 }
 
 const settingRules = {
@@ -58,6 +62,7 @@ const settingRules = {
   "--scrub-bytes": "always",
   "--backup-every": "always",
   "--keep-backups": "always",
+  "--history": "always",
 } as const;
 
 export function addRemote(program: Command): void {
@@ -97,6 +102,7 @@ export function addRemote(program: Command): void {
     .option("--credentials", "use the key in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY from now on")
     .option("--address <address>", "reach the same objects at this URL/BUCKET[/PREFIX]")
     .option("--accept-data-loss", "with --address: accept that it lacks some of the objects")
+    .option("-f, --force", "with --history: delete recovery points without a confirmation")
     .option("--rotate-key", "encrypt new objects with a new key, and print the new recovery key")
     .option("--take-over", "after a restore or a rollback: become the only cluster that writes and deletes there");
   clusterCommand(withSettings(set, ""), {
@@ -104,6 +110,7 @@ export function addRemote(program: Command): void {
     "--credentials": "always",
     "--address": "always",
     "--accept-data-loss": { needs: ["--address"] },
+    "--force": { needs: ["--history"] },
     "--rotate-key": "always",
     "--take-over": "always",
   }).run(change);
@@ -116,6 +123,7 @@ export function addRemote(program: Command): void {
       ),
   ).run(verify);
   addRemoteBackup(remote);
+  addRemotePoints(remote);
   addRemotePrune(remote);
   addRemoteRemove(remote);
 }
@@ -134,7 +142,16 @@ function withSettings(command: Command, defaultRegion: string): Command {
     .option("--backup-every <time>", "how often to back up the metadata there, such as 15m; 0 means never", (text) =>
       text === "0" ? 0 : durationParser(365)(text),
     )
-    .option("--keep-backups <count>", "how many metadata backups to keep there", integerParser(1, 100));
+    .option(
+      "--keep-backups <count>",
+      "how many of the latest backups to keep, besides the history",
+      integerParser(1, 100),
+    )
+    .option(
+      "--history <time>",
+      "how far back to keep recovery points, or off; a new backup without --keep-backups gets 30d",
+      (text) => (text === "off" ? 0 : durationParser(730)(text)),
+    );
 }
 
 function parseName(text: string): string {
@@ -159,6 +176,7 @@ function settingsOf({ output }: Session, options: SettingOptions): RemoteEdit {
     scrubBytesPerDay: options.scrubBytes,
     backupEverySeconds: options.backupEvery,
     keepBackups: options.keepBackups,
+    historySeconds: options.history,
   };
 }
 
@@ -183,6 +201,8 @@ async function addOne(session: Session, name: string, address: string, options: 
   if (added.keepsVersions)
     output.warning({ warning: "bucket-keeps-versions", remote: added.name }, texts.keepsVersions);
   output.note(added.backup ? texts.backupCovers : texts.nextStep(added.name));
+  if (added.historySeconds) output.note(texts.keepsHistory(added.name, ageText(added.historySeconds)));
+  else if (added.backup) output.note(texts.keepsNoHistory(added.keepBackups));
   if (added.backup && !options.detach) await followBackup(session, added.name);
 }
 
@@ -198,8 +218,11 @@ async function change(session: Session, name: string, options: SetOptions): Prom
   };
   if (Object.values(edit).every((value) => value === undefined))
     throw new CommandError("usage", texts.nothingToChange(name), texts.nothingToChangeHint);
+  const cutOff = await backupsCutOff(session, name, edit);
+  if (cutOff.length > 0 && !options.force && !(await confirmDeletion(session, cutOff))) return;
   const changed = await session.operator().remotes.set(name, edit, { signal: session.signal });
   await print(session, [changed]);
+  if (cutOff.length > 0) noteCutOff(session, cutOff);
   if (changed.keptBackups) session.output.note(texts.keptBackups(changed.name, changed.keptBackups));
   if (changed.recoveryKey === undefined) return;
   if (!session.output.isJson) session.output.result(changed, texts.recoveryKey(changed.recoveryKey));
@@ -247,6 +270,10 @@ async function print(session: Session, remotes: readonly RemoteJson[], cluster?:
     remote.maxBytesPerSecond === 0 ? "-" : `${sizeText(remote.maxBytesPerSecond, locale)}/s`,
     texts.scrub(remote.scrubRequestsPerDay, sizeText(remote.scrubBytesPerDay, locale)),
     remote.backupEverySeconds === 0 ? "-" : texts.every(ageText(remote.backupEverySeconds), remote.keepBackups),
+    [
+      remote.historySeconds ? ageText(remote.historySeconds) : texts.historyOff,
+      ...(remote.history ? [texts.backTo(timeText(remote.history.since)), sizeText(remote.history.bytes, locale)] : []),
+    ].join(", "),
   ]);
   output.result(remotes, await output.table(texts.columns, rows));
 }

@@ -6,7 +6,7 @@
  *   the command first gets a plan from the node, and asks for confirmation if the plan has deletions.
  */
 
-import { type Command, InvalidArgumentError } from "commander";
+import type { Command } from "commander";
 import { ruleFor } from "../../../client/display/folder-rules.ts";
 import { timeText } from "../../../client/display/format.ts";
 import { publicChangeOf } from "../../../client/display/public-parts.ts";
@@ -21,8 +21,8 @@ import {
 import { clusterCommand } from "../../cluster-command.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import { integerParser, toFolderPrefix } from "../../options/common-options.ts";
-import { durationParser } from "../../options/duration.ts";
 import { isFolderName, oneFile } from "../../options/option-rules.ts";
+import { parseTime } from "../../options/time.ts";
 import { canPrompt, confirm } from "../../output/confirm.ts";
 import { emptyPrefixError, hasAny } from "../../remote/list-prefix.ts";
 import { readPublications, readRules, warnOfPublicChange } from "../../remote/move-effects.ts";
@@ -319,17 +319,4 @@ function formatResult(
     });
   const head = labels.head(timeText(to.toISOString()));
   return [head, ...lines, ...(gapUntil === undefined ? [] : [texts.historyIncomplete(timeText(gapUntil))])];
-}
-
-/** Parses a time in the local time zone, or an age such as `2h`. */
-function parseTime(text: string): Date {
-  const isDuration = /^\d+[smhd]$/.test(text);
-  const time = isDuration
-    ? new Date(Date.now() - 1000 * durationParser(36_500)(text))
-    : new Date(/^\d{4}-\d\d-\d\d$/.test(text) ? `${text}T00:00` : text.replace(" ", "T"));
-  // `Date` reads a duration without its unit, such as 2, as a month of 2001.
-  if (Number.isNaN(time.getTime()) || /^\d+$/.test(text))
-    throw new InvalidArgumentError("Use a time such as 2026-12-20T18:00, or an age such as 2h or 3d.");
-  if (time.getTime() > Date.now()) throw new InvalidArgumentError("It is in the future.");
-  return time;
 }

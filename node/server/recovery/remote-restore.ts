@@ -16,13 +16,13 @@ import type { RestoreCommandOptions } from "./restore.ts";
 export interface RemoteSource
   extends Pick<
     Parameters<typeof planRestore>[0],
-    "address" | "credentials" | "backupId" | "ownership" | "onDamaged" | "isEncryptionKeyLost"
+    "address" | "credentials" | "backupId" | "asOfMs" | "ownership" | "onDamaged" | "isEncryptionKeyLost"
   > {
   /** As the operator gave it. */
   readonly recoveryKey: string;
 }
 
-export type RemoteBackup = Pick<RestorePlan, "id" | "header" | "lost" | "otherRemotes" | "newer">;
+export type RemoteBackup = Pick<RestorePlan, "id" | "header" | "lost" | "otherRemotes" | "newer" | "isPartial">;
 
 /**
  * Calls `restore` with the chosen backup. `secret` is the one that the new cluster will run with.

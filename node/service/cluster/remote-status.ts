@@ -1,7 +1,9 @@
 /** The remotes' part of the cluster status, and its gauges at `/metrics`. */
 
 import { type Metrics, meterOf } from "../../base/telemetry/metrics.ts";
+import type { RemoteRecord, RemoteTotals } from "../../catalog/model/remote-types.ts";
 import type { CatalogView, WallMs } from "../../catalog/model/types.ts";
+import { isFinished, isPartial } from "../../catalog/remotes/backups.ts";
 import { readRemoteTotals } from "../../catalog/remotes/read-remotes.ts";
 import type { RemoteView } from "../../maintenance/health/remote-state.ts";
 import type { FilesAtStake } from "../../maintenance/health/risk-counter.ts";
@@ -14,6 +16,19 @@ export interface RemoteStatus extends RemoteView {
   /** The newest complete backup. */
   readonly lastBackup: { readonly at: WallMs; readonly ageMs: number } | undefined;
   readonly isBackupOverdue: boolean;
+  readonly history?: History | undefined;
+}
+
+export interface History {
+  /** The time of the oldest backup that is not partial. */
+  readonly since: WallMs;
+  /** Replaced and deleted files, and the metadata. */
+  readonly bytes: number;
+}
+
+export function describeHistory({ backups }: RemoteRecord, { deadBytes }: RemoteTotals): History | undefined {
+  const oldest = backups.find((backup) => isFinished(backup) && !isPartial(backup));
+  return oldest && { since: oldest.at, bytes: deadBytes };
 }
 
 /** Leaves time to write a backup, however short the interval. */
@@ -21,7 +36,8 @@ const minOverdueMs = 30_000;
 
 export function remoteStatus(catalog: CatalogView, remote: RemoteView, nowMs: WallMs): RemoteStatus {
   const totals = readRemoteTotals(catalog, remote.record.id);
-  const at = remote.record.backups.findLast(({ sizeBytes }) => sizeBytes !== undefined)?.at;
+  const newest = remote.record.backups.findLast(isFinished);
+  const at = newest?.at;
   return {
     ...remote,
     stored: { files: totals.presentFiles + totals.leavingFiles, bytes: totals.presentBytes + totals.leavingBytes },
@@ -29,6 +45,10 @@ export function remoteStatus(catalog: CatalogView, remote: RemoteView, nowMs: Wa
     damagedFiles: totals.damagedFiles,
     lastBackup: at === undefined ? undefined : { at, ageMs: Math.max(0, nowMs - at) },
     isBackupOverdue: isBackupOverdue(remote, at, nowMs),
+    // The leader's report lags behind the catalog.
+    isPointStalled:
+      remote.isPointStalled && remote.record.state === "active" && newest !== undefined && isPartial(newest),
+    history: describeHistory(remote.record, totals),
   };
 }
 

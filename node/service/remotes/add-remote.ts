@@ -18,6 +18,7 @@ import type { Deletion, RemoteCredentials } from "../../remote/types.ts";
 import type { ServiceOptions } from "../options.ts";
 import { type MembershipContext, proposeOnce } from "../request/propose-once.ts";
 import { findRemote, summaryOf } from "./find-remote.ts";
+import { requireHistoryLevel } from "./history.ts";
 import { changeOnce, requireUnchanged } from "./operator-request.ts";
 import { inStep, refuseEnclosingRemote, requireEmpty, tryStore, withDeadline } from "./try-store.ts";
 import type { NewRemote, RemoteOperations, RemotePlace } from "./types.ts";
@@ -29,6 +30,7 @@ const defaultSettings: RemoteSettings = {
   backupEveryMs: 15 * 60_000,
   keepBackups: 3,
 };
+const defaultHistoryMs = 30 * 86_400_000;
 /** `none` exempts a folder. S3 tools give the others a meaning as storage classes. */
 const reservedNames = ["none", "standard", "glacier"];
 
@@ -38,10 +40,12 @@ export async function addRemote(
   context: MembershipContext,
 ): ReturnType<RemoteOperations["add"]> {
   const { replication, remotes, random, logger } = options;
-  const { name, url, bucket, prefix, region = "us-east-1", addressing, caCertificate, isBackup } = request;
+  const { name, url, bucket, prefix, region = "us-east-1", addressing, caCertificate, isBackup, historyMs } = request;
   const address = { url, bucket, prefix, region, addressing, caCertificate: caCertificate || undefined };
   const settings = { ...defaultSettings, ...request.settings };
-  const repeated = isBackup && (await findSameBackup(options, { name, ...address, settings }, credentials));
+  // A repetition without a period matches any: the default depends on the level at the time of the first request.
+  const fields = { name, ...address, settings, ...(historyMs !== undefined && { historyMs }) };
+  const repeated = isBackup && (await findSameBackup(options, fields, credentials));
   if (repeated) {
     const { keys } = await inStep("open the remote", () => remotes.open(repeated));
     const seen = await tryAgain(options, { address, credentials });
@@ -49,6 +53,7 @@ export async function addRemote(
   }
   let deletion: Deletion | undefined;
   const earlier = await changeOnce(replication, context, ["add-remote", request], async () => {
+    if (historyMs !== undefined) requireHistoryLevel(options);
     if (isBackup) requireNoBackup(options);
     requireFreeName(options, name);
     refuseOverlap(options, address);
@@ -59,10 +64,15 @@ export async function addRemote(
     });
     const [secrets, keys] = [await remotes.secrets(), newKeyring(random)];
     const sealed = { sealedCredentials: secrets.sealCredentials(credentials), sealedKeys: secrets.sealKeys(keys) };
+    const getsHistory =
+      isBackup &&
+      request.settings?.keepBackups === undefined &&
+      hasFeature(readLevel(replication.catalog), "recoveryPoints");
     return {
       type: "add-remote",
       remote: { name, ...address, ...sealed, keyCheck: keyCheckOf(keys), settings },
       isBackup,
+      historyMs: historyMs ?? (getsHistory ? defaultHistoryMs : undefined),
     };
   });
   const record = findRemote(replication.catalog, name);

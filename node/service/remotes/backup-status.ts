@@ -13,7 +13,7 @@ import {
   readCountedBackup,
   scopeOf,
 } from "../../catalog/remotes/backup-contents.ts";
-import { isFinished } from "../../catalog/remotes/backups.ts";
+import { isFinished, isPartial } from "../../catalog/remotes/backups.ts";
 import { readClusterKeys } from "../../catalog/tables/cluster-keys.ts";
 import { readClient, readLevel } from "../../catalog/tables/read-rows.ts";
 import { currentFileTotals } from "../../catalog/tables/totals.ts";
@@ -89,9 +89,9 @@ function obstacleOf({ record, condition }: RemoteView): Reason {
 }
 
 /** Silence is no evidence of loss. */
-function warningOf({ condition, isBackupOverdue }: RemoteStatus): Reason {
+function warningOf({ condition, isBackupOverdue, isPointStalled }: RemoteStatus): Reason {
   if (condition === "unreachable" || condition === "unknown") return "unreachable";
-  return isBackupOverdue ? "overdue" : undefined;
+  return isBackupOverdue || isPointStalled ? "overdue" : undefined;
 }
 
 /** Whether a cluster that is restored from `source` can read the replicas on `remote`. */
@@ -125,7 +125,14 @@ function judge(
   const needsBackup = hasFiles === "perhaps" ? excluded + waiting + unavailable > 0 : hasFiles;
   if (files === 0) return needsBackup ? { ...facts, state: "none" } : { ...facts, ...nothing, state: "empty" };
   if (excluded + waiting + unavailable > 0) return { ...facts, state: "partial" };
-  return { ...facts, state: "complete", until: completeUntil(source) };
+  const missing = { ...facts.missing, waiting: scope === scopeOf() ? waitingAfter(source) : 0 };
+  return { ...facts, missing, state: "complete", until: completeUntil(source) };
+}
+
+/** The files that a later, partial backup lacks. By these, release 0.8.0's `remote backup --wait` sees that it is not done. */
+function waitingAfter({ backup, remote }: Source): number {
+  const newest = remote.record.backups.findLast(isFinished) ?? backup;
+  return isPartial(newest) ? (newest.summary?.missingFiles ?? 0) : 0;
 }
 
 /** An unchanged catalog is not backed up again, so the newest backup reaches up to when the leader last found that. */

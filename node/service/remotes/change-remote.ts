@@ -21,6 +21,7 @@ import type { ServiceOptions } from "../options.ts";
 import { type MembershipContext, proposeOnce } from "../request/propose-once.ts";
 import { refuseOverlap } from "./add-remote.ts";
 import { findRemote, summaryOf } from "./find-remote.ts";
+import { requireHistoryLevel } from "./history.ts";
 import { changeOnce, requireUnchanged } from "./operator-request.ts";
 import { inStep, tryStore, withDeadline } from "./try-store.ts";
 import type { RemoteChange, RemoteOperations } from "./types.ts";
@@ -38,14 +39,15 @@ export async function changeRemote(
   context: MembershipContext,
 ): ReturnType<RemoteOperations["set"]> {
   const { replication, remotes, logger } = options;
-  const { settings, ...others } = change;
+  const { settings, historyMs, ...others } = change;
   const { credentials, rotateKey, takeOver } = others;
   const fingerprint = ["set-remote", name, { ...change, credentials: credentials !== undefined }];
   const earlier = await changeOnce(replication, context, fingerprint, async () => {
     const before = findRemote(replication.catalog, name);
+    if (historyMs !== undefined) requireHistoryLevel(options);
     const needsTrial = Object.values(others).some((value) => value !== undefined);
     const tried = needsTrial ? await tryChange(options, before, change) : {};
-    return { type: "set-remote", remoteId: before.id, settings, ...tried };
+    return { type: "set-remote", remoteId: before.id, settings, historyMs, ...tried };
   });
   const record = findRemote(replication.catalog, name);
   const summary = summaryOf(replication.catalog, record);

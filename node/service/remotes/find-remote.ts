@@ -4,6 +4,7 @@ import { DepositoError } from "../../base/errors.ts";
 import type { RemoteRecord } from "../../catalog/model/remote-types.ts";
 import type { CatalogView } from "../../catalog/model/types.ts";
 import { readRemoteByName, readRemotes, readRemoteTotals } from "../../catalog/remotes/read-remotes.ts";
+import { describeHistory } from "../cluster/remote-status.ts";
 import type { RemoteSummary } from "./types.ts";
 
 /** @throws {DepositoError} `remote-unknown`, which lists the names */
@@ -22,6 +23,7 @@ export function summaryOf(catalog: CatalogView, record: RemoteRecord): RemoteSum
     record,
     stored: { files: totals.presentFiles + totals.leavingFiles, bytes: totals.presentBytes + totals.leavingBytes },
     pending: { files: totals.missingFiles, bytes: totals.missingBytes },
+    history: describeHistory(record, totals),
     leavesObjects:
       (record.isForeign ?? record.isReadOnly ?? record.unknown) !== undefined ||
       readRemotes(catalog).some(({ unknown }) => (unknown?.backups ?? 0) > 0),

@@ -39,6 +39,8 @@ export function remoteOperations(options: ServiceOptions & BackupOptions): Remot
       const { inStep } = await import("./try-store.ts");
       return await inStep("prune", () => pruneRemote(options, remote, request));
     },
+    backups: async (name, retention) => (await import("./history.ts")).listBackups(options, name, retention),
+    forget: async (name, request) => (await import("./history.ts")).forgetBackups(options, name, request),
     async backUp(name, signal) {
       await replication.barrier();
       const remote = findRemote(replication.catalog, name);
@@ -47,7 +49,7 @@ export function remoteOperations(options: ServiceOptions & BackupOptions): Remot
       const { backUp } = await import("../../maintenance/remote-backup/back-up.ts");
       const { inStep } = await import("./try-store.ts");
       const { backup, sentBytes } = await inStep("back up", () => backUp(options, remote.id, signal));
-      return { name: remote.name, at: backup.at, sizeBytes: sentBytes };
+      return { ...backup, name: remote.name, sizeBytes: sentBytes };
     },
   };
 }

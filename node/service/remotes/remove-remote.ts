@@ -6,7 +6,8 @@ import { uuidText } from "../../catalog/codec/uuid-bytes.ts";
 import { decodeFolder } from "../../catalog/folders/folder.ts";
 import type { RemoteRecord } from "../../catalog/model/remote-types.ts";
 import { storingMembers } from "../../catalog/placement/members.ts";
-import { readRemote, readRemoteByName, readRemoteTotals } from "../../catalog/remotes/read-remotes.ts";
+import { isFinished } from "../../catalog/remotes/backups.ts";
+import { readRemote, readRemoteByName, readRemotes, readRemoteTotals } from "../../catalog/remotes/read-remotes.ts";
 import { prefixRange, table } from "../../catalog/tables/key-space.ts";
 import { textAfterClient } from "../../catalog/tables/keys.ts";
 import type { Row } from "../../catalog/tables/read-rows.ts";
@@ -94,6 +95,11 @@ async function describeRemoval(options: ServiceOptions, record: RemoteRecord): P
     neededBytes: nodes.length === 1 || record.isBackup ? totals.onlyBytes : totals.presentBytes + assignedBytes,
     freeBytes,
     leavesObjects,
+    backups: record.backups.filter(isFinished).length,
+    // A remote's id is the index of the entry that added it.
+    dependentRemotes: readRemotes(replication.catalog)
+      .filter(({ id, backups }) => id !== record.id && backups.some(({ index }) => index > record.id))
+      .map(({ name }) => name),
     ruleCount: totals.rules,
     rules: await findRules(options, record, Math.min(totals.rules, maxListedRules)),
   };

@@ -2,9 +2,11 @@
 
 import type { ClientId } from "../../base/ids.ts";
 import type { RemoteId, RemoteRecord, RemoteSettings } from "../../catalog/model/remote-types.ts";
+import type { FinishedBackup } from "../../catalog/remotes/backups.ts";
 import type { FilesAtStake } from "../../maintenance/health/risk-counter.ts";
 import type { PrunedPage, PruneRequest } from "../../maintenance/remote/prune.ts";
 import type { Deletion, RemoteCredentials } from "../../remote/types.ts";
+import type { History } from "../cluster/remote-status.ts";
 import type { MembershipContext } from "../request/propose-once.ts";
 
 export type RemoteName = Pick<RemoteRecord, "id" | "name" | "state">;
@@ -21,6 +23,7 @@ export interface NewRemote extends RemotePlace, ConnectionChange {
   readonly name: string;
   readonly isBackup?: true | undefined;
   readonly credentials: RemoteCredentials;
+  readonly historyMs?: number;
   readonly settings?: SettingsChange;
 }
 
@@ -31,6 +34,7 @@ export interface RemoteChange extends ConnectionChange {
   readonly takeOver?: true | undefined;
   /** Accepts an address that lacks some objects. */
   readonly acceptLoss?: true | undefined;
+  readonly historyMs?: number;
   readonly settings?: SettingsChange;
 }
 
@@ -39,6 +43,7 @@ export interface RemoteSummary {
   /** Files and versions that have a replica there, and those that wait for their upload. */
   readonly stored: FilesAtStake;
   readonly pending: FilesAtStake;
+  readonly history: History | undefined;
   /** Whether a removal leaves objects there: another cluster owns them, they are unknown, or an unknown backup may need them. */
   readonly leavesObjects: boolean;
 }
@@ -65,9 +70,36 @@ export interface Removal {
   readonly neededBytes: number;
   readonly freeBytes: number;
   readonly leavesObjects?: boolean;
+  /** The backups there, and the other remotes whose backups may need its files. */
+  readonly backups?: number;
+  readonly dependentRemotes?: string[];
   readonly ruleCount: number;
   /** The first of the folders whose rule names the remote. */
   readonly rules: readonly { readonly clientId: ClientId; readonly folder: string }[];
+}
+
+/** Settings to preview. The remote's own take the place of those that are undefined. */
+export interface Retention {
+  readonly historyMs: number | undefined;
+  readonly keepBackups: number | undefined;
+}
+
+export interface BackupList {
+  readonly name: string;
+  /** From oldest to newest. */
+  readonly backups: readonly FinishedBackup[];
+  /** The backup that a restore takes. */
+  readonly defaultId: string | undefined;
+  /** The backups that the previewed settings would remove. */
+  readonly expiring?: readonly FinishedBackup[];
+}
+
+/** Has either `ids` or `beforeMs`. */
+export interface ForgetRequest {
+  readonly ids: readonly string[] | undefined;
+  readonly beforeMs: number | undefined;
+  readonly isDryRun: boolean;
+  readonly signal: AbortSignal;
 }
 
 export interface VerifiedPage extends FilesAtStake {
@@ -104,10 +136,11 @@ export interface RemoteOperations {
   verify(name: string, after: string | undefined, signal: AbortSignal): Promise<VerifiedPage>;
   /** Deletes a page of what the catalog does not know. */
   prune(name: string, request: PruneRequest): Promise<PrunedPage>;
-  backUp(
-    name: string,
-    signal: AbortSignal,
-  ): Promise<{ readonly name: string; readonly at: number; readonly sizeBytes: number }>;
+  backups(name: string, retention: Retention): Promise<BackupList>;
+  /** Returns the backups that it has removed. @throws `precondition-failed` */
+  forget(name: string, request: ForgetRequest): Promise<BackupList>;
+  /** `sizeBytes` is what this backup has added to the remote. */
+  backUp(name: string, signal: AbortSignal): Promise<FinishedBackup & { readonly name: string }>;
 }
 
 /** What a restore from a remote would bring back. `client/remote-status-wire.ts` describes the fields. */

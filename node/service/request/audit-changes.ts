@@ -46,6 +46,7 @@ export const auditChangeNames = [
   "set-remote",
   "rotate-remote-key",
   "prune-remote",
+  "forget-backups",
   "drain-remote",
   "give-up-remote",
   "add-node",

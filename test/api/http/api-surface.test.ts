@@ -121,6 +121,8 @@ const contract: readonly (readonly [string, string, Route["auth"]])[] = [
   ["delete", "/v1/cluster/remotes/{remote}/drain", "operator"],
   ["post", "/v1/cluster/remotes/{remote}/verify", "operator"],
   ["post", "/v1/cluster/remotes/{remote}/prune", "operator"],
+  ["get", "/v1/cluster/remotes/{remote}/backups", "operator"],
+  ["post", "/v1/cluster/remotes/{remote}/forget", "operator"],
   ["post", "/v1/cluster/remotes/{remote}/backups", "operator"],
   ["get", "/v1/cluster/webhooks", "operator"],
   ["put", "/v1/cluster/webhooks/{webhook}", "operator"],

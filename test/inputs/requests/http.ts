@@ -224,6 +224,7 @@ const remoteFields = {
   scrubBytesPerDay: optional(1000),
   backupEverySeconds: optional(900),
   keepBackups: optional(3),
+  historySeconds: optional(86_400),
 };
 const remoteParams = () => ({ params: { remote: "offsite" } });
 const noAddress = { ...operator, refusal: "'address'" };
@@ -249,6 +250,12 @@ const remotes = [
   route("DELETE /v1/cluster/remotes/{remote}/drain", remoteParams, noRemote),
   route("POST /v1/cluster/remotes/{remote}/verify", remoteParams, noRemote),
   route("POST /v1/cluster/remotes/{remote}/prune", remoteParams, noRemote),
+  route("GET /v1/cluster/remotes/{remote}/backups", remoteParams, noRemote),
+  route(
+    "POST /v1/cluster/remotes/{remote}/forget",
+    () => withJson({ ids: ["one"], before: optional("2026-01-01T00:00:00Z") }, remoteParams()),
+    noRemote,
+  ),
   route("POST /v1/cluster/remotes/{remote}/backups", remoteParams, noRemote),
 ];
 

@@ -1,8 +1,35 @@
-/** The `backup` field of the cluster's status and of a bucket. */
+/** The `backup` field of the cluster's status and of a bucket, and a remote's list of backups. */
 
 import type { BackupStatusJson } from "../../../../client/remote-status-wire.ts";
-import type { BackupStatus } from "../../../service/remotes/types.ts";
+import type { BackupListJson, ListedBackup } from "../../../../client/remotes-wire.ts";
+import type { BackupList, BackupStatus } from "../../../service/remotes/types.ts";
 import { isoTime } from "../../iso-time.ts";
+
+export function backupKind({ summary }: BackupList["backups"][number]): ListedBackup["kind"] {
+  if (summary === undefined) return "legacy";
+  return summary.isPoint ? "point" : "partial";
+}
+
+export function backupListJson({ name, backups, defaultId, expiring = [] }: BackupList): BackupListJson {
+  const listed = backups.map((backup): ListedBackup => {
+    const { id, at, index, summary, hasDamage = false } = backup;
+    return {
+      id,
+      at: isoTime(at),
+      index,
+      kind: backupKind(backup),
+      ...(summary && {
+        files: summary.files,
+        missingFiles: summary.missingFiles,
+        encryptionKeys: [...summary.keyNames],
+      }),
+      hasDamage,
+      isDefault: id === defaultId,
+      ...(expiring.includes(backup) && { wouldExpire: true }),
+    };
+  });
+  return { name, backups: listed };
+}
 
 export function backupField(status: BackupStatus | undefined): { readonly backup?: BackupStatusJson } {
   if (status === undefined) return {};

@@ -172,7 +172,10 @@ test("remote: verify exits with 7 if a backup is gone", async () => {
   const { objects } = api.cluster.remote;
   for (const key of objects.keys()) if (key.startsWith("backups/")) objects.delete(key);
   const { code, stdout } = await operate("verify offsite");
-  assert.deepEqual([code, stdout.endsWith("offsite: checked 1 backup; 1 damaged\n")], [7, true]);
+  assert.deepEqual(
+    [code, stdout.endsWith("offsite: checked 1 backup; 1 of their objects damaged or missing\n")],
+    [7, true],
+  );
 });
 
 test("remote: a take-over names the unknown backups, and prune deletes them only with --force", async () => {

@@ -10,6 +10,8 @@ import {
 import {
   addedRemote,
   addRemoteRequest,
+  backupList,
+  backupSelection,
   changedRemote,
   type PruningPage,
   type RemoteBackup,
@@ -35,6 +37,7 @@ import type { ApiOptions } from "../../../options.ts";
 import { sendJson } from "../../../response.ts";
 import { sendJsonWithKeepAlive } from "../../../transfer/slow-response.ts";
 import { clientRoute, operatorRoute } from "../../declare-route.ts";
+import { backupKind, backupListJson } from "../../json/backup-json.ts";
 import { jsonResponse } from "../../openapi/common-schemas.ts";
 import { pathSegment } from "../../path-parameters.ts";
 import type { Route } from "../../route.ts";
@@ -55,6 +58,15 @@ const verifyQuery = z.strictObject({
   after: z.string().max(200).optional().meta({ description: "`next` of the previous response" }),
 });
 const pruneQuery = z.strictObject({ ...editQuery.shape, ...verifyQuery.shape });
+const previewed = z
+  .string()
+  .regex(/^\d{1,9}$/, "must be a whole number")
+  .transform(Number)
+  .optional()
+  .meta({
+    description: "Marks the backups that this value of the setting would delete. It changes nothing",
+  });
+const backupsQuery = z.object({ historySeconds: previewed, keepBackups: previewed });
 /** A failure keeps its status and detail for this long. Clients drop a connection after 30 idle seconds. */
 const maxSilenceMs = 20_000;
 
@@ -82,6 +94,7 @@ export function remoteRoutes({ service, config }: ApiOptions): readonly Route[] 
           credentials,
           settings: settingsOf(body),
           ...(body.backup && { isBackup: body.backup }),
+          ...historyOf(body),
         };
         const { recoveryKey, keepsVersions, ...remote } = await service.remotes.add(
           request,
@@ -94,7 +107,14 @@ export function remoteRoutes({ service, config }: ApiOptions): readonly Route[] 
       .describe(
         "Change a remote's credentials, address, settings or key. New credentials and addresses are tried first",
       )
-      .problems("remote-unknown", "remote-unusable", "limit-reached", "precondition-failed", "invalid-header")
+      .problems(
+        "remote-unknown",
+        "remote-unusable",
+        "limit-reached",
+        "node-mismatch",
+        "precondition-failed",
+        "invalid-header",
+      )
       .headers(headers)
       .body(remoteEdit, config.limits)
       .parameter(remoteParameter)
@@ -111,6 +131,7 @@ export function remoteRoutes({ service, config }: ApiOptions): readonly Route[] 
           takeOver,
           acceptLoss,
           settings: settingsOf(body),
+          ...historyOf(body),
         };
         const remote = await service.remotes.set(remoteName, change, membershipContextOf(exchange));
         audit(exchange, rotateKey ? "rotate-remote-key" : "set-remote", remote.record.name);
@@ -179,17 +200,56 @@ export function remoteRoutes({ service, config }: ApiOptions): readonly Route[] 
           });
         },
       ),
+    operatorRoute("listRemoteBackups", "get", `${onePath}/backups`)
+      .describe("List a remote's recovery points and other backups")
+      .problems("remote-unknown")
+      .query(backupsQuery)
+      .parameter(remoteParameter)
+      .json(200, "The finished backups", backupList, async ({ query, remoteName }) => {
+        const retention = { historyMs: historyOf(query).historyMs, keepBackups: query.keepBackups };
+        return backupListJson(await service.remotes.backups(remoteName, retention));
+      }),
+    operatorRoute("forgetRemoteBackups", "post", `${onePath}/forget`)
+      .describe("Delete backups for good, except the newest. The files that only they need follow after about an hour")
+      .problems("remote-unknown", "remote-unusable", "precondition-failed")
+      .query(z.strictObject(editQuery.shape))
+      .body(backupSelection, config.limits)
+      .parameter(remoteParameter)
+      .respond(
+        { 200: jsonResponse("What this request deleted or, with `dryRun`, would delete", backupList) },
+        async ({ exchange, query: { dryRun: isDryRun }, body: { ids, before }, remoteName }) => {
+          if ((ids === undefined) === (before === undefined))
+            throw new DepositoError("invalid-body", "give either 'ids' or 'before'");
+          const beforeMs = before === undefined ? undefined : Date.parse(before);
+          await sendSlowly(exchange, async (signal) => {
+            const removed = await service.remotes.forget(remoteName, { ids, beforeMs, isDryRun, signal });
+            if (!isDryRun && removed.backups.length > 0) audit(exchange, "forget-backups", removed.name);
+            return backupListJson(removed);
+          });
+        },
+      ),
     operatorRoute("backUpToRemote", "post", `${onePath}/backups`)
-      .describe("Write an encrypted backup of the metadata to a remote")
+      .describe(
+        "Write an encrypted backup of the metadata to a remote. If it is partial, a recovery point follows by itself",
+      )
       .problems("remote-unknown", "remote-unusable", "precondition-failed", "node-busy")
       .parameter(remoteParameter)
       .respond(
         { 200: jsonResponse("The backup was written and read back", remoteBackup) },
         ({ exchange, remoteName }) =>
           sendSlowly(exchange, async (signal): Promise<RemoteBackup> => {
-            const { name, at, sizeBytes } = await service.remotes.backUp(remoteName, signal);
+            const made = await service.remotes.backUp(remoteName, signal);
+            const { name, id, index, at, sizeBytes } = made;
             const encryptionKey = service.clusterKeys.all().length > 0 ? service.clusterKeys.name : undefined;
-            return { name, at: new Date(at).toISOString(), bytes: sizeBytes, encryptionKey };
+            return {
+              name,
+              at: new Date(at).toISOString(),
+              bytes: sizeBytes,
+              id,
+              index,
+              kind: backupKind(made),
+              encryptionKey,
+            };
           }),
       ),
   ];
@@ -239,7 +299,11 @@ function settingsOf(body: RemoteEdit): SettingsChange {
   return Object.fromEntries(Object.entries(settings).filter(([, value]) => value !== undefined));
 }
 
-function remoteJson({ record, stored, pending, leavesObjects }: RemoteSummary): RemoteJson {
+function historyOf({ historySeconds }: RemoteEdit): { readonly historyMs?: number } {
+  return historySeconds === undefined ? {} : { historyMs: 1000 * historySeconds };
+}
+
+function remoteJson({ record, stored, pending, history, leavesObjects }: RemoteSummary): RemoteJson {
   const { name, region, addressing, state, keyCheck } = record;
   const { backupEveryMs, ...settings } = record.settings;
   const address = formatRemoteAddress(record);
@@ -255,8 +319,10 @@ function remoteJson({ record, stored, pending, leavesObjects }: RemoteSummary): 
     keyCheck,
     ...settings,
     backupEverySeconds: backupEveryMs / 1000,
+    historySeconds: record.historyMs && record.historyMs / 1000,
     stored,
     pending,
+    history: history && { ...history, since: new Date(history.since).toISOString() },
     ...(leavesObjects && { leavesObjects }),
     ...(record.contestedAt !== undefined && { contested: true }),
   };

@@ -125,7 +125,7 @@ function clusterStatusJson(
 
 /** A client gets rounded sizes, and no error message, which may contain the remote's address. */
 function remoteJson(remote: RemoteStatus, isOperator: boolean): RemoteStatusJson {
-  const { record, condition, stored, backlog, damagedFiles, lastBackup, lastError } = remote;
+  const { record, condition, stored, backlog, damagedFiles, lastBackup, lastError, history } = remote;
   const sizeOf = (bytes: number) => (isOperator ? bytes : approximateBytes(bytes));
   return {
     name: record.name,
@@ -138,6 +138,8 @@ function remoteJson(remote: RemoteStatus, isOperator: boolean): RemoteStatusJson
     damaged: damagedFiles,
     lastBackupAt: lastBackup === undefined ? null : isoTime(lastBackup.at),
     ...(remote.isBackupOverdue && { backupOverdue: true }),
+    ...(remote.isPointStalled && { pointStalled: true }),
+    ...(history && { history: { since: isoTime(history.since), bytes: sizeOf(history.bytes) } }),
     ...(isOperator && record.contestedAt !== undefined && { contested: true }),
     ...(isOperator && record.unknown && { unknown: record.unknown }),
     lastError:

@@ -1,0 +1,120 @@
+/** `deposito remote points` and `forget`, and the question before `remote set` shortens a history. */
+
+import type { Command } from "commander";
+import { timeWithSeconds } from "../../../client/display/format.ts";
+import type { ListedBackup, RemoteEdit } from "../../../client/index.ts";
+import { clusterCommand } from "../../cluster-command.ts";
+import { CommandError } from "../../errors/command-error.ts";
+import { parseTime } from "../../options/time.ts";
+import { canPrompt, confirm } from "../../output/confirm.ts";
+import type { CommonOptions, Session } from "../../session.ts";
+
+interface ForgetOptions extends CommonOptions {
+  readonly before?: Date;
+  readonly dryRun?: boolean;
+  readonly force?: boolean;
+}
+
+export function addRemotePoints(remote: Command): void {
+  clusterCommand(
+    remote
+      .command("points <name>")
+      .summary("list the recovery points on a remote")
+      .description(
+        "Lists the remote's backups, oldest first. deposito restore chooses one with --as-of TIME or --backup ID.",
+      ),
+  ).run(list);
+  const command = remote
+    .command("forget <name> [ids...]")
+    .summary("delete recovery points")
+    .description(
+      "Deletes backups, and about an hour later the files that only they need. The newest backup always stays. The " +
+        "newest recovery point goes only by its id, and only if a partial backup follows it.",
+    )
+    .option("--before <time>", "all before a time such as 2026-12-20T18:00, or an age such as 7d", parseTime)
+    .option("--dry-run", "only list what would be deleted")
+    .option("-f, --force", "skip the confirmation");
+  clusterCommand(command, { "--before": "always", "--dry-run": { conflicts: ["--force"] }, "--force": "always" }).run(
+    forget,
+  );
+}
+
+async function list(session: Session, name: string): Promise<void> {
+  const { output, signal } = session;
+  const { points: texts } = output.texts.remotes;
+  const backups = await session.operator().remotes.backups(name, { signal });
+  if (backups.length === 0) return output.note(texts.none(name));
+  const rows = backups.map(({ id, at, kind, files, missingFiles, isDefault, hasDamage, encryptionKeys = [] }) => {
+    const notes = [
+      isDefault && texts.isDefault,
+      hasDamage && texts.hasDamage,
+      encryptionKeys.length > 0 && texts.needsKey(encryptionKeys),
+    ];
+    return [
+      id,
+      timeWithSeconds(at),
+      texts.kinds[kind],
+      files ?? "-",
+      missingFiles ?? "-",
+      notes.filter(Boolean).join("; "),
+    ];
+  });
+  if (output.isJson) for (const backup of backups) output.result(backup, "");
+  else output.result(backups, await output.table(texts.columns, rows));
+}
+
+async function forget(session: Session, name: string, ids: string[], options: ForgetOptions): Promise<void> {
+  const { output, signal } = session;
+  const { points: texts } = output.texts.remotes;
+  const { remotes } = session.operator();
+  const { before, dryRun = false, force } = options;
+  if ((ids.length === 0) === (before === undefined))
+    throw new CommandError("usage", texts.idsOrTime, texts.listHint(name));
+  let backups = await remotes.forget(name, before ? { before: before.toISOString() } : { ids }, {
+    dryRun: true,
+    signal,
+  });
+  if (!dryRun && backups.length > 0) {
+    if (!force && !(await confirmDeletion(session, backups))) return;
+    backups = await remotes.forget(name, { ids: backups.map(({ id }) => id) }, { signal });
+  }
+  output.result({ name, dryRun, backups }, describe(session, dryRun ? texts.wouldDelete : texts.deleted, backups));
+  if (before !== undefined) output.note(texts.newestStay);
+  if (!dryRun && backups.length > 0) output.note(texts.spaceReturns);
+}
+
+/** The backups that `edit` deletes by shortening the history. */
+export async function backupsCutOff(
+  session: Session,
+  name: string,
+  { historySeconds, keepBackups }: RemoteEdit,
+): Promise<readonly ListedBackup[]> {
+  if (historySeconds === undefined) return [];
+  const { signal } = session;
+  const { remotes } = session.operator();
+  const remote = (await remotes.list({ signal })).find((each) => each.name.toLowerCase() === name.toLowerCase());
+  if (historySeconds >= (remote?.historySeconds ?? 0)) return [];
+  return (await remotes.backups(name, { historySeconds, keepBackups, signal })).filter((each) => each.wouldExpire);
+}
+
+export function noteCutOff(session: Session, backups: readonly ListedBackup[]): void {
+  const { points: texts } = session.output.texts.remotes;
+  for (const line of [...describe(session, texts.willDelete, backups), texts.spaceReturns]) session.output.note(line);
+}
+
+/** @throws {CommandError} `usage`, with the list, if nobody can be asked */
+export async function confirmDeletion(session: Session, backups: readonly ListedBackup[]): Promise<boolean> {
+  const { remotes: texts } = session.output.texts;
+  const lines = [...describe(session, texts.points.wouldDelete, backups), texts.points.risk];
+  if (!canPrompt(session)) throw new CommandError("usage", lines, texts.pruneNeedsForce);
+  return await confirm(session, [...lines, texts.confirmPrune].join("\n"));
+}
+
+function describe({ output }: Session, heading: (count: number) => string, backups: readonly ListedBackup[]): string[] {
+  const { points: texts } = output.texts.remotes;
+  return [
+    heading(backups.length),
+    ...backups.map(({ id, at, kind }) => `  ${id}  ${timeWithSeconds(at)}  ${texts.kinds[kind]}`),
+    ...(backups.some(({ isDefault }) => isDefault) ? [texts.losesDefault] : []),
+  ];
+}

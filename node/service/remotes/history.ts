@@ -1,0 +1,87 @@
+/** Lists a remote's backups, and removes those that an operator names. */
+
+import { DepositoError } from "../../base/errors.ts";
+import { hasFeature } from "../../catalog/model/level.ts";
+import type { RemoteRecord } from "../../catalog/model/remote-types.ts";
+import { defaultBackup, type FinishedBackup, isFinished, isPartial } from "../../catalog/remotes/backups.ts";
+import { readLevel } from "../../catalog/tables/read-rows.ts";
+import { requireUnshared } from "../../maintenance/remote/ownership.ts";
+import { expireBackups } from "../../maintenance/remote-backup/expire.ts";
+import { keptBackups } from "../../maintenance/remote-backup/retention.ts";
+import type { ServiceOptions } from "../options.ts";
+import { findRemote } from "./find-remote.ts";
+import { inStep } from "./try-store.ts";
+import type { BackupList, ForgetRequest, Retention } from "./types.ts";
+
+export function requireHistoryLevel({ replication }: ServiceOptions): void {
+  if (!hasFeature(readLevel(replication.catalog), "recoveryPoints"))
+    throw new DepositoError(
+      "node-mismatch",
+      "a history needs cluster level 9: upgrade every node, and then run deposito node raise-level",
+    );
+}
+
+export async function listBackups(
+  { replication, clock }: ServiceOptions,
+  name: string,
+  retention: Retention,
+): Promise<BackupList> {
+  await replication.barrier();
+  const record = findRemote(replication.catalog, name);
+  const { historyMs = record.historyMs, keepBackups = record.settings.keepBackups } = retention;
+  const nowMs = clock.wallMs();
+  const staying = new Set(keptBackups({ ...record, historyMs, settings: { ...record.settings, keepBackups } }, nowMs));
+  const expiring = keptBackups(record, nowMs).filter((backup) => !staying.has(backup));
+  return { ...listOf(record, record.backups.filter(isFinished)), expiring };
+}
+
+export async function forgetBackups(
+  options: ServiceOptions,
+  name: string,
+  request: ForgetRequest,
+): Promise<BackupList> {
+  const { replication, logger } = options;
+  await replication.barrier();
+  const record = findRemote(replication.catalog, name);
+  const planned = select(record, request);
+  if (request.isDryRun || planned.length === 0) return listOf(record, planned);
+  // Opening the remote can reveal a copy, and damage can make another backup the newest.
+  const selectAgain = (current: RemoteRecord) => {
+    requireUnshared(options, record.id);
+    return select(current, request);
+  };
+  const removed = await inStep("delete the backups", () =>
+    expireBackups(options, record.id, selectAgain, request.signal),
+  );
+  logger.info({ remote: record.name, backups: removed.map(({ id }) => id) }, "an operator has removed backups");
+  return listOf(record, removed.filter(isFinished));
+}
+
+function listOf(record: RemoteRecord, backups: readonly FinishedBackup[]): BackupList {
+  return { name: record.name, backups, defaultId: defaultBackup(record.backups.filter(isFinished))?.id };
+}
+
+function select(
+  { name, backups }: RemoteRecord,
+  { ids = [], beforeMs, isDryRun }: ForgetRequest,
+): readonly FinishedBackup[] {
+  const finished = backups.filter(isFinished);
+  const obstacleOf = (backup: FinishedBackup) => {
+    if (backup === finished.at(-1)) return `is the newest: first make another with deposito remote backup ${name}`;
+    // The leader would write its object again.
+    return backup.isAwaited && `is about to become a recovery point: first run deposito remote backup ${name} --wait`;
+  };
+  if (beforeMs !== undefined) {
+    const newestPoint = finished.findLast((backup) => !isPartial(backup));
+    return finished.filter((backup) => backup.at < beforeMs && backup !== newestPoint && !obstacleOf(backup));
+  }
+  for (const id of ids) {
+    const backup = finished.find((each) => each.id === id);
+    // In a real run, thinning or an earlier attempt may have removed it since the preview.
+    const obstacle = backup
+      ? obstacleOf(backup)
+      : isDryRun && `is not on ${name}: deposito remote points ${name} lists the ids`;
+    if (obstacle) throw new DepositoError("precondition-failed", `backup ${id} ${obstacle}`);
+  }
+  return finished.filter(({ id }) => ids.includes(id));
+}
