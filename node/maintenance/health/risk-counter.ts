@@ -24,7 +24,7 @@ import { machineLayoutOf } from "./machine-layout.ts";
 import { type Placement, PlacementCounts, type PlacementCountsOptions, type UploadCounts } from "./placement-counts.ts";
 import type { RemoteView } from "./remote-state.ts";
 
-/** Numbers of unhealthy files. The categories overlap. */
+/** Numbers of unhealthy files. The categories overlap. The parts of an unfinished upload are no files. */
 export interface FilesAtRisk {
   /** Files that are not safe. */
   readonly short: number;
@@ -99,7 +99,8 @@ export class RiskCounter {
       unreachable.size === 0 &&
       !machineLayoutOf(members).allowsColocation &&
       toRaise === 0;
-    const placements = doTotalsSuffice ? undefined : this.#placements.all;
+    // The totals count the parts of uploads among the short files.
+    const placements = doTotalsSuffice && totals.short === 0 ? undefined : this.#placements.all;
     if (placements !== undefined) return { ...countAtRisk(this.#judge(placements)), isExact: true };
     const { single, none } = totals;
     const short = Math.max(totals.short, toRaise);
@@ -129,6 +130,7 @@ export class RiskCounter {
     const keys = this.#options.keys();
     const byDomain = new Map<string, FilesAtStake>();
     for (const { files, bytes, ...placement } of placements) {
+      if (placement.kind === "upload") continue;
       const holders = presentHolders(placement);
       const readable = holders.filter((holder) => !unreachable.has(holder));
       const candidates =
@@ -159,7 +161,7 @@ export class RiskCounter {
   }
 
   /** The counts if `holders` were also unreachable. Waits for the initial count. @throws {DepositoError} `no-quorum` */
-  async assumingDown(holders: ReadonlySet<HolderId>): Promise<FilesAtRisk> {
+  async assumingDown(holders: ReadonlySet<HolderId>, { withUploads = false } = {}): Promise<FilesAtRisk> {
     this.#startCounting();
     await this.#job.stepEnded;
     const placements = this.#placements.all;
@@ -168,7 +170,7 @@ export class RiskCounter {
         "no-quorum",
         "cannot count the files while this node is stopping or its catalog is unavailable; retry the request",
       );
-    return countAtRisk(this.#judge(placements, holders));
+    return countAtRisk(this.#judge(placements, holders), withUploads);
   }
 
   /** Resolves once the initial count has finished, or after `firstCountTimeoutMs`. */
@@ -220,10 +222,11 @@ interface JudgedFiles extends Pick<Placement, "kind" | "files"> {
   readonly condition: FileCondition;
 }
 
-function countAtRisk(judged: readonly JudgedFiles[]): FilesAtRisk {
+function countAtRisk(judged: readonly JudgedFiles[], withUploads = false): FilesAtRisk {
   let total = noFilesAtRisk;
   for (const { kind, condition, files } of judged)
-    if (!isLeftover(kind, condition)) total = addRisk(total, riskByCondition[condition], files);
+    if ((withUploads || kind !== "upload") && !isLeftover(kind, condition))
+      total = addRisk(total, riskByCondition[condition], files);
   return total;
 }
 

@@ -113,7 +113,9 @@ async function keepsFiles(
   riskCounter: Pick<RiskCounter, "assumingDown">,
 ): Promise<boolean> {
   if (!failureCost.isExact) return false;
-  const [now, then] = await Promise.all([riskCounter.assumingDown(new Set()), riskCounter.assumingDown(stopped)]);
+  // A stop must not make an upload fail that is about to be completed.
+  const without = (nodes: ReadonlySet<NodeId>) => riskCounter.assumingDown(nodes, { withUploads: true });
+  const [now, then] = await Promise.all([without(new Set()), without(stopped)]);
   if (then.unreadable > now.unreadable) return false;
   if (now.unreadable > now.lost) for (const node of stopped) if (await mayServeFromSurplus(options, node)) return false;
   return true;

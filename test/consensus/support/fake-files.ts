@@ -12,7 +12,7 @@ import {
   writeSequence,
 } from "../../../node/base/ids.ts";
 import type { Copy } from "../../../node/catalog/commands/command-types.ts";
-import { parseFileName } from "../../../node/catalog/model/names.ts";
+import { type FileName, isHidden, parseFileName } from "../../../node/catalog/model/names.ts";
 import type { FileRecord, TaskRow } from "../../../node/catalog/model/types.ts";
 import { taskRange } from "../../../node/catalog/tables/keys.ts";
 import { readFile, taskOfRow } from "../../../node/catalog/tables/read-rows.ts";
@@ -66,7 +66,7 @@ export class FakeFiles {
     const outcome = await this.#coordinator.replicated.propose({
       type: "deposit",
       clientId: this.#clientId,
-      name: parseFileName(name),
+      name: isHidden(name) ? (name as FileName) : parseFileName(name),
       blobId,
       sizeBytes,
       sha256: "ab".repeat(32) as Sha256,

@@ -2,8 +2,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { unthrottled } from "../../../node/base/flow/background-throttle.ts";
 import { logIndex, type NodeId } from "../../../node/base/ids.ts";
+import { allPartsPrefix } from "../../../node/catalog/model/multipart-names.ts";
 import type { CatalogReader } from "../../../node/catalog/model/types.ts";
-import { RiskCounter } from "../../../node/maintenance/health/risk-counter.ts";
+import { noFilesAtRisk, RiskCounter } from "../../../node/maintenance/health/risk-counter.ts";
 import type { Counts } from "../../../node/storage/saved-counts.ts";
 import type { CatalogSnapshot } from "../../../node/storage/types.ts";
 import { FakeFiles } from "../../consensus/support/fake-files.ts";
@@ -195,4 +196,16 @@ test("Risk: a file is at stake where it has its only readable replica, or on eac
     n2: { files: 1, bytes: 100 },
     n3: { files: 1, bytes: 100 },
   });
+});
+
+test("Risk: the parts of an unfinished upload are no files at stake or at risk, but a stop can ask for them", async () => {
+  const { files, survey, note, counted } = await setUp();
+  await files.deposit(`${allPartsPrefix}1`, [n1], 1);
+  await files.deposit(`${allPartsPrefix}2`, [n1, n2], 3);
+  assert.deepEqual(await counted(), { ...noFilesAtRisk, isExact: true });
+  assert.equal(survey.filesAtStake(String)?.size, 0);
+  assert.deepEqual(await survey.assumingDown(new Set([n1])), noFilesAtRisk);
+  assert.equal((await survey.assumingDown(new Set([n1]), { withUploads: true })).unreadable, 1);
+  await note(n1, true);
+  assert.deepEqual(await counted(), { ...noFilesAtRisk, isExact: true });
 });
