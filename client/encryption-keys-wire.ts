@@ -4,6 +4,17 @@ import { z } from "zod";
 
 const operatorKey = z.object({ name: z.string(), fingerprint: z.string() }).meta({ id: "OperatorKey" });
 
+const earlierBackups = z.object({
+  remote: z.string(),
+  reason: z.enum(["earlier-key", "plain-files"]),
+  keys: z.array(operatorKey).meta({
+    description: "With `earlier-key`: any of them restores these backups. Empty for backups from before release 0.9",
+  }),
+  oldestAt: z.iso.datetime(),
+  newestAt: z.iso.datetime(),
+  hasLaterPoint: z.boolean().meta({ description: "If false, make a new backup before you forget these" }),
+});
+
 /** The response of the routes under `/v1/cluster/encryption-keys`. */
 export const encryptionKeys = z
   .object({
@@ -32,6 +43,14 @@ export const encryptionKeys = z
           }),
       }),
     ),
+    earlierBackups: z
+      .array(earlierBackups)
+      .optional()
+      .meta({
+        description:
+          "The backups on remotes that need an earlier key, or may hold files from before their encryption. " +
+          "A node's `erasure` does not cover them. Older servers omit it",
+      }),
   })
   .meta({ id: "EncryptionKeys" });
 export type EncryptionKeysJson = z.infer<typeof encryptionKeys>;

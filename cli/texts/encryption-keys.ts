@@ -10,6 +10,8 @@ export const englishEncryptionKeys = {
     "Unless an earlier run finished the rotation, the nodes were not started with the new key. " +
     "docker compose restart keeps the old variables: use docker compose up -d.",
   unneeded: (keys: string) => `The nodes no longer need ${keys}. Remove that key from DEPOSITO_OTHER_ENCRYPTION_KEY.`,
+  neededByBackups: (keys: string) =>
+    `Keep ${keys} for the backups named above. Store a copy before you take that key out of DEPOSITO_OTHER_ENCRYPTION_KEY.`,
   keepForBackups: "Keep a copy of each previous key as long as you keep earlier backups.",
   secretsLost:
     "The stored secrets need the lost key. S3 refuses the root key until a restart. Once a node has refused another access key, " +
@@ -33,6 +35,8 @@ export const portugueseEncryptionKeys: typeof englishEncryptionKeys = {
     "A menos que uma execução anterior tenha concluído a rotação, os nós não foram iniciados com a nova chave. " +
     "docker compose restart mantém as variáveis antigas: use docker compose up -d.",
   unneeded: (keys) => `Os nós não precisam mais de ${keys}. Remova essa chave de DEPOSITO_OTHER_ENCRYPTION_KEY.`,
+  neededByBackups: (keys) =>
+    `Guarde ${keys} para os backups citados acima. Faça uma cópia antes de tirar essa chave de DEPOSITO_OTHER_ENCRYPTION_KEY.`,
   keepForBackups: "Guarde uma cópia de cada chave anterior enquanto guardar backups anteriores.",
   secretsLost:
     "Os segredos armazenados exigem a chave perdida. O S3 recusa a chave raiz até um reinício. Depois que um nó recusar outra chave de acesso, " +

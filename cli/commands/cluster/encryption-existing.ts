@@ -1,6 +1,7 @@
 /** `deposito encryption existing`: counts the files that are still plain, and starts or stops encrypting them. */
 
 import { type Command, Option } from "commander";
+import { earlierBackupLines } from "../../../client/display/encryption-keys.ts";
 import { clusterCommand } from "../../cluster-command.ts";
 import { canPrompt, confirm } from "../../output/confirm.ts";
 import { plainFilesLines } from "../../output/plain-files.ts";
@@ -39,6 +40,10 @@ export function addExistingFiles(encryption: Command): void {
       lines.push(texts.failed(plain.failed));
       for (const { blob, reason } of plain.failures) lines.push(`  blob ${blob}: ${reason}`);
       if (stop === undefined) session.setExitReason("failed");
+    }
+    if (!output.isJson && !plain.encrypting) {
+      const state = await operator.encryptionKeys({ signal });
+      lines.push(...earlierBackupLines(state, "plain-files", output.texts.encryptionKeys));
     }
     output.result(plain, lines);
     if (stop) output.note(texts.backUpAfterStop);

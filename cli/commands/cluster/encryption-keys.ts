@@ -35,7 +35,7 @@ export function addEncryptionKeyCommands(encryption: Command): void {
     "finish a change of the key",
     "First restart the nodes one at a time, with the new key in DEPOSITO_ENCRYPTION_KEY and the previous one in " +
       "DEPOSITO_OTHER_ENCRYPTION_KEY. This command then checks that all have the new key, and makes the previous one " +
-      "invalid. No file is rewritten. Exits with an error if there was nothing to rotate.",
+      "invalid, except for earlier backups. No file is rewritten. Exits with an error if there was nothing to rotate.",
     rotate,
   );
   const command = encryption
@@ -67,9 +67,11 @@ async function rotate(session: Session): Promise<void> {
   const unneeded = state.nodes
     .flatMap(({ otherKey }) => otherKey ?? [])
     .filter((other) => needed.every(({ fingerprint }) => fingerprint !== other.fingerprint));
+  const opensBackups = state.earlierBackups?.some(({ reason }) => reason === "earlier-key") === true;
+  const advice = opensBackups ? texts.neededByBackups : texts.unneeded;
   await show(session, state, [
     texts.rotated(listed(openers(state.before)), listed(needed)),
-    ...(unneeded.length === 0 ? [] : [texts.unneeded(listed(unneeded))]),
+    ...(unneeded.length === 0 ? [] : [advice(listed(unneeded))]),
     texts.keepForBackups,
   ]);
 }

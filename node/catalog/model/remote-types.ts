@@ -83,6 +83,8 @@ export interface BackupSummary {
   readonly missingFiles: number;
   /** The names of the operator's encryption keys, any of which opens the restored cluster. */
   readonly keyNames: readonly string[];
+  /** In the same order. A new key may have the name of the one that it replaces. */
+  readonly keyFingerprints?: readonly string[] | undefined;
 }
 
 export const addressings = ["path", "virtual-host"] as const;

@@ -112,6 +112,7 @@ export const summaryField = rowOf<BackupSummary>({
   files: integer,
   missingFiles: integer,
   keyNames: repeated(remoteText),
+  keyFingerprints: optional(repeated(remoteText)),
 });
 
 type BackupExtras = Pick<RemoteBackup, "summary" | "isAwaited" | "hasDamage">;

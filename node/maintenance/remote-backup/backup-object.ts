@@ -45,7 +45,13 @@ const coverSchema = z.object({
     .readonly()
     .optional(),
   summary: z
-    .object({ isPoint: z.boolean(), files: z.int(), missingFiles: z.int(), keyNames: z.array(z.string()).readonly() })
+    .object({
+      isPoint: z.boolean(),
+      files: z.int(),
+      missingFiles: z.int(),
+      keyNames: z.array(z.string()).readonly(),
+      keyFingerprints: z.array(z.string()).readonly().optional(),
+    })
     .optional(),
   /** All remotes of the cluster. Older backups may refer to one that has been removed since. */
   remoteIds: z.array(z.int()).optional(),

@@ -71,11 +71,9 @@ export async function coverOf(
 }
 
 export function summarize(view: CatalogView, counts: ContentsCounter, isPoint: boolean): BackupSummary {
-  const keyNames =
-    readClusterKeys(view)
-      .keys.at(-1)
-      ?.wraps.map(({ name }) => name) ?? [];
-  return { isPoint, ...counts.totals(), keyNames };
+  const wraps = readClusterKeys(view).keys.at(-1)?.wraps ?? [];
+  const keyNames = wraps.map(({ name }) => name);
+  return { isPoint, ...counts.totals(), keyNames, keyFingerprints: wraps.map(({ fingerprint }) => fingerprint) };
 }
 
 /** Writes the chain's next run. A base is verified against the catalog's digest, and counted. */

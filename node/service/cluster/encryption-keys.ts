@@ -22,7 +22,8 @@ import type { Keyring } from "../../encryption/cluster-keys.ts";
 import { FileKey, keyBytes } from "../../encryption/file-key.ts";
 import { nodesWithout, opensKey, type ReportedKeys } from "../../encryption/key-needs.ts";
 import { labelText, type OperatorKey } from "../../encryption/operator-key.ts";
-import { type ErasureState, erasureStateOf } from "../encryption/erasure-state.ts";
+import { type EarlierBackups, earlierBackups } from "../encryption/earlier-backups.ts";
+import { type ErasureState, erasureStateOf, lastRewrite } from "../encryption/erasure-state.ts";
 import type { ServiceOptions } from "../options.ts";
 import { proposeOnce } from "../request/propose-once.ts";
 import { type KeyTroubleOptions, ownKeyNeed, reportedKeys } from "./key-trouble.ts";
@@ -42,6 +43,7 @@ export interface NodeKeys {
 export interface EncryptionKeysState {
   readonly keys: readonly WrappedKey[];
   readonly nodes: readonly (NodeKeys & { readonly erasure: ErasureState })[];
+  readonly earlierBackups: readonly EarlierBackups[];
 }
 
 export interface KeyChange extends EncryptionKeysState {
@@ -70,6 +72,7 @@ export function encryptionKeyOperations(options: Options): EncryptionKeyOperatio
   const state = () => ({
     keys: readClusterKeys(options.replication.catalog).keys,
     nodes: nodeKeys(options).map((node) => ({ ...node, erasure: erasureStateOf(options, node.id) })),
+    earlierBackups: earlierBackups(options.replication.catalog, lastRewrite(options)),
   });
   const change = async (decide: (row: ClusterKeysRow) => readonly WrappedKey[]) => {
     await options.replication.barrier();

@@ -41,11 +41,15 @@ export function erasureStateOf(
   const { catalog } = replication;
   if (readEncryptionRun(catalog)?.isRunning === true || isRotating(catalog)) return "waiting";
   if (dueErasures(catalog, undefined).length === 0) return "none";
-  const rewrites = replication.members().map(({ id }) => gossip.of(id)?.status.coverage?.rewrittenAt ?? 0);
-  const due = dueErasures(catalog, gossip.of(node)?.status.erased, Math.max(0, ...rewrites));
+  const due = dueErasures(catalog, gossip.of(node)?.status.erased, lastRewrite({ replication, gossip }));
   // A catalog that has not caught up may lack a later run or rotation.
   const isDone = replication.readiness().ready && due.length === 0;
   return isDone ? "done" : "pending";
+}
+
+/** The last log entry that replaced a plain blob, as far as any node has reported; otherwise 0. */
+export function lastRewrite({ replication, gossip }: Pick<ServiceOptions, "replication" | "gossip">): number {
+  return Math.max(0, ...replication.members().map(({ id }) => gossip.of(id)?.status.coverage?.rewrittenAt ?? 0));
 }
 
 function isRotating(view: CatalogView): boolean {

@@ -49,10 +49,16 @@ export function encryptionKeyRoutes({ service }: ApiOptions): readonly Route[] {
   ];
 }
 
-function stateJson({ keys, nodes }: EncryptionKeysState): EncryptionKeysJson {
+function stateJson({ keys, nodes, earlierBackups }: EncryptionKeysState): EncryptionKeysJson {
   return {
     keys: keysJson(keys),
     nodes: nodes.map(({ keys: [key = null, otherKey = null], ...node }) => ({ ...node, key, otherKey })),
+    earlierBackups: earlierBackups.map((backups) => ({
+      ...backups,
+      keys: [...backups.keys],
+      oldestAt: new Date(backups.oldestAt).toISOString(),
+      newestAt: new Date(backups.newestAt).toISOString(),
+    })),
   };
 }
 
