@@ -113,7 +113,7 @@ export type {
   RequestRecordJson,
 } from "./requests-wire.ts";
 export type { RightExceptions } from "./right-wire.ts";
-export type { FolderRulesJson, RulesEdit, RulesPlanJson, RulesSummary } from "./rules-wire.ts";
+export type { FolderRulesJson, OptOutJson, RulesEdit, RulesPlanJson, RulesSummary } from "./rules-wire.ts";
 export type { SessionJson, SessionRequest } from "./session-wire.ts";
 export type { StoreSettingsEdit, StoreSettingsJson } from "./store-settings-wire.ts";
 export type { PausedUpload, PutOptions } from "./upload/deposit.ts";

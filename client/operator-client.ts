@@ -24,6 +24,7 @@ import { registerClient } from "./operations/register-client.ts";
 import { Remotes } from "./operations/remotes.ts";
 import { Webhooks } from "./operations/webhooks.ts";
 import type { EncryptionJobJson, PlainFilesJson, PlainFilesPage } from "./plain-files-wire.ts";
+import { type OptOutJson } from "./rules-wire.ts";
 import type { StoreSettingsEdit, StoreSettingsJson } from "./store-settings-wire.ts";
 import type {
   AddNodeRequest,
@@ -237,12 +238,20 @@ export class OperatorClient extends ClusterView {
     return this.connection.requestJson({ method: "PATCH", path, json: edit, isChange: true, signal }, storeSettings);
   }
 
+  /** Confirms the rule that takes a client's folder out of the backup. The problem's step has both values. */
+  confirmOptOut(optOut: OptOutJson, options: Abortable = {}): Promise<OptOutJson> {
+    return this.connection.requestJson<OptOutJson>(
+      { method: "POST", path: "/v1/cluster/opt-outs/confirm", json: optOut, ...options },
+      { client: "string", folder: "string" },
+    );
+  }
+
   /** Shows the names and fingerprints of the cluster's encryption keys, and of each node's. */
   encryptionKeys(options: Abortable = {}): Promise<EncryptionKeysJson> {
     return this.#encryptionKeys("GET", "", options);
   }
 
-  /** Makes earlier encryption keys invalid, once all nodes have been restarted with the new one. */
+  /** Makes earlier encryption keys invalid, once all nodes have the new one. `earlierBackups` still need them. */
   rotateEncryptionKey(options: Abortable = {}): Promise<EncryptionKeyChangeJson> {
     return this.#encryptionKeys("POST", "/rotate", options);
   }

@@ -307,3 +307,12 @@ export const rulesSummary = z
   })
   .meta({ id: "RulesSummary" });
 export type RulesSummary = z.infer<typeof rulesSummary>;
+
+/** A folder whose remote rule takes it out of the backup. */
+export const optOut = z
+  .strictObject({
+    client: z.uuidv4().meta({ description: "The id of the client that has the folder" }),
+    folder: z.string().max(2048).meta({ description: "The rule's exact prefix; empty for all files" }),
+  })
+  .meta({ id: "OptOut" });
+export type OptOutJson = z.infer<typeof optOut>;

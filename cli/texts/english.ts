@@ -555,6 +555,7 @@ export const english = {
   users: englishUsers,
   groups: englishGroups,
   policies: englishPolicies,
+  optOutConfirmed: "The folder stays out of the backup, which keeps the locked files that it has.",
   encryptionKeys: englishEncryptionKeys,
   keys: englishKeys,
   joining: englishJoining,

@@ -553,6 +553,7 @@ export const portuguese: Texts = {
   users: portugueseUsers,
   groups: portugueseGroups,
   policies: portuguesePolicies,
+  optOutConfirmed: "A pasta fica fora do backup, que mantém os arquivos bloqueados que já tem.",
   encryptionKeys: portugueseEncryptionKeys,
   keys: portugueseKeys,
   joining: portugueseJoining,

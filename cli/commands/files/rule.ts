@@ -1,5 +1,5 @@
 /**
- * `deposito rule set|ls|remove`: manages a folder's own rules for replica counts, remotes, expiry, versions, unfinished
+ * `deposito rule set|ls|remove|confirm`: manages a folder's own rules for replica counts, remotes, expiry, versions, unfinished
  * uploads, encryption and locks. `set` and `remove` each build a `RulesEdit`, in which null removes a rule. `change`
  * previews the edit, asks for a confirmation and sends it.
  */
@@ -148,6 +148,19 @@ export function addRule(program: Command): void {
       .option(...force),
     { "--dry-run": "always", "--force": "always" },
   ).run(remove);
+  clusterCommand(
+    rule
+      .command("confirm")
+      .argument("<folder>", "the folder, exactly as deposito status gives it")
+      .summary("confirm that a folder stays out of the backup (operators)")
+      .description("Ends the warning about a remote rule that a user or a program has set. The rule stays as it is.")
+      .requiredOption("--client <id>", "the client that has the folder"),
+    { "--client": "always" },
+  ).run(async (session, folder: string, { client }: { readonly client: string }) => {
+    const { output, signal } = session;
+    const confirmed = await session.operator().confirmOptOut({ client, folder }, { signal });
+    output.result(confirmed, output.texts.optOutConfirmed);
+  });
 }
 
 async function set(session: Session, folder: string, options: SetOptions): Promise<void> {

@@ -5,6 +5,7 @@ import { alertTexts } from "./alerts.ts";
 import { fileTexts } from "./files.ts";
 import { reportedTexts } from "./node-reports.ts";
 import { nodeTexts } from "./nodes.ts";
+import { optOutTexts } from "./opt-outs.ts";
 import { policyTexts } from "./policies.ts";
 import { remoteTexts } from "./remotes.ts";
 import { restoreTexts } from "./restores.ts";
@@ -18,6 +19,7 @@ export const featureTexts: readonly FeatureTexts[] = [
   nodeTexts,
   fileTexts,
   remoteTexts,
+  optOutTexts,
   webhookTexts,
   reportedTexts,
   policyTexts,

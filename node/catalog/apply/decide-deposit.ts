@@ -19,7 +19,8 @@ import type { FileContext, FileRecord, Outcome } from "../model/types.ts";
 import { isRetrievable } from "../placement/holders.ts";
 import { hasReplica } from "../placement/remote-replica.ts";
 import { recountHolders, refuseByCount } from "../placement/replica-count.ts";
-import { followRemoteRule } from "../remotes/follow-rule.ts";
+import { followLock, followRemoteRule } from "../remotes/follow-rule.ts";
+import { exemptLocked } from "../remotes/opt-outs.ts";
 import { remoteByRule } from "../remotes/read-remotes.ts";
 import type { Draft } from "../tables/draft.ts";
 import { readFile, readVersionByBlob } from "../tables/read-rows.ts";
@@ -189,7 +190,8 @@ function keepBytes(draft: Draft, target: WriteTarget, deposit: Deposit, current:
   if (isWithBytes(deposit)) deleteUnusedCopies(draft, deposit, []);
   const updated = redeposited(draft, target, deposit, current);
   if (updated === current) return { type: "deposited", how: "unchanged", record: current };
-  const record = { ...updated, holders: recountHolders(current, updated.replicas, deposit.ranking, draft.cluster) };
+  const holders = recountHolders(current, updated.replicas, deposit.ranking, draft.cluster);
+  const record = followLock(draft, current, { ...updated, holders });
   draft.changeFile(current, record);
   return { type: "deposited", how: depositOutcomeOf(current, record), record };
 }
@@ -200,7 +202,8 @@ function replaceCopies(draft: Draft, target: WriteTarget, deposit: DepositWithBy
   const { remote: _, ...updated } = redeposited(draft, target, deposit, current);
   const holders = placeCopies(deposit, updated.replicas, draft.cluster.members);
   if ("type" in holders) return holders;
-  const record = followRemoteRule(draft, { ...updated, blob: blobInfoOf(deposit), holders }, target.rules);
+  const rules = exemptLocked(draft, { ...current, attributes: updated.attributes }, target.rules);
+  const record = followRemoteRule(draft, { ...updated, blob: blobInfoOf(deposit), holders }, rules);
   const wasLost = !isRetrievable(current, draft.cluster.members);
   draft.changeFile(current, record);
   deleteUnusedCopies(draft, deposit, holders);

@@ -26,7 +26,8 @@ import {
 import type { CatalogView, FileAttributes, FileContext, FileRecord, Outcome } from "../model/types.ts";
 import { hasReplica } from "../placement/remote-replica.ts";
 import { maxReplicaCount, recountHolders, refuseByCount } from "../placement/replica-count.ts";
-import { replicaByRule, withRemoteReplica } from "../remotes/follow-rule.ts";
+import { followLock, replicaByRule, withRemoteReplica } from "../remotes/follow-rule.ts";
+import { exemptLocked } from "../remotes/opt-outs.ts";
 import { remoteByRule } from "../remotes/read-remotes.ts";
 import type { Draft } from "../tables/draft.ts";
 import { readClient, readFile, readVersionByBlob } from "../tables/read-rows.ts";
@@ -73,7 +74,8 @@ export function decideEdit(draft: Draft, context: FileContext, edit: Edit): Outc
   if (newName !== name) return move(draft, writeTargetOf(draft, context, edit, newName), file, edit);
   if (edit.isByRule !== true) return editInPlace(draft, context.index, file, edit);
   // Since the proposer read the rule, the rule may have changed or the client may have set an explicit replica count.
-  const now = { nowMs: expiryTime(edit), maxReplicas: maxReplicaCount(members, remote) };
+  const maxReplicas = maxReplicaCount(members, remoteByRule(draft, exemptLocked(draft, file, rules)));
+  const now = { nowMs: expiryTime(edit), maxReplicas };
   const action = dueRuleAction(rulesOfClient(draft, client, name), file, now);
   const isDue = action?.type === "recount" && action.replicas === edit.replicas;
   return isDue ? editInPlace(draft, context.index, file, edit) : { type: "edited", record: file };
@@ -86,7 +88,8 @@ function editInPlace(draft: Draft, index: LogIndex, file: FileRecord, edit: Edit
   const changeInfo = { index, at: edit.at, level: draft.cluster.level, isNewVersion: edit.isNewVersion ?? false };
   const updated = withAclEpoch(draft, index, updateRecord(file, metadata, changeInfo), edit.attributes);
   if (updated === file) return { type: "edited", record: file };
-  const record = { ...updated, holders: recountHolders(file, updated.replicas, edit.ranking, draft.cluster) };
+  const holders = recountHolders(file, updated.replicas, edit.ranking, draft.cluster);
+  const record = followLock(draft, file, { ...updated, holders });
   draft.changeFile(file, record);
   return { type: "edited", record };
 }

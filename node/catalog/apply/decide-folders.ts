@@ -11,7 +11,7 @@ import { withHistorySince } from "../folders/history-completeness.ts";
 import { type KeptPeriod, readKeptPeriods } from "../folders/kept-periods.ts";
 import { guardPeriods, type PeriodRequest, requestOfChange, requestOfReplacement } from "../folders/periods.ts";
 import { exposes, withSubfolderEpoch } from "../folders/public-access.ts";
-import { foldersAround, foldersIn, readFolder, rulesIn, rulesOf } from "../folders/read-folders.ts";
+import { foldersAround, foldersIn, readFolder, readFolderRow, rulesIn, rulesOf } from "../folders/read-folders.ts";
 import { cancelBucketDeletion, putFolders, putKeptPeriods } from "../folders/write-folders.ts";
 import { hasFeature } from "../model/level.ts";
 import type { FileName } from "../model/names.ts";
@@ -28,6 +28,7 @@ import {
 } from "../model/stored-refusals.ts";
 import type { Outcome } from "../model/types.ts";
 import { refuseByCount } from "../placement/replica-count.ts";
+import { optOutAfter } from "../remotes/opt-outs.ts";
 import { readRemote, remoteByRule } from "../remotes/read-remotes.ts";
 import { areBucketsCounted } from "../tables/bucket-totals.ts";
 import type { Draft } from "../tables/draft.ts";
@@ -61,12 +62,23 @@ export function decideFolders(draft: Draft, index: LogIndex, command: FolderComm
   const rows = isDated ? withHistorySince(before, decision, command.at) : decision;
   if (kept !== undefined) putKeptPeriods(draft, clientId, kept);
   migrateBucket(draft, index, clientId, bucketOf(folder));
-  putFolders(draft, index, clientId, rows);
+  putFolders(draft, index, clientId, withOptOuts(draft, command, rows));
   if (command.type !== "delete-bucket") cancelBucketDeletion(draft, index, clientId, folder);
   // Earlier releases represented a bucket by an empty marker file, which is deleted with the bucket.
   const marker = command.type === "delete-bucket" && command.emptyAt !== undefined && markerFile(draft, command);
   if (marker) draft.changeFile(marker, undefined);
   return { type: "done" };
+}
+
+function withOptOuts(draft: Draft, command: FolderCommand, rows: readonly Folder[]): readonly Folder[] {
+  if (command.type !== "set-rules" && command.type !== "set-bucket-rules") return rows;
+  if (!hasFeature(draft.cluster.level, "optOuts")) return rows;
+  const { clientId, folder, at = 0, confirmsOptOut } = command;
+  const request = { at, confirmsOptOut, named: command.type === "set-rules" ? folder : undefined };
+  return rows.map((row) => ({
+    ...row,
+    optOut: optOutAfter(readFolderRow(draft, clientId, row.prefix), row.rules?.remote, request),
+  }));
 }
 
 export function decideForgetPeriods(draft: Draft, { clientId, periods }: CommandOf<"forget-periods">): Outcome {
@@ -134,7 +146,7 @@ function decisionOf(draft: Draft, index: LogIndex, command: FolderCommand): Deci
 /** What the command stores in its folder's row. */
 function changeOf(draft: Draft, command: CommandOf<"set-rules">): RowPatch {
   const { type: _, clientId, folder, provenBy: __, storesResponse: ___, ...fields } = command;
-  const { at: ____, acceptsEarlierExpiry: _____, ...change } = fields;
+  const { at: ____, acceptsEarlierExpiry: _____, confirmsOptOut: ______, ...change } = fields;
   const [before, bucket] = [folder, bucketOf(folder)].map((prefix) => readFolder(draft, clientId, prefix)?.rules);
   return storedChange(draft.cluster.level, before, change, bucket);
 }

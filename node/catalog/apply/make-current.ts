@@ -33,6 +33,7 @@ import type {
 import { countedReplica, mayHaveBytes } from "../placement/remote-replica.ts";
 import { cappedReplicaCount, defaultCountOf } from "../placement/replica-count.ts";
 import { followRemoteRule } from "../remotes/follow-rule.ts";
+import { exemptLocked } from "../remotes/opt-outs.ts";
 import { readBackupRemote } from "../remotes/read-remotes.ts";
 import type { Draft } from "../tables/draft.ts";
 import { readClient, readFile, readLevel, readNoncurrentNull } from "../tables/read-rows.ts";
@@ -198,7 +199,7 @@ export function makeCurrent(
     if (oldName !== name) record.movedFrom = { name: oldName, position };
   }
   if (rules.remote !== undefined || readBackupRemote(draft) !== undefined)
-    record = followRemoteRule(draft, record, rules);
+    record = followRemoteRule(draft, record, exemptLocked(draft, record, rules));
   if (current !== undefined) retireVersion(draft, target, current, asNoncurrent(target, current, "replaced"));
   draft.changeFile(isSameBlob(source, record) ? source : undefined, record);
   if (record.s3Version === undefined) displaceNullVersion(draft, target);

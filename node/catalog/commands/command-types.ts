@@ -167,6 +167,8 @@ export type Command =
       readonly at?: WallMs | undefined;
       /** Another rule may take over and delete files or uploads earlier (`folders/periods.ts`). */
       readonly acceptsEarlierExpiry?: true | undefined;
+      /** An administrator confirms the remote rule that the folder has afterwards (`remotes/opt-outs.ts`). */
+      readonly confirmsOptOut?: true | undefined;
     } & FolderRequest &
       RulesChange)
   /** Forgets kept periods that apply to no entry any more (`folders/kept-periods.ts`). */
@@ -357,6 +359,8 @@ export type Command =
       readonly rules: readonly FolderRules[];
       /** The request puts or deletes the lifecycle configuration, and so names the periods in it. */
       readonly isLifecycle?: true | undefined;
+      /** An administrator confirms the remote rules that this command changes. */
+      readonly confirmsOptOut?: true | undefined;
       /** As in `set-rules`. */
       readonly acceptsEarlierExpiry?: true | undefined;
     } & FolderRequest)

@@ -10,7 +10,7 @@
 
 import type { LogIndex } from "../../base/ids.ts";
 import { decodeFields, encodeFields, flagOf, listOf, textOf } from "../codec/fields.ts";
-import { choice, integer, logIndex, repeated, rowOf, verbatim } from "../codec/layouts.ts";
+import { bool, choice, integer, logIndex, repeated, rowOf, verbatim } from "../codec/layouts.ts";
 import { type Definitions, OptionalFields, type OrNull, orNull } from "../codec/optional-fields.ts";
 import { type Subscription, subscriptionsField } from "../events/subscriptions.ts";
 import { featureLevels } from "../model/level.ts";
@@ -73,6 +73,15 @@ export interface Folder {
   readonly versionedAt?: WallMs | undefined;
   /** Set while the bucket is about to be deleted: nothing has been written to it since this log entry. */
   readonly unchangedSince?: LogIndex | undefined;
+  /** Set while the folder has a remote rule from level 9 or later. */
+  readonly optOut?: OptOut | undefined;
+}
+
+/** See `remotes/opt-outs.ts`. */
+export interface OptOut {
+  /** When the rule was last changed or confirmed. */
+  readonly at: WallMs;
+  readonly isConfirmed: boolean;
 }
 
 export interface SubfolderEpoch {
@@ -130,6 +139,7 @@ const folderFields = new OptionalFields<Omit<Folder, "prefix">>({
   },
   versionedAt: { number: 9, level: featureLevels.separatePeriods, ...integer },
   policy: { number: 10, level: featureLevels.exactPolicies, ...text(maxPolicyBytes) },
+  optOut: { number: 11, level: featureLevels.optOuts, ...rowOf<OptOut>({ at: integer, isConfirmed: bool }) },
 });
 
 /** Returns undefined if nothing is set, in which case the folder has no row. */

@@ -6,9 +6,10 @@
 import type { ClientId, LogIndex } from "../../base/ids.ts";
 import { encodeFields } from "../codec/fields.ts";
 import { compareNames } from "../model/names.ts";
-import { changeRemoteRule } from "../remotes/write-remotes.ts";
+import { readBackupRemote } from "../remotes/read-remotes.ts";
+import { changeRemoteRule, putRemoteScanDue } from "../remotes/write-remotes.ts";
 import type { Draft } from "../tables/draft.ts";
-import { folderIndexKey, folderKey, keptPeriodsKey, publicNameKey } from "../tables/keys.ts";
+import { folderIndexKey, folderKey, keptPeriodsKey, publicNameKey, unconfirmedOptOutKey } from "../tables/keys.ts";
 import { encodePublicName } from "../tables/publications.ts";
 import { readClient } from "../tables/read-rows.ts";
 import { noteBucketPolicy } from "./bucket-policies.ts";
@@ -47,12 +48,16 @@ export function putFolders(draft: Draft, index: LogIndex, clientId: ClientId, fo
 
 /** Returns the change in the number of rows; undefined if the row exists neither before nor after. */
 function putRow(draft: Draft, index: LogIndex, clientId: ClientId, folder: Folder): number | undefined {
-  const { prefix, publication } = folder;
+  const { prefix, publication, optOut } = folder;
   const before = readFolderRow(draft, clientId, prefix);
   const value = encodeFolder(folder);
   if (before === undefined && value === undefined) return undefined;
   draft.write(folderKey(clientId, prefix), value);
   changeRemoteRule(draft, index, before?.rules?.remote, folder.rules?.remote);
+  if (before?.optOut?.at !== optOut?.at || before?.optOut?.isConfirmed !== optOut?.isConfirmed) {
+    draft.write(unconfirmedOptOutKey(clientId, prefix), optOut?.isConfirmed === false ? encodeFields([]) : undefined);
+    if (readBackupRemote(draft) !== undefined) putRemoteScanDue(draft, index);
+  }
   if (before?.policy !== folder.policy) noteBucketPolicy(draft, index, clientId, prefix, folder.policy !== undefined);
   if (before?.publication !== undefined) draft.write(publicNameKey(before.publication.name), undefined);
   if (publication !== undefined) draft.write(publicNameKey(publication.name), encodePublicName(clientId, prefix));

@@ -217,6 +217,8 @@ export const featureLevels = {
   backupRemote: 8,
   /** Backups on remotes share runs of rows, wait for their uploads, and may have a history (`remotes/backups.ts`). */
   recoveryPoints: 9,
+  /** A remote rule leaves locked versions in the backup, and awaits an administrator (`remotes/opt-outs.ts`). */
+  optOuts: 9,
 } as const satisfies Readonly<Record<string, number>>;
 
 export type Feature = keyof typeof featureLevels;

@@ -7,7 +7,8 @@ import { hash } from "node:crypto";
 import type { NodeId, ReplicaCount } from "../../base/ids.ts";
 import { rulesOf } from "../folders/read-folders.ts";
 import type { StoredReplicaCount } from "../model/file-metadata.ts";
-import { isLocked } from "../model/locks.ts";
+import { hasFeature } from "../model/level.ts";
+import { isLocked, lockedUntil } from "../model/locks.ts";
 import { originalName } from "../model/names.ts";
 import type { RemoteReplica, RemoteTarget } from "../model/remote-types.ts";
 import type { CatalogView, ClusterState, FileRecord, WallMs } from "../model/types.ts";
@@ -24,11 +25,13 @@ import {
 import { dueReplicaCount, maxDefaultCount } from "../placement/replica-count.ts";
 import { readMembers } from "../tables/read-rows.ts";
 import type { Rules } from "../tables/rules.ts";
+import { exemptLocked, type RuledVersion } from "./opt-outs.ts";
 import { readRemote, uploadTarget } from "./read-remotes.ts";
 
 /** The rules that decide a version's remote. Those of a noncurrent version are the rules of the name that it had. */
-export function rulesOfVersion(view: CatalogView, { clientId, name }: Pick<FileRecord, "clientId" | "name">): Rules {
-  return rulesOf(view, { clientId, name: originalName(name) ?? name });
+export function rulesOfVersion(view: CatalogView, file: RuledVersion): Rules {
+  const { clientId, name } = file;
+  return exemptLocked(view, file, rulesOf(view, { clientId, name: originalName(name) ?? name }));
 }
 
 /** What becomes of `replica` under these rules. Returns `replica` itself if it agrees with them. */
@@ -62,6 +65,16 @@ export function followRemoteRule(
 ): FileRecord {
   const remote = replicaByRule(draft, file.remote, rules);
   return remote === file.remote ? file : withRemoteReplica(file, remote, draft.cluster);
+}
+
+/** The edited version, in or out of the backup if the edit has changed its lock. */
+export function followLock(
+  draft: CatalogView & { readonly cluster: ClusterState },
+  before: FileRecord,
+  edited: FileRecord,
+): FileRecord {
+  if (lockedUntil(before) === lockedUntil(edited) || !hasFeature(draft.cluster.level, "optOuts")) return edited;
+  return followRemoteRule(draft, edited, rulesOfVersion(draft, edited));
 }
 
 /**

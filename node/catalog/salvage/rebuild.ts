@@ -89,6 +89,7 @@ const steps: Readonly<Record<TableName, AddRow | undefined>> = {
   externalKey: undefined,
   publicName: undefined,
   folderIndex: undefined,
+  unconfirmedOptOut: undefined,
   nullVersion: undefined,
   markers: undefined,
   expiry: undefined,

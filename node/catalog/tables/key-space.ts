@@ -43,6 +43,7 @@
  *   38 clientId:16 bucket:UTF-8         counts and sizes               a top-level folder with files, from level 6
  *   39 clientId:16 prefix:UTF-8         entries by initial             a folder with current files, from level 6
  *   3A depth:1 clientId:16 prefix:UTF-8 nothing                        the same folders, each next to its siblings
+ *   3C clientId:16 prefix:UTF-8         nothing                        a folder with an unconfirmed opt-out, from level 9
  *   40 node:ASCII 00 blobId:16          blob info, task                a replica that its node must create or delete
  *   44 blobId:16                        info, file, present holders    a blob that belongs to a file
  *   45 blobId:16                        blobId                         a plain blob that an encrypted one replaced
@@ -111,6 +112,7 @@ export const table = {
   bucketTotals: 0x38,
   folderEntries: 0x39,
   subfolder: 0x3a,
+  unconfirmedOptOut: 0x3c,
   task: 0x40,
   blob: 0x44,
   successor: 0x45,

@@ -187,6 +187,12 @@ export function parseBucketPoliciesKey(key: Uint8Array): ClientId {
   return parseUuidKey(table.bucketPolicies, key);
 }
 
+export function unconfirmedOptOutKey(clientId: ClientId, prefix: string): Uint8Array {
+  return textKey(table.unconfirmedOptOut, clientId, prefix);
+}
+
+export const unconfirmedOptOutRange: KeyRange = prefixRange(Buffer.of(table.unconfirmedOptOut));
+
 export function keptPeriodsKey(clientId: ClientId): Uint8Array {
   return uuidKey(table.keptPeriods, clientId);
 }

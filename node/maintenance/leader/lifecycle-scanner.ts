@@ -21,6 +21,7 @@ import { presentNodes } from "../../catalog/placement/holders.ts";
 import { placementMembers, storingMembers } from "../../catalog/placement/members.ts";
 import { nodeReplicaCount } from "../../catalog/placement/remote-replica.ts";
 import { maxReplicaCount } from "../../catalog/placement/replica-count.ts";
+import { exemptLocked } from "../../catalog/remotes/opt-outs.ts";
 import { readRemotes, readRemoteTotals, remoteByRule } from "../../catalog/remotes/read-remotes.ts";
 import { clientRange, fileRange } from "../../catalog/tables/keys.ts";
 import { listedFile } from "../../catalog/tables/listed-file.ts";
@@ -118,7 +119,7 @@ export class LifecycleScanner {
       const commands = rows.flatMap((row) => {
         const file = listedFile(clientId, row);
         const rules = rulesOfClient(cluster.catalog, client, file.name);
-        const remote = remoteByRule(cluster.catalog, rules);
+        const remote = remoteByRule(cluster.catalog, exemptLocked(cluster.catalog, file, rules));
         const work = dueRuleAction(rules, file, { nowMs, maxReplicas: maxReplicaCount(cluster.members(), remote) });
         const isLowered = work?.type === "recount" && work.replicas < file.replicas;
         if (!isLowered || remote === undefined || (file.remote?.id === remote && file.remote.state === "present"))

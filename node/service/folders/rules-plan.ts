@@ -7,19 +7,22 @@ import type { Throttle } from "../../base/flow/background-throttle.ts";
 import type { ClientId } from "../../base/ids.ts";
 import { defaultEncryption } from "../../catalog/folders/encryption.ts";
 import { isUploadTooOld } from "../../catalog/folders/idle-uploads.ts";
+import { readFolderRow } from "../../catalog/folders/read-folders.ts";
 import { dueRuleAction } from "../../catalog/folders/rule-actions.ts";
+import { hasFeature } from "../../catalog/model/level.ts";
 import { isLocked, lockedUntil } from "../../catalog/model/locks.ts";
 import { uploadTargetName } from "../../catalog/model/multipart-names.ts";
 import { type FileName, originalName } from "../../catalog/model/names.ts";
 import { sizeOf } from "../../catalog/model/seal.ts";
 import type { CatalogView, FileRecord, WallMs } from "../../catalog/model/types.ts";
 import { maxReplicaCount } from "../../catalog/placement/replica-count.ts";
+import { exemptLocked, type OptOutRequest, optOutAfter, remoteRuleOf } from "../../catalog/remotes/opt-outs.ts";
 import { readRemote, remoteByRule, uploadTarget } from "../../catalog/remotes/read-remotes.ts";
 import { maxKeptNewest } from "../../catalog/tables/filtered-rules.ts";
 import type { KeyRange } from "../../catalog/tables/key-space.ts";
 import { fileRange } from "../../catalog/tables/keys.ts";
 import { listedFile } from "../../catalog/tables/listed-file.ts";
-import { readFile } from "../../catalog/tables/read-rows.ts";
+import { readFile, readLevel } from "../../catalog/tables/read-rows.ts";
 import { type FileRules, type Rules, rulesFor } from "../../catalog/tables/rules.ts";
 import { expiresAt, type Periods, periodUnder } from "../../catalog/versions/expiry.ts";
 import { NewerEntries, noncurrentEntries } from "../../catalog/versions/newer-entries.ts";
@@ -28,7 +31,6 @@ import { throttledScan } from "../../maintenance/holder/throttled-scan.ts";
 import { countPlain, type PlainCount } from "../encryption/plain-files.ts";
 import { uploadsTo } from "../multipart/find-uploads.ts";
 import type { ServiceOptions } from "../options.ts";
-import { versionRefOf } from "../versions/list-versions.ts";
 
 /** The immediate effects of changing a folder's rules. */
 export interface RulesPlan {
@@ -57,6 +59,7 @@ export interface PlanRequest {
   /** All rules and kept periods of the client, before and after the change. */
   readonly before: Periods;
   readonly after: Periods;
+  readonly optOut?: Omit<OptOutRequest, "at">;
   readonly isAborted: (() => boolean) | undefined;
 }
 
@@ -84,6 +87,16 @@ export async function planRules(options: Options, request: PlanRequest): Promise
   };
 }
 
+/** What `rulesOfVersion` returns after the change. */
+function rulesAfter({ replication: { catalog }, clock }: Options, request: PlanRequest, file: FileRecord): FileRules {
+  const { clientId, after, optOut } = request;
+  return exemptLocked(catalog, file, rulesFor(after.rules, originalName(file.name) ?? file.name), () => {
+    const rule = hasFeature(readLevel(catalog), "optOuts") ? remoteRuleOf(after.rules, file) : undefined;
+    if (rule === undefined) return undefined;
+    return optOutAfter(readFolderRow(catalog, clientId, rule.folder), rule.remote, { ...optOut, at: clock.wallMs() });
+  });
+}
+
 async function planFiles(
   options: Options,
   request: PlanRequest,
@@ -95,7 +108,7 @@ async function planFiles(
   const recounted = { files: 0, bytesToCopy: 0, bytesToFree: 0 };
   let [files, kept] = [0, 0];
   for await (const file of recordsUnder(options, request, request.folder)) {
-    const rules = rulesFor(request.after.rules, file.name);
+    const rules = rulesAfter(options, request, file);
     const maxReplicas = maxReplicaCount(replication.members(), remoteByRule(replication.catalog, rules));
     const work = dueRuleAction(rules, file, { nowMs, maxReplicas });
     files += 1;
@@ -146,7 +159,7 @@ async function planVersions(
     // Newer versions may arrive at any time.
     const isShortened = (count: number) => expiryOf(version, after, count) < expiryOf(entry.record, before, count);
     if (isShortened(0) || isShortened(maxKeptNewest)) versions.shortened += 1;
-    noteKept(version, rulesFor(request.after.rules, versionRefOf(version).name), undefined);
+    noteKept(version, rulesAfter(options, request, version), undefined);
   }
   return versions;
 }

@@ -6,6 +6,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import { filterPaced } from "../../base/flow/pacer.ts";
+import { type ClientId } from "../../base/ids.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import { bucketOf } from "../../catalog/folders/folder.ts";
 import { type KeptPeriod, readKeptPeriods } from "../../catalog/folders/kept-periods.ts";
@@ -55,6 +56,7 @@ import { encryptionAction, requireCanEncrypt } from "./encryption.ts";
 import { ensureBucketMarker, isLegacyLevel, tryLegacyWrite, withBucketRules } from "./legacy-buckets.ts";
 import { checkFolderLimit, checkRulesSize } from "./limits.ts";
 import { moveRules, type RulesAccess, type RulesMoveRequest, type RulesMoveResult } from "./move-rules.ts";
+import { confirmationBy, confirmOptOut, hasUnconfirmedOptOut } from "./opt-outs.ts";
 import type { FolderOptions } from "./options.ts";
 import { planRules, type RulesPlan } from "./rules-plan.ts";
 import { seesRulesOf, summarizeRules } from "./rules-summary.ts";
@@ -67,6 +69,8 @@ export interface RulesContext extends SettingContext {
 export interface ReplacementContext extends RulesContext {
   /** The change puts or deletes the bucket's lifecycle configuration. */
   readonly isLifecycle?: true | undefined;
+  /** The change copies an opt-out that nobody has confirmed, and must not confirm it in passing. */
+  readonly copiesOptOut?: boolean;
 }
 export interface ChangePlan extends RulesPlan {
   /** The change is refused without `acceptsEarlierExpiry`. */
@@ -133,8 +137,10 @@ export function ruleOperations(options: FolderOptions) {
       const rules = await allRules(options, grant);
       const before = { rules, kept: readKeptPeriods(options.replication.catalog, clientId) };
       const after = { rules: withChange(options, rules, folder, change), kept };
-      return { ...(await planRules(options, { clientId, folder, before, after, isAborted })), expiresEarlier };
+      const optOut = { ...(change.remote && confirmationBy(options, grant)), named: folder };
+      return { ...(await planRules(options, { clientId, folder, before, after, optOut, isAborted })), expiresEarlier };
     },
+    confirmOptOut: (clientId: ClientId, folder: string) => confirmOptOut(options, clientId, folder),
     /**
      * Replaces the rules of all folders in a bucket atomically. `change` is called again if the rules changed
      * concurrently.
@@ -161,7 +167,8 @@ export function ruleOperations(options: FolderOptions) {
      * @throws the same errors as `set`
      */
     move(grant: Grant, request: RulesMoveRequest): Promise<RulesMoveResult> {
-      const context = { isAborted: request.isAborted, acceptsEarlierExpiry: true } as const;
+      const copiesOptOut = hasUnconfirmedOptOut(options, grant, request.from);
+      const context = { isAborted: request.isAborted, acceptsEarlierExpiry: true, copiesOptOut } as const;
       const access: RulesAccess = {
         read: () => visibleTo(grant),
         replace: (bucket, change) => replaceRules(options, grant, bucket, change, context),
@@ -441,7 +448,15 @@ async function planReplacement(
   const rules = await allRules(options, grant);
   const before = { rules, kept: readKeptPeriods(options.replication.catalog, clientId) };
   const after = { rules: withRulesOfBucket(rules, bucket, change(bucketRules(options, grant, bucket))), kept };
-  const plan = await planRules(options, { clientId, folder: bucket, before, after, isAborted: context.isAborted });
+  const optOut = confirmationBy(options, grant);
+  const plan = await planRules(options, {
+    clientId,
+    folder: bucket,
+    before,
+    after,
+    optOut,
+    isAborted: context.isAborted,
+  });
   return { ...plan, expiresEarlier: false };
 }
 
@@ -459,7 +474,8 @@ export async function replaceRules(
   const { isLifecycle, acceptsEarlierExpiry } = context;
   for (;;) {
     const built = await buildRulesCommand(options, grant, bucket, change, requestOfReplacement(context));
-    const command = built.isGuarded ? { ...built.command, isLifecycle, acceptsEarlierExpiry } : built.command;
+    const flags = { isLifecycle, acceptsEarlierExpiry, ...(!context.copiesOptOut && confirmationBy(options, grant)) };
+    const command = built.isGuarded ? { ...built.command, ...flags } : built.command;
     const isForLevel3 = command.type === "replace-rules";
     const hasLifecycle = command.rules.some(({ folder, lifecycle }) => folder === bucket && lifecycle !== undefined);
     if (isForLevel3 && hasLifecycle) await ensureBucketMarker(options, grant, bucket);
@@ -500,9 +516,20 @@ export async function setRules(
   // The same holds for encryption below level 6.
   const encryption = hasFeature(readLevel(replication.catalog), "encryption") ? change.encryption : undefined;
   const acceptsEarlierExpiry = isGuarded(options) ? context.acceptsEarlierExpiry : undefined;
+  const confirmation = remote && confirmationBy(options, grant);
   await proposeSetting(
     replication,
-    { type: "set-rules", clientId, folder, ...change, remote, encryption, ...time, acceptsEarlierExpiry },
+    {
+      type: "set-rules",
+      clientId,
+      folder,
+      ...change,
+      remote,
+      encryption,
+      ...time,
+      acceptsEarlierExpiry,
+      ...confirmation,
+    },
     context,
     grant,
   );

@@ -6,6 +6,7 @@
 import type { ClientId, NodeId } from "../../base/ids.ts";
 import type { Limits } from "../../base/settings.ts";
 import type { CatalogTotals, MemberRecord, NodeTotals } from "../../catalog/model/types.ts";
+import { type UnconfirmedOptOut } from "../../catalog/remotes/opt-outs.ts";
 import type { StoreSettings } from "../../catalog/tables/store-settings.ts";
 import type { LowSpace } from "../../maintenance/disk/capacity.ts";
 import type { KeyView } from "../../maintenance/health/key-state.ts";
@@ -105,4 +106,6 @@ export interface Facts {
   readonly webhooks: readonly WebhookStatus[];
   /** The folders of each client's buckets that everyone may write. */
   readonly writableBuckets: ReadonlyMap<ClientId, readonly string[]>;
+  /** The first few, as of the last refresh for an operator. */
+  readonly unconfirmedOptOuts: readonly UnconfirmedOptOut[];
 }

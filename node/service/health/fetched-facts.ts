@@ -8,6 +8,8 @@ import type { ClientId } from "../../base/ids.ts";
 import { readBucketsWithPolicy } from "../../catalog/folders/bucket-policies.ts";
 import { accessTo } from "../../catalog/folders/public-access.ts";
 import { readFolder } from "../../catalog/folders/read-folders.ts";
+import { readUnconfirmedOptOuts } from "../../catalog/remotes/opt-outs.ts";
+import { readBackupRemote } from "../../catalog/remotes/read-remotes.ts";
 import { bucketPoliciesRange, parseBucketPoliciesKey } from "../../catalog/tables/keys.ts";
 import { rangePages } from "../../catalog/tables/range-pages.ts";
 import { readClient } from "../../catalog/tables/read-rows.ts";
@@ -19,11 +21,14 @@ import type { Facts } from "./facts.ts";
 
 /** Small, because each client may have 100 buckets to read. */
 const clientsPerRead = 16;
+/** Each is a problem, and a user can make many. The others follow as these are settled. */
+const maxOptOuts = 20;
 
 export class FetchedFacts {
   readonly #options: ServiceOptions;
   #webhooks: Facts["webhooks"] = [];
   readonly #writableBuckets = new Map<ClientId, readonly string[]>();
+  #optOuts: Facts["unconfirmedOptOuts"] = [];
   #deliveryJobs: NodeJobs["jobs"];
   readonly #askLeader = shareRuns(async () => {
     this.#deliveryJobs = await fetchDeliveryJobs(this.#options);
@@ -33,13 +38,17 @@ export class FetchedFacts {
     this.#webhooks = await describeWebhooks(this.#options, this.#deliveryJobs);
   });
   readonly #readPolicies = shareRuns(() => this.#readAllBuckets());
+  readonly #readOptOuts = shareRuns(async () => {
+    const { catalog } = this.#options.replication;
+    this.#optOuts = readBackupRemote(catalog) === undefined ? [] : await readUnconfirmedOptOuts(catalog, maxOptOuts);
+  });
 
   constructor(options: ServiceOptions) {
     this.#options = options;
   }
 
-  get current(): Pick<Facts, "webhooks" | "writableBuckets"> {
-    return { webhooks: this.#webhooks, writableBuckets: this.#writableBuckets };
+  get current(): Pick<Facts, "webhooks" | "writableBuckets" | "unconfirmedOptOuts"> {
+    return { webhooks: this.#webhooks, writableBuckets: this.#writableBuckets, unconfirmedOptOuts: this.#optOuts };
   }
 
   /**
@@ -48,7 +57,7 @@ export class FetchedFacts {
    */
   async refresh(clientId?: ClientId): Promise<void> {
     if (clientId !== undefined) return this.#readBucketsOf(clientId);
-    await Promise.all([this.#askLeader(), this.#readPolicies()]);
+    await Promise.all([this.#askLeader(), this.#readPolicies(), this.#readOptOuts()]);
   }
 
   /**
@@ -57,7 +66,7 @@ export class FetchedFacts {
    */
   async refreshLocal(): Promise<void> {
     this.refreshWhileEventsWait();
-    await Promise.all([this.#readWebhooks(), this.#readPolicies()]);
+    await Promise.all([this.#readWebhooks(), this.#readPolicies(), this.#readOptOuts()]);
   }
 
   /** Keeps the start of a webhook's problem true while nobody asks. An idle cluster calls nobody. */

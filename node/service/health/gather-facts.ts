@@ -30,7 +30,7 @@ import { peerListFacts } from "./peer-list.ts";
 export function gatherFacts(
   options: ServiceOptions,
   riskCounter: Pick<RiskCounter, "read" | "filesAtStake" | "uploads" | "folderMarkers" | "unreadable">,
-  fetched: Pick<Facts, "webhooks" | "writableBuckets">,
+  fetched: Pick<Facts, "webhooks" | "writableBuckets" | "unconfirmedOptOuts">,
 ): Facts {
   const { self, replication, gossip, limits, clock, peerAddressOf = ({ peer }) => peer } = options;
   const { leader, term, commitIndex } = replication.raft();

@@ -19,6 +19,7 @@ export const auditChangeNames = [
   "delete-version",
   "delete-marker",
   "set-rules",
+  "confirm-opt-out",
   "set-publication",
   "create-bucket",
   "set-bucket",

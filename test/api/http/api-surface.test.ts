@@ -137,6 +137,7 @@ const contract: readonly (readonly [string, string, Route["auth"]])[] = [
   ["post", "/v1/cluster/level", "operator"],
   ["post", "/v1/cluster/planned-stop", "operator"],
   ["patch", "/v1/cluster/settings", "operator"],
+  ["post", "/v1/cluster/opt-outs/confirm", "operator"],
   ["get", "/v1/cluster/encryption-keys", "operator"],
   ["post", "/v1/cluster/encryption-keys/rotate", "operator"],
   ["post", "/v1/cluster/encryption-keys/start-over", "operator"],

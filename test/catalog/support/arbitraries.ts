@@ -440,7 +440,7 @@ const commandsFromLevel4: readonly fc.Arbitrary<Command>[] = [
       seen: anySha256,
       rules: anyFolderRules,
     },
-    { isLifecycle: anyTrue, acceptsEarlierExpiry: anyTrue, ...requestFields },
+    { isLifecycle: anyTrue, confirmsOptOut: anyTrue, acceptsEarlierExpiry: anyTrue, ...requestFields },
   ),
   withOptional(
     { type: fc.constant("delete-bucket" as const), ...bucketFields, at: anyInteger },
@@ -729,6 +729,7 @@ export const anyCommand: fc.Arbitrary<Command> = fc.oneof(
     { type: fc.constant("set-rules" as const), clientId: anyClientId, folder: anyText },
     {
       acceptsEarlierExpiry: anyTrue,
+      confirmsOptOut: anyTrue,
       replicas: orNull(anyRules.replicas),
       later: orNull(anyRules.later),
       removeAfterMs: orNull(anyRules.removeAfterMs),

@@ -14,6 +14,7 @@ import {
   remoteTaskOfRow,
 } from "../../../node/catalog/remotes/read-remotes.ts";
 import { prefixRange, table } from "../../../node/catalog/tables/key-space.ts";
+import { textAfterClient } from "../../../node/catalog/tables/keys.ts";
 import { entryRange, remoteTotalsKey } from "../../../node/catalog/tables/remote-keys.ts";
 import type { TestCatalog } from "./fixture.ts";
 
@@ -24,6 +25,7 @@ export function checkRemotes(catalog: TestCatalog, files: readonly FileRecord[],
     assert.ok(ids.includes(id), `a row refers to the removed remote ${id}`);
   for (const { name, remote } of files)
     assert.equal(remote?.isBackup, remote && readRemote(catalog, remote.id)?.isBackup, `${name} mistakes its remote`);
+  checkOptOuts(catalog, folders);
   checkTasks(catalog, files);
   checkEntries(catalog, files, objects);
   for (const id of ids) assert.deepEqual(readRemoteTotals(catalog, id), totalsOf(id, files, objects, folders));
@@ -44,6 +46,14 @@ export function allObjects(catalog: TestCatalog): readonly RemoteObject[] {
 
 function rowsOf(catalog: TestCatalog, tableByte: number) {
   return catalog.range(prefixRange(Buffer.of(tableByte)));
+}
+
+function checkOptOuts(catalog: TestCatalog, folders: readonly Folder[]): void {
+  for (const { prefix, optOut, rules } of folders)
+    assert.ok(optOut === undefined || rules?.remote !== undefined, `the opt-out of ${prefix} has outlived its rule`);
+  const listed = rowsOf(catalog, table.unconfirmedOptOut).map(({ key }) => textAfterClient(key));
+  const unconfirmed = folders.flatMap(({ prefix, optOut }) => (optOut?.isConfirmed === false ? prefix : []));
+  assert.deepEqual(listed.toSorted(), unconfirmed.toSorted());
 }
 
 function checkTasks(catalog: TestCatalog, files: readonly FileRecord[]): void {

@@ -609,6 +609,11 @@ const cluster = [
   route("POST /v1/cluster/leader", () => withJson({ to: "n1" }), operator),
   route("POST /v1/cluster/invitations", () => withJson({ expiresInSeconds: 60 }), operator),
   route("PATCH /v1/cluster/settings", () => withJson({ idleUploadsDays: 7, encryption: optional("sse-s3") }), operator),
+  route(
+    "POST /v1/cluster/opt-outs/confirm",
+    () => withJson({ client: "00000000-0000-4000-8000-000000000000", folder: "photos/" }),
+    { ...operator, refusal: "no remote rule" },
+  ),
   route("GET /v1/cluster/encryption-keys", () => ({}), operator),
   route("POST /v1/cluster/encryption-keys/rotate", undefined, operator),
   route("POST /v1/cluster/encryption-keys/start-over", undefined, { ...operator, refusal: "the key is not lost" }),

@@ -9,6 +9,7 @@ import { fileProblems } from "./files.ts";
 import { keyProblems } from "./keys.ts";
 import { reportedProblems } from "./node-reports.ts";
 import { nodeProblems } from "./nodes.ts";
+import { optOutProblems } from "./opt-outs.ts";
 import { policyProblems } from "./policies.ts";
 import { quorumProblems } from "./quorum.ts";
 import { remoteProblems } from "./remotes.ts";
@@ -28,6 +29,7 @@ const sources: readonly ProblemSource[] = [
   fileProblems,
   remoteProblems,
   backupProblems,
+  optOutProblems,
   webhookProblems,
   reportedProblems,
   policyProblems,

@@ -10,6 +10,7 @@ import {
   type FilteredRuleJson,
   type FolderRulesJson,
   folderRules,
+  optOut,
   type RulesEdit,
   type RulesPlanJson,
   rulesEdit,
@@ -22,7 +23,7 @@ import {
 } from "../../../../../client/rules-wire.ts";
 import { editQuery } from "../../../../../client/wire.ts";
 import { DepositoError } from "../../../../base/errors.ts";
-import type { ReplicaCount } from "../../../../base/ids.ts";
+import type { ClientId, ReplicaCount } from "../../../../base/ids.ts";
 import { rulesChangeFingerprint } from "../../../../catalog/codec/released-names.ts";
 import { bucketOf } from "../../../../catalog/folders/folder.ts";
 import { type FileName, parseFileName, prefixOfFolder } from "../../../../catalog/model/names.ts";
@@ -46,7 +47,7 @@ import type { ApiOptions } from "../../../options.ts";
 import { requestContextOf } from "../../../request-context.ts";
 import { sendJson } from "../../../response.ts";
 import { sendJsonWithKeepAlive } from "../../../transfer/slow-response.ts";
-import { clientRoute } from "../../declare-route.ts";
+import { clientRoute, operatorRoute } from "../../declare-route.ts";
 import { idempotencyHeader, jsonResponse } from "../../openapi/common-schemas.ts";
 import type { Route } from "../../route.ts";
 
@@ -89,6 +90,18 @@ export function rulesRoutes({ service, config }: ApiOptions): readonly Route[] {
           };
         },
       ),
+    operatorRoute("confirmOptOut", "post", "/v1/cluster/opt-outs/confirm")
+      .describe("Confirm a remote rule that takes a folder out of the backup, which ends the problem `backup-opt-out`")
+      .problems("precondition-failed")
+      .body(optOut, config.limits)
+      .json(200, "The rule is confirmed", optOut, async ({ exchange, body }) => {
+        await service.rules.confirmOptOut(body.client.toLowerCase() as ClientId, body.folder);
+        exchange.response.locals.audit?.onChange(
+          { change: "confirm-opt-out", name: body.client, folder: body.folder },
+          true,
+        );
+        return body;
+      }),
     clientRoute("changeRules", "patch", path, ["s3:PutLifecycleConfiguration"])
       .describe("Change a folder's rules. They apply to both existing and future files")
       .problems(
