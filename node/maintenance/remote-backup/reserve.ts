@@ -6,6 +6,10 @@
 
 import { DepositoError } from "../../base/errors.ts";
 import type { RemoteRecord } from "../../catalog/model/remote-types.ts";
+import { isFinished, isRun, mayRefer } from "../../catalog/remotes/backups.ts";
+import { objectOfRow } from "../../catalog/remotes/read-remotes.ts";
+import { rangePages } from "../../catalog/tables/range-pages.ts";
+import { objectRange } from "../../catalog/tables/remote-keys.ts";
 import { reservePrefix } from "../../remote/layout.ts";
 import type { OpenRemote } from "../../remote/open-remote.ts";
 import { listReserve } from "../../remote/reserve-objects.ts";
@@ -14,7 +18,7 @@ import type { MaintenanceOptions } from "../options.ts";
 
 /** For marks, also without backups. */
 const minBytes = 16 * 1024;
-/** More than a file with a long name takes in a backup. It covers a catalog that has grown since its last backup. */
+/** More than a usual file takes in both copies of a base. It covers a catalog that has grown since its last backup. */
 const bytesPerFile = 512;
 const maxPieceBytes = 4 << 20;
 /** The reserve is filled up once it has less than this share of the wanted size. */
@@ -24,6 +28,7 @@ export class BackupReserve {
   readonly #options: Pick<MaintenanceOptions, "replication" | "clock" | "random">;
   /** What the reserve had at the last look. A new backup or a full remote calls for another. */
   #seen: { bytes: number; backupId?: string | undefined; error?: RemoteError | undefined } = { bytes: 0 };
+  #measured: { readonly backupId: string; readonly bytes: number } | undefined;
   #filling: Promise<void> | undefined;
 
   constructor(options: Pick<MaintenanceOptions, "replication" | "clock" | "random">) {
@@ -35,10 +40,10 @@ export class BackupReserve {
     const { backups, settings } = record;
     if (record.state !== "active") return;
     const { replication, clock } = this.#options;
+    const lastBytes = await this.#lastBackupBytes(record);
     const newest = backups.at(-1);
     const { bytes, backupId, error } = this.#seen;
     const wasFull = remote.lastError !== error && remote.lastError?.code === "remote-full";
-    const lastBytes = backups.findLast(({ sizeBytes }) => sizeBytes !== undefined)?.sizeBytes ?? 0;
     const backupBytes = Math.max(2 * lastBytes, bytesPerFile * replication.totals().files);
     const wanted = minBytes + (settings.backupEveryMs === 0 ? 0 : backupBytes);
     if (!wasFull && backupId === newest?.id && bytes >= lowShare * wanted) return;
@@ -48,6 +53,19 @@ export class BackupReserve {
     await (this.#filling ??= this.#fill(remote, wanted, newest?.id, signal).finally(() => {
       this.#filling = undefined;
     }));
+  }
+
+  /** The newest backup's own object and both copies of its runs, which is at least what a new base of its rows takes. */
+  async #lastBackupBytes({ id, backups }: RemoteRecord): Promise<number> {
+    const backup = backups.findLast(isFinished);
+    if (backup === undefined) return 0;
+    if (this.#measured?.backupId === backup.id) return this.#measured.bytes;
+    let bytes = backup.sizeBytes;
+    for await (const rows of rangePages(this.#options.replication, objectRange(id)))
+      for (const object of rows.map(objectOfRow))
+        if (isRun(object) && mayRefer(backup, object)) bytes += object.sizeBytes;
+    this.#measured = { backupId: backup.id, bytes };
+    return bytes;
   }
 
   async #fill(

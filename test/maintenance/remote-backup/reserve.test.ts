@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DepositoError } from "../../../node/base/errors.ts";
+import { someBytes } from "../../support/in-process-cluster.ts";
 import { signal, startWithRemote } from "../remote/support/remote-cluster.ts";
 
 test("Backup reserve: a remote that uploads have filled gets backups, and deletions free its space", async (t) => {
@@ -37,4 +38,17 @@ test("Backup reserve: without one, a full remote gives up its older backups, but
     [...far.store.objects.keys()].filter((key) => key.startsWith("backups/")),
     [`backups/${newest}`],
   );
+});
+
+test("Backup reserve: it has room for both copies of a new base, also of files with long names", async (t) => {
+  const far = await startWithRemote(t, { nodes: 1, defaultReplicas: 1, settings: { backupEveryMs: 1e9 } });
+  const bytesUnder = (prefix: string) =>
+    far.store.objects.entries().reduce((sum, [key, { length }]) => sum + (key.startsWith(prefix) ? length : 0), 0);
+  const longName = () => Array.from({ length: 4 }, () => someBytes(150).toString("base64url")).join("/");
+  for (let count = 0; count < 30; count++) await far.put(`near/${longName()}`, 1);
+  await far.service.remotes.backUp("offsite", signal);
+  const runBytes = bytesUnder("data/");
+  await far.put("far/file", 1);
+  await far.untilUploaded();
+  assert.ok(bytesUnder("reserve/") > runBytes, `${bytesUnder("reserve/")} bytes for ${runBytes}`);
 });
