@@ -8,7 +8,8 @@
  *   older than those, or there is none    owns a remote that has lost objects
  *
  * No mark is ever overwritten, so a request that arrives late does no harm, and the store needs no conditional writes.
- * Two copies that advance at the same moment both see the greater name afterwards.
+ * Two copies that advance at the same moment both see the greater name afterwards. Stores bill listings, so a check
+ * that permits no deletion may leave that to the next check, as if the other copy had advanced a moment later.
  *
  * The one that advances first need not be the original. So the other leaves an objection, the empty object
  * `marks/objection-<era>`, which the owner sees in the same listing. An era is the leading digits of a sequence. An
@@ -138,13 +139,15 @@ export function requireOwnMark(context: MarkContext, marks: Marks): void {
 }
 
 /**
- * Writes the current mark if the remote lacks it, and then a new one if there is a cause. Returns a mark that it has seen there.
+ * Writes the current mark if the remote lacks it, and then a new one if there is a cause. Returns a mark that is there.
+ * It lists the marks again after the new one, unless `isListingEnough` then says that `marks` will do.
  * @throws {DepositoError} like `readMarks` and `requireOwnMark`
  */
 export async function advanceMark(
   context: MarkContext,
   marks: Marks,
   hasLostObjects: boolean,
+  isListingEnough: () => boolean,
 ): Promise<string | undefined> {
   const { log, clusterId } = context;
   const { own, listed } = marks;
@@ -157,7 +160,8 @@ export async function advanceMark(
   const previous = isPending ? own.name : listed.at(-1);
   const mark = { name: nameOf(context, sequenceOf(own?.name) + 1), previous, clusterId };
   await log.record(mark, own, isLost || hasLostObjects ? "loss" : "change");
-  return await writeMark(context);
+  const isRoutine = !hasLostObjects && own !== undefined && listed.at(-1) === own.name;
+  return await writeMark(context, () => (isRoutine && isListingEnough() ? listed : undefined));
 }
 
 /**
@@ -196,21 +200,26 @@ function busyError(): DepositoError {
   return new DepositoError("node-busy", "other nodes are writing the remote's mark: try again");
 }
 
-async function writeMark(context: MarkContext): Promise<string> {
+async function writeMark(context: MarkContext, knownMarks?: () => readonly string[] | undefined): Promise<string> {
   const { store, log, signal } = context;
   const mark = log.current();
   if (mark?.clusterId !== context.clusterId)
     throw new DepositoError("node-busy", "the remote was changed meanwhile: try again");
   await usingReserve(store, signal, () => store.put(marksPrefix + mark.name, noBytes, signal));
-  const marks = await readMarks(context);
-  requireOwnMark(context, marks);
-  const replaced = marks.listed.includes(mark.name) ? marks.listed.filter((name) => name < mark.name) : [];
+  const replaced = (knownMarks?.() ?? (await confirmMark(context, mark))).filter((name) => name < mark.name);
   if (replaced.length > 0)
     await store.delete(
       replaced.map((name) => marksPrefix + name),
       signal,
     );
   return mark.name;
+}
+
+/** Returns the listed marks, or none if `mark` is not among them. */
+async function confirmMark(context: MarkContext, mark: Mark): Promise<readonly string[]> {
+  const marks = await readMarks(context);
+  requireOwnMark(context, marks);
+  return marks.listed.includes(mark.name) ? marks.listed : [];
 }
 
 function nameOf({ random }: MarkContext, sequence: number): string {

@@ -31,6 +31,7 @@ import {
   type Claimant,
   claimOwner,
   findOwner,
+  isCurrentOwner,
   noPreviousOwner,
   type Owner,
   ownerHasKeys,
@@ -49,6 +50,9 @@ export interface OpenRemoteOptions {
   readonly clock: Clock;
   readonly random: RandomSource;
 }
+
+/** A check that has taken longer lists the marks again before it deletes the old ones. */
+const maxListingAgeMs = 4000;
 
 export class OpenRemote {
   /** Applies the rate limit, and counts. */
@@ -122,14 +126,24 @@ export class OpenRemote {
   async requireOwner(log: MarkLog, signal: AbortSignal, maxAgeMs = 0): Promise<void> {
     const isRecent = this.#options.clock.monotonicMs() - this.#ownedAtMs < maxAgeMs;
     if (isRecent && (this.#excludesOldReleases || !log.excludesOldReleases())) return;
-    await this.#check(log, signal, async (context) => {
+    await this.#checkOwner(log, signal, { listsOnce: false });
+  }
+
+  /** Like `requireOwner`, but usually with one listing, which is enough only for writing under new names. */
+  probeOwner(log: MarkLog, signal: AbortSignal): Promise<void> {
+    return this.#checkOwner(log, signal, { listsOnce: true });
+  }
+
+  #checkOwner(log: MarkLog, signal: AbortSignal, { listsOnce }: { readonly listsOnce: boolean }): Promise<void> {
+    return this.#check(log, signal, async (context) => {
       const found = await this.#findOwnerOrObject(context);
       const owner = found === "damaged" ? undefined : found;
       const { clusterId, takeOverFrom = noPreviousOwner } = this.#options;
+      const keepsOwner = owner !== undefined && isCurrentOwner(owner, { ...this.#claimant, excludesOldReleases: true });
       // The mark comes first. Once `owner` names this cluster, a foreign mark is that of a copy.
       if (takeOverFrom !== noPreviousOwner && owner?.clusterId !== clusterId && log.hasMarks())
         await succeedMark(context);
-      else await this.#advanceMark(context, found);
+      else await this.#advanceMark(context, found, listsOnce && keepsOwner);
       // This node may not have applied the entry that raised the level yet.
       await this.#claim(context, found, owner?.excludesOldReleases === true && owner.clusterId === clusterId);
     });
@@ -169,8 +183,11 @@ export class OpenRemote {
     }
   }
 
-  async #advanceMark(context: MarkContext, found: Owner | "damaged" | undefined): Promise<void> {
+  async #advanceMark(context: MarkContext, found: Owner | "damaged" | undefined, listsOnce: boolean): Promise<void> {
     const { log } = context;
+    const { clock } = this.#options;
+    const startedMs = clock.monotonicMs();
+    const isListingEnough = () => listsOnce && clock.monotonicMs() - startedMs < maxListingAgeMs;
     const seenMark = this.#seenMark;
     const marks = await readMarks(context);
     if (log.wasForeign() && (found === undefined || marks.listed.length === 0))
@@ -183,7 +200,7 @@ export class OpenRemote {
     if (marks.hasObjection) await log.noteObjection(marks.own);
     // A bucket that was rolled back by one mark looks like one whose mark is not written yet.
     const isRolledBack = marks.own !== undefined && marks.own.name === seenMark && !marks.listed.includes(seenMark);
-    this.#seenMark = await advanceMark(context, marks, typeof found !== "object" || isRolledBack);
+    this.#seenMark = await advanceMark(context, marks, typeof found !== "object" || isRolledBack, isListingEnough);
   }
 
   async #claim(context: MarkContext, found: Owner | "damaged" | undefined, keepsExclusion: boolean): Promise<void> {

@@ -81,11 +81,16 @@ export async function claimOwner(
   // Reading decides, because a retried request finds its own object, and some stores ignore the condition.
   const owner = typeof found === "object" ? found : await findOwner(store, self, signal);
   if (owner === undefined) throw new DepositoError("remote-damaged", "the remote lost an object that was just written");
-  const isCurrent =
+  if (!isCurrentOwner(owner, self)) await write();
+}
+
+/** Whether the object `owner` needs no change. */
+export function isCurrentOwner(owner: Owner, self: Claimant): boolean {
+  return (
     owner.clusterId === self.clusterId &&
     owner.excludesOldReleases === self.excludesOldReleases &&
-    newestKey(owner.keys).number >= newestKey(self.keys).number;
-  if (!isCurrent) await write();
+    newestKey(owner.keys).number >= newestKey(self.keys).number
+  );
 }
 
 /**

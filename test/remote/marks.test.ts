@@ -257,3 +257,18 @@ test("Marks: one from before the marks only objects, and a read-only cluster wri
   original.log.readOnly = true;
   assert.equal(await writes(() => assert.rejects(original.check(), { ...foreign, message: /--read-only/ })), 0);
 });
+
+test("Marks: of two copies that probe at once, each lists once, and the loser objects at its next probe", async () => {
+  const { store, cluster, original } = await start();
+  original.log.level = 6;
+  await original.check();
+  const both = [original, cluster(original.log.copy())];
+  const probe = () => Promise.allSettled(both.map(({ remote, log }) => remote.probeOwner(log, signal)));
+  store.calls.length = 0;
+  await probe();
+  assert.equal(store.calls.filter(({ method }) => method === "list").length, 2);
+  const results = await probe();
+  assert.deepEqual(results.map(({ status }) => status).sort(), ["fulfilled", "rejected"]);
+  const winner = both.find(({ log }) => !log.wasForeign());
+  assert.deepEqual([...store.objects.keys()].sort(), [`marks/${winner?.log.mark?.name}`, "marks/objection-0", "owner"]);
+});

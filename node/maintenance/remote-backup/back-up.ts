@@ -16,7 +16,7 @@ import { readRemote, readRemoteScanDue, readRemotes } from "../../catalog/remote
 import { lostKeyIds, readClusterKeys } from "../../catalog/tables/cluster-keys.ts";
 import { readMeta } from "../../catalog/tables/meta.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
-import { openOwned, requireRemote } from "../remote/ownership.ts";
+import { openProbed, requireRemote } from "../remote/ownership.ts";
 import { AwaitedBlobs } from "./awaited-blobs.ts";
 import { Chain } from "./chain.ts";
 import { ComingPoint } from "./coming-point.ts";
@@ -48,7 +48,7 @@ export interface MadeBackup {
  * Resolves once the backup has been read back. It contains every change that was acknowledged before the call. Only the
  * leader may set `awaitsUploads`.
  * @throws {DepositoError} `node-busy` if the remote is being removed, or a later backup overtook this one; the errors of
- * `RemoteStore`, `openOwned` and `propose`.
+ * `RemoteStore`, `openProbed` and `propose`.
  */
 export function backUp(
   options: BackupOptions,
@@ -65,7 +65,7 @@ export function backUp(
         "node-busy",
         "the remote is being removed and takes no backups: cancel the removal first",
       );
-    const remote = await openOwned(options, remoteId, signal);
+    const remote = await openProbed(options, remoteId, signal);
     const expireSuperseded = () =>
       expireBackups(options, remoteId, (current) => supersededBackups(current, clock.wallMs()), signal).catch(
         (error: unknown) => {

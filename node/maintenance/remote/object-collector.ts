@@ -32,15 +32,28 @@ export class ObjectCollector {
   /** The applied index at recent scans, oldest first. It tells how long ago an object died, without a wall clock. */
   #scans: { readonly atMs: number; readonly index: number }[] = [];
   #lastPass: Promise<unknown> = Promise.resolve();
+  /** The end of the last pass that had something to delete, and did not fail. */
+  #deletedMs = Number.NEGATIVE_INFINITY;
 
   constructor(context: RemoteContext) {
     this.#context = context;
   }
 
-  /** Makes one pass over the object rows, and returns the delay before the next. */
+  /** Makes a pass over the object rows if one is due, and returns the delay before the next. */
   async collect(): Promise<number> {
-    await this.#queuePass({ diedByIndex: this.#graceIndex(), isEmptying: false, keepsBytes: false });
-    return this.#context.tuning.scanEveryMs;
+    const { clock, tuning } = this.#context;
+    const diedByIndex = this.#graceIndex();
+    // A deletion takes three listings, however many objects it has. So they gather, unless the remote needs their room.
+    const isDue = clock.monotonicMs() - this.#deletedMs >= tuning.readerGraceMs / 2;
+    if (isDue || (await this.#wasFullLately()))
+      await this.#queuePass({ diedByIndex, isEmptying: false, keepsBytes: false });
+    return tuning.scanEveryMs;
+  }
+
+  async #wasFullLately(): Promise<boolean> {
+    const { clock, tuning } = this.#context;
+    const { lastError } = await this.#context.open();
+    return lastError?.code === "remote-full" && Math.abs(clock.wallMs() - lastError.at) < tuning.readerGraceMs;
   }
 
   /** Empties the remote, without the grace period for readers. With `keepsBytes`, only the rows are removed. */
@@ -60,6 +73,7 @@ export class ObjectCollector {
 
   async #pass({ diedByIndex, isEmptying, keepsBytes }: Pass): Promise<void> {
     const context = this.#context;
+    let hasDeleted = false;
     for await (const page of context.objects()) {
       // Regular passes stop during a drain. Backups on other remotes may need these objects until the drain has renewed
       // those backups, and the log does not check that.
@@ -78,7 +92,9 @@ export class ObjectCollector {
       const deleted = keepsBytes ? [] : await this.#delete(retired, isEmptying);
       const objectIds = (isEmptying ? retired : deleted).map(({ objectId }) => objectId);
       if (objectIds.length > 0) await context.propose({ type: "forget-objects", remoteId: context.id, objectIds });
+      hasDeleted = true;
     }
+    if (hasDeleted) this.#deletedMs = context.clock.monotonicMs();
   }
 
   /**

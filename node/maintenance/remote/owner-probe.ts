@@ -4,7 +4,7 @@
  */
 
 import type { RemoteContext } from "./context.ts";
-import { lacksProof, needsProof, noteProof } from "./ownership.ts";
+import { lacksProof, needsProof, noteProof, openProbed } from "./ownership.ts";
 
 export class OwnerProbe {
   readonly #context: RemoteContext;
@@ -29,7 +29,7 @@ export class OwnerProbe {
     this.#run = undefined;
     // Once the election is applied, the check writes a mark that no copy has.
     if (run === undefined) await context.barrier();
-    await context.openForDeleting();
+    await openProbed(options, id, signal);
     if (hasWaited) await noteProof(options, id, term, signal);
     this.#run = { key, firstMs: run?.firstMs ?? clock.monotonicMs(), lastMs };
   }

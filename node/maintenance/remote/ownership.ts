@@ -37,6 +37,18 @@ export async function openOwned(
   return remote;
 }
 
+/**
+ * Opens a remote for writing under new names, after a new check. That check is cheaper once the term has its proof: a
+ * copy starts without one, so it always confirms its first marks.
+ * @throws {DepositoError} like `openOwned`
+ */
+export async function openProbed(options: Options, id: RemoteId, signal: AbortSignal): Promise<OpenRemote> {
+  if (lacksProof(options, id)) return await openOwned(options, id, signal);
+  const remote = await options.remotes.open(requireRemote(options, id));
+  await remote.probeOwner(markLogOf(options, id, signal), signal);
+  return remote;
+}
+
 /** Makes this cluster the owner, at an operator's request. A new remote is a plain `change`. @throws {DepositoError} like `openOwned` */
 export async function takeOwnership(
   options: Options,
