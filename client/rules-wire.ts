@@ -312,7 +312,7 @@ export type RulesSummary = z.infer<typeof rulesSummary>;
 export const optOut = z
   .strictObject({
     client: z.uuidv4().meta({ description: "The id of the client that has the folder" }),
-    folder: z.string().max(2048).meta({ description: "The rule's exact prefix; empty for all files" }),
+    folder: z.string().max(2048).meta({ description: "The rule's exact prefix; empty or `/` for all files" }),
   })
   .meta({ id: "OptOut" });
 export type OptOutJson = z.infer<typeof optOut>;

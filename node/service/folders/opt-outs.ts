@@ -30,9 +30,12 @@ export function hasUnconfirmedOptOut({ replication }: FolderOptions, { clientId 
 export async function confirmOptOut(
   { replication, clock }: FolderOptions,
   clientId: ClientId,
-  folder: string,
+  named: string,
 ): Promise<void> {
   await replication.barrier();
+  // Commands write `/` for all files, but it can also be a prefix of its own.
+  const isAll = named === "/" && readFolder(replication.catalog, clientId, named)?.optOut?.isConfirmed !== false;
+  const folder = isAll ? "" : named;
   const row = readFolder(replication.catalog, clientId, folder);
   if (row?.rules?.remote === undefined)
     throw new DepositoError(

@@ -1,13 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { readFolder } from "../../../node/catalog/folders/read-folders.ts";
+import { parseFileName } from "../../../node/catalog/model/names.ts";
 import type { FileAttributes } from "../../../node/catalog/model/types.ts";
 import { readBackupRemote, readRemoteScanDue } from "../../../node/catalog/remotes/read-remotes.ts";
 import { type RulesChange, rulesDigest } from "../../../node/catalog/tables/rules.ts";
-import { ann, edit, founding, nodes, TestCatalog } from "../support/fixture.ts";
-import { put } from "../support/history-fixture.ts";
+import { ann, count, edit, encryptBlob, founding, nodes, TestCatalog } from "../support/fixture.ts";
+import { put, restore } from "../support/history-fixture.ts";
 import { checkCatalog } from "../support/invariant-checker.ts";
-import { addRemote, applyAll, assignAll, placeOf, upload, withRemote } from "../support/remote-fixture.ts";
+import { addRemote, applyAll, assignAll, placeOf, upload, versionOf, withRemote } from "../support/remote-fixture.ts";
 
 const until = 1e9;
 const retained = { attributes: { retention: { mode: "compliance", until } } } as const;
@@ -112,4 +113,28 @@ test("Opt-out: a rule from level 8 keeps its effect at level 9, and needs no con
   setRule({ remote: "none" });
   put(catalog, "b/2", "x", 2, retained);
   assert.deepEqual([remotes(1, 2), isConfirmed()], ["none none", undefined]);
+});
+
+test("Opt-out: a locked version stays in the backup when it is encrypted, and cannot be moved out", () => {
+  const { catalog, addBackup, setRule, remotes } = setUp();
+  const backup = addBackup();
+  put(catalog, "b/1", "x", 1, retained);
+  put(catalog, "in/2", "x", 2, retained);
+  upload(catalog, backup, 1, 1, 2);
+  setRule({ remote: "none", encryption: "s3", ...byAdministrator });
+  applyAll(catalog, encryptBlob(versionOf(catalog, 1), 9, nodes(2)));
+  assert.equal(catalog.apply(edit({ name: "in/2", newName: parseFileName("b/2") })).type, "refused");
+  assert.equal(catalog.apply(restore("b/2", 2, { within: "" })).type, "refused");
+  assert.equal(remotes(9, 2), "safe? safe");
+});
+
+test("Opt-out: a rule gives a locked version in the backup no count that needs the rule's remote", () => {
+  const { catalog, addBackup, setRule } = setUp();
+  const remote = withRemote(catalog);
+  addBackup();
+  put(catalog, "b/1", "x", 1, { ...retained, replicas: undefined });
+  put(catalog, "b/2", "x", 2, { replicas: undefined });
+  setRule({ remote, replicas: count(4) });
+  for (const name of ["b/1", "b/2"]) applyAll(catalog, edit({ name, replicas: count(4), isByRule: true }));
+  assert.deepEqual([versionOf(catalog, 1).replicas, versionOf(catalog, 2).replicas], [2, 4]);
 });

@@ -23,7 +23,7 @@ export const optOutProblems = problemSource(["backup-opt-out"], ({ unconfirmedOp
 });
 
 function confirm({ clientId: client, folder }: UnconfirmedOptOut): Step {
-  const command = `deposito rule confirm --client ${client} ${folder.startsWith("-") ? "-- " : ""}${shellWord(folder)}`;
+  const command = `deposito rule confirm --client ${client} ${folder.startsWith("-") ? "-- " : ""}${shellWord(folder || "/")}`;
   return { code: "confirm-opt-out", values: { client, folder }, command, reversible: true };
 }
 
