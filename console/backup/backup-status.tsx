@@ -1,14 +1,17 @@
 /** Shows the server's answer to "is it backed up?". There is none for a key that may not list all of the files. */
 
-import { backupText } from "../../client/display/backup-status.ts";
+import { backupHistory, backupText } from "../../client/display/backup-status.ts";
+import { statusSizeText } from "../../client/display/sizes.ts";
 import type { BackupStatusJson } from "../../client/index.ts";
 import { useAction } from "../components/async-hooks.ts";
 import { Button } from "../components/button.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
 import { clockTime, dateTime, isToday } from "../format.ts";
-import { cluster, refreshCluster } from "../state/cluster.ts";
+import { cluster } from "../state/cluster.ts";
+import { locale } from "../state/preferences.ts";
 import { operator } from "../state/session.ts";
 import { text } from "../text/text.ts";
+import { completeBackup, partialMessage } from "./complete-backup.ts";
 import { backupName, SetUpBackupButton } from "./set-up-backup.tsx";
 
 /** Without seconds, the time would promise the whole minute. */
@@ -29,8 +32,10 @@ export function BackupState({ backup }: { readonly backup: BackupStatusJson | un
 
 /** The answer for the store, or for a client's own files. */
 export function BackupSummary() {
-  const backup = cluster.value?.backup;
-  if (backup === undefined) return null;
+  const status = cluster.value;
+  if (status?.backup === undefined) return null;
+  const { backup } = status;
+  const history = backupHistory(status);
   const labels = text.value.backupStatus;
   const { headline, details, needsAttention } = backupText(backup, labels, untilText);
   return (
@@ -38,6 +43,11 @@ export function BackupSummary() {
       <p>
         <strong class={needsAttention ? "backup-lacking" : undefined}>{headline}</strong>
         {details !== "" && <span class="dim">{details}</span>}
+        {history && (
+          <span class="dim">
+            {labels.history(dateTime(history.since), statusSizeText(history.bytes, status, locale.value))}
+          </span>
+        )}
       </p>
       {backup.state !== "complete" && <SetUpBackupButton />}
       <BackUpNowButton backup={backup} />
@@ -51,17 +61,12 @@ function BackUpNowButton({ backup }: { readonly backup: BackupStatusJson }) {
   const remote = backupName.value ?? backup.remote;
   if (api === undefined || remote === undefined || backup.reason === "draining" || backup.reason === "foreign")
     return null;
-  const backUp = async () => {
-    // A backup of the metadata alone would miss a file that is still on its way to the remote.
-    await api.remotes.completeBackup(remote);
-    await refreshCluster();
-  };
   return (
     <>
-      <Button disabled={isBusy} onClick={() => void run(backUp)}>
+      <Button disabled={isBusy} onClick={() => void run(() => completeBackup(api, remote))}>
         {text.value.setUpBackup[isBusy ? "backingUp" : "backUpNow"]}
       </Button>
-      <ErrorMessage error={error} />
+      <ErrorMessage error={error} message={partialMessage(error)} />
     </>
   );
 }

@@ -3,19 +3,24 @@
 import { useEffect, useState } from "preact/hooks";
 import { restoreCommand, restoreNotes } from "../../client/display/restore-command.ts";
 import type { AddedRemote, BackupProgress, OperatorClient } from "../../client/index.ts";
+import { recoveryPointLevel } from "../../client/operations/remotes.ts";
 import { ShellCommands } from "../access/shell-commands.tsx";
 import { ShownOnce } from "../access/shown-once.tsx";
 import { useAction, useQuery } from "../components/async-hooks.ts";
 import { Button } from "../components/button.tsx";
 import { Dialog, FormActions } from "../components/dialog.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
-import { Field, fieldValue } from "../components/form-fields.tsx";
-import { cluster, refreshCluster } from "../state/cluster.ts";
+import { Field, fieldValue, Select } from "../components/form-fields.tsx";
+import { period } from "../format.ts";
+import { cluster } from "../state/cluster.ts";
 import { locale } from "../state/preferences.ts";
 import { operator } from "../state/session.ts";
 import { text } from "../text/text.ts";
 import { BackupSummary } from "./backup-status.tsx";
+import { completeBackup, partialMessage } from "./complete-backup.ts";
 import { backupName, isSettingUpBackup } from "./set-up-backup.tsx";
+
+const historyChoices = [0, 1, 7, 30, 90, 365];
 
 function close(): void {
   isSettingUpBackup.value = false;
@@ -56,13 +61,16 @@ function StoreForm({ api, onAdded }: { readonly api: OperatorClient; readonly on
   // Chosen once, so that a second try after a lost response is the same request.
   const [name] = useState(existing ?? freeName());
   const { isBusy, error, submit } = useAction();
+  const isNew = existing === undefined;
+  const asksHistory = isNew && (cluster.value?.level ?? 0) >= recoveryPointLevel;
+  const [historyDays, setHistoryDays] = useState(30);
   const add = async (form: HTMLFormElement) => {
     const value = (field: string) => fieldValue(form, field).trim();
     const credentials = { accessKeyId: value("access-key"), secretAccessKey: value("secret-key") };
     const store = { address: value("address"), region: value("region") || undefined, credentials };
-    onAdded(await api.remotes.add({ name, ...store, backup: true }));
+    const historySeconds = asksHistory ? 86_400 * historyDays : undefined;
+    onAdded(await api.remotes.add({ name, ...store, backup: true, historySeconds }));
   };
-  const isNew = existing === undefined;
   return (
     <Dialog title={isNew ? strings.title : strings.recoveryKey} isBusy={isBusy} onClose={close}>
       <form class="fields" onSubmit={submit(add)}>
@@ -72,6 +80,14 @@ function StoreForm({ api, onAdded }: { readonly api: OperatorClient; readonly on
         {/* In a password field, the browser would offer the operator's own password. */}
         <Field label={strings.secretKey} name="secret-key" required autocomplete="off" spellcheck={false} />
         <Field label={strings.region} name="region" placeholder="us-east-1" autocomplete="off" spellcheck={false} />
+        {asksHistory && (
+          <Select
+            label={strings.history}
+            value={historyDays}
+            onChange={(event) => setHistoryDays(Number(event.currentTarget.value))}
+            options={historyChoices.map((days) => [days, days === 0 ? strings.noHistory : period(days)])}
+          />
+        )}
         <ErrorMessage error={error} />
         <FormActions action={isNew ? strings.start : strings.show} isBusy={isBusy} onClose={close} />
       </form>
@@ -92,10 +108,7 @@ function freeName(): string {
 function Progress({ api, name }: { readonly api: OperatorClient; readonly name: string }) {
   const { setUpBackup: strings, backupStatus } = text.value;
   const [progress, onProgress] = useState<BackupProgress>();
-  const { key, error } = useQuery(name, async (signal) => {
-    await api.remotes.completeBackup(name, { signal, onProgress });
-    await refreshCluster();
-  });
+  const { key, error } = useQuery(name, (signal) => completeBackup(api, name, { signal, onProgress }));
   return (
     <Dialog title={backupStatus.title} onClose={close}>
       <div class="fields" role="status">
@@ -110,7 +123,7 @@ function Progress({ api, name }: { readonly api: OperatorClient; readonly name: 
           <BackupSummary />
         )}
       </div>
-      <ErrorMessage error={error} />
+      <ErrorMessage error={error} message={partialMessage(error)} />
       <div class="dialog-actions">
         <Button onClick={close}>{text.value.close}</Button>
       </div>

@@ -44,7 +44,12 @@ test("Console: the backup that it sets up, even in a second attempt, brings back
   await send("a wrong secret", "Test and start");
   await dialog.getByRole("alert").waitFor();
   await look("refused");
+  const history = dialog.getByLabel("History of deleted");
+  assert.equal(await history.inputValue(), "30");
+  await history.selectOption("7");
+  const added = page.waitForResponse(/\/cluster\/remotes$/);
   await send(root.secret, "Test and start");
+  assert.partialDeepStrictEqual(await (await added).json(), { historySeconds: 7 * 86_400 });
   const recoveryKey = await dialog.locator("dd code").innerText();
   await page.getByRole("button", { name: "Set up backup" }).waitFor({ state: "detached" });
   await look("key");
@@ -62,6 +67,7 @@ test("Console: the backup that it sets up, even in a second attempt, brings back
   await look("key-again");
   await dialog.getByRole("button").last().click();
   await dialog.getByText(/^Com backup até .*\d\d:\d\d:\d\d/).waitFor();
+  await dialog.getByText(/permite voltar até .* O histórico ocupa/).waitFor();
   await look("done");
   await dialog.getByRole("button", { name: "Fechar" }).click();
   const late = randomBytes(1e6);
@@ -71,6 +77,7 @@ test("Console: the backup that it sets up, even in a second attempt, brings back
     page.waitForResponse(/\/backups$/),
     page.getByRole("button", { name: "Fazer backup agora" }).click(),
   ]);
+  await page.getByRole("button", { name: "Fazer backup agora" }).waitFor();
 
   await page.close();
   await server.stop("SIGKILL");

@@ -21,6 +21,12 @@ const en = {
     "remote-backup-failing": ({ remote }: Remote) =>
       `The metadata backup on the remote ${remote} is overdue. The latest attempt has not finished.`,
     "remote-backup-late": ({ remote }: Remote) => `The metadata backup on the remote ${remote} is overdue.`,
+    "remote-point-stalled": ({ remote }: Remote) =>
+      `The next recovery point on the remote ${remote} is overdue, and its uploads come no closer to it. A restore would lack the latest changes.`,
+    "remote-history-damaged": ({ remote, points }: Remote & { readonly points: number }) =>
+      `${points} recovery ${points === 1 ? "point" : "points"} on the remote ${remote} may have damaged or missing files.`,
+    "remote-history-unset": ({ remote }: Remote) =>
+      `The backup on the remote ${remote} keeps no history, so a deleted or replaced file leaves it after a few backups.`,
     "remote-contested": ({ remote }: Remote) =>
       `A copy or the original of this cluster has used the remote ${remote} too, so the objects and backups that it may need are not deleted.`,
     "remote-unknown-content": ({ remote, objects, backups }: Content) =>
@@ -34,7 +40,12 @@ const en = {
       "Check the rights of the remote's access key, or set a new key with “deposito remote set”.",
     "replace-closed-remote": () =>
       'If the remote was added before the encryption key was lost, only that key opens it. Add a new remote in its place ("A lost key" in docs/how-to/encryption.md).',
-    "free-remote-space": () => "Give the remote more space, or raise its quota.",
+    "free-remote-space": ({ remote = "NAME" }: Partial<Remote>) =>
+      `Give the remote more space, or raise its quota. Or delete recovery points with “deposito remote forget ${remote} --before TIME”, or shorten their period with “deposito remote set ${remote} --history PERIOD”.`,
+    "check-remote-uploads": () =>
+      "Check the remote's rate limit, the leader's bandwidth, and the free space of the nodes.",
+    "list-points": () => "See which points are affected.",
+    "keep-history": () => "Keep 30 days, which takes more space there. To decline, give “off” as the period.",
     "take-over-remote": () => "If the other cluster is gone for good, take the remote over.",
     "verify-remote": () => "Check its other replicas.",
     "back-up-to-remote": () => "Write a backup now. If that fails, the command names the cause.",
@@ -52,6 +63,12 @@ const pt: typeof en = {
     "remote-backup-failing": ({ remote }) =>
       `O backup dos metadados no remoto ${remote} está atrasado. A última tentativa não terminou.`,
     "remote-backup-late": ({ remote }) => `O backup dos metadados no remoto ${remote} está atrasado.`,
+    "remote-point-stalled": ({ remote }) =>
+      `O próximo ponto de recuperação no remoto ${remote} está atrasado, e os envios não se aproximam dele. Uma restauração não teria as últimas alterações.`,
+    "remote-history-damaged": ({ remote, points }) =>
+      `Pode haver arquivos danificados ou ausentes em ${points} ${points === 1 ? "ponto" : "pontos"} de recuperação no remoto ${remote}.`,
+    "remote-history-unset": ({ remote }) =>
+      `O backup no remoto ${remote} não mantém histórico, então um arquivo apagado ou substituído sai dele após poucos backups.`,
     "remote-contested": ({ remote }) =>
       `Uma cópia ou o original deste cluster também usou o remoto ${remote}, então os objetos e backups de que possa precisar não são apagados.`,
     "remote-unknown-content": ({ remote, objects, backups }) =>
@@ -65,7 +82,11 @@ const pt: typeof en = {
       "Verifique os direitos da chave de acesso do remoto, ou defina uma nova com “deposito remote set”.",
     "replace-closed-remote": () =>
       'Se o remoto foi adicionado antes da perda da chave de criptografia, só essa chave o abre. Adicione um novo remoto no lugar dele ("A lost key" em docs/how-to/encryption.md).',
-    "free-remote-space": () => "Dê mais espaço ao remoto, ou aumente a cota dele.",
+    "free-remote-space": ({ remote = "NOME" }) =>
+      `Dê mais espaço ao remoto, ou aumente a cota dele. Ou apague pontos de recuperação com “deposito remote forget ${remote} --before HORÁRIO”, ou encurte o período com “deposito remote set ${remote} --history PERÍODO”.`,
+    "check-remote-uploads": () => "Verifique o limite de taxa do remoto, a banda do líder e o espaço livre dos nós.",
+    "list-points": () => "Veja quais pontos foram afetados.",
+    "keep-history": () => "Mantenha 30 dias, o que ocupa mais espaço lá. Para recusar, informe “off” como período.",
     "take-over-remote": () => "Se o outro cluster não existe mais, assuma o remoto.",
     "verify-remote": () => "Verifique as outras réplicas dele.",
     "back-up-to-remote": () => "Grave um backup agora. Se falhar, o comando indica a causa.",

@@ -12,6 +12,8 @@ export const setUpBackupEn = {
   accessKey: "Access key",
   secretKey: "Secret key",
   region: "Region",
+  history: "History of deleted and replaced files",
+  noHistory: "None",
   start: "Test and start",
   keyTitle: "Save the recovery key",
   keyDetail: "Keep this key, the text below and the keys that it names away from this server. A restore needs them.",

@@ -13,6 +13,8 @@ export const setUpBackupPt: typeof setUpBackupEn = {
   accessKey: "Chave de acesso",
   secretKey: "Chave secreta",
   region: "Região",
+  history: "Histórico de arquivos excluídos e substituídos",
+  noHistory: "Nenhum",
   start: "Testar e iniciar",
   keyTitle: "Guarde a chave de recuperação",
   keyDetail:

@@ -132,6 +132,7 @@ test("Problems: a remote's faults are warnings, and its backlog and foreign cont
     isBackupOverdue: false,
   };
   const lastError = { at: 1, code: "remote-refused", message: "secret" };
+  const point = { index: 4, sizeBytes: 1, summary: { isPoint: true, files: 1 } };
   const cases: readonly (readonly [Partial<RemoteStatus>, string])[] = [
     [{ lastError }, ""],
     [{ condition: "unknown" }, "warning remote-unknown"],
@@ -143,6 +144,10 @@ test("Problems: a remote's faults are warnings, and its backlog and foreign cont
         ] as const,
     ),
     [{ isBackupOverdue: true, record: recordWith({ backups: [{ at: 1 }] }) }, "warning remote-backup-failing"],
+    [{ isPointStalled: true }, "warning remote-point-stalled"],
+    [{ record: recordWith({ backups: [{ ...point, hasDamage: true }] }) }, "info remote-history-damaged"],
+    [{ record: recordWith({ isBackup: true }) }, "info remote-history-unset"],
+    [{ record: recordWith({ isBackup: true, historyMs: 0, backups: [point] }) }, ""],
     [{ damagedFiles: 1, backlog: { files: 1, bytes: 1 } }, "warning remote-damaged, info remote-backlog"],
     [
       { record: recordWith({ contestedAt: 1, unknown: { objects: 1, backups: 0 } }) },
@@ -150,6 +155,17 @@ test("Problems: a remote's faults are warnings, and its backlog and foreign cont
     ],
   ];
   for (const [change, expected] of cases) assert.equal(added({ remotes: [{ ...remote, ...change }] }), expected);
+  assert.doesNotMatch(added({ level: 8, remotes: [{ ...remote, record: recordWith({ isBackup: true }) }] }), /history/);
+
+  const coverage = { rewrittenAt: 5, backedUpAt: 0 };
+  const nodes = healthy.nodes.map((node) => ({
+    ...node,
+    status: nodeStatus(node.member.id, { ...node.status, wallMs: nowMs, coverage }),
+  }));
+  for (const isPoint of [false, true]) {
+    const record = recordWith({ backups: [point, { ...point, index: 6, summary: { isPoint, files: 1 } }] });
+    assert.equal(added({ nodes, remotes: [{ ...remote, record }] }), isPoint ? "" : "warning backup-outdated");
+  }
 });
 
 test("Problems: a client sees several other stores as one problem", () => {

@@ -1,5 +1,7 @@
 /** The problems of remotes and of their metadata backups. */
 
+import { hasFeature } from "../../../catalog/model/level.ts";
+import { isFinished, isPoint } from "../../../catalog/remotes/backups.ts";
 import { isBackupUnfinished, type RemoteStatus } from "../../cluster/remote-status.ts";
 import type { Facts } from "../facts.ts";
 import { stepToOpenRemotes } from "./keys.ts";
@@ -11,6 +13,9 @@ const codes = [
   "remote-damaged",
   "remote-backup-failing",
   "remote-backup-late",
+  "remote-point-stalled",
+  "remote-history-damaged",
+  "remote-history-unset",
   "remote-contested",
   "remote-unknown-content",
   "remote-backlog",
@@ -54,7 +59,7 @@ function* problemsOf(status: RemoteStatus, facts: Facts): Generator<Finding<(typ
       steps:
         state === "refused"
           ? stepsAfterRefusal(facts)
-          : [state === "foreign" ? takeOver : { code: repairs[state], values: {}, reversible: true }],
+          : [state === "foreign" ? takeOver : { code: repairs[state], values: { remote }, reversible: true }],
       // The error may contain the remote's address.
       forClients: { values: { remote, state } },
     };
@@ -70,6 +75,25 @@ function* problemsOf(status: RemoteStatus, facts: Facts): Generator<Finding<(typ
       ...warning,
       code: isBackupUnfinished(status) ? "remote-backup-failing" : "remote-backup-late",
       steps: ifUp(run("back-up-to-remote", `backup ${remote}`)),
+    };
+  if (status.isPointStalled)
+    yield { ...warning, code: "remote-point-stalled", steps: ifUp(run("check-remote-uploads", "ls")) };
+  // No warning, because nothing repairs an old point: `status --check` would fail for the whole period.
+  const points = record.backups.filter((backup) => isFinished(backup) && isPoint(backup) && backup.hasDamage).length;
+  if (points > 0)
+    yield {
+      ...info,
+      code: "remote-history-damaged",
+      values: { remote, points },
+      steps: [run("list-points", `points ${remote}`)],
+    };
+  const isOwnBackup = record.isBackup && record.state === "active" && !record.isReadOnly && state !== "foreign";
+  if (isOwnBackup && record.historyMs === undefined && hasFeature(facts.level, "recoveryPoints"))
+    yield {
+      ...info,
+      code: "remote-history-unset",
+      steps: [run("keep-history", `set ${remote} --history 30d`)],
+      forClients: false,
     };
   if (contestedAt !== undefined) yield { ...info, code: "remote-contested", steps: ifUp(takeOver), forClients: false };
   if (unknown !== undefined)

@@ -9,7 +9,7 @@ import { AuditLog } from "../../../../node/api/observability/audit-log.ts";
 import { systemClock } from "../../../../node/base/clock.ts";
 import { silentLogger } from "../../../../node/base/telemetry/logger.ts";
 import { createMetrics } from "../../../../node/base/telemetry/metrics.ts";
-import { readRemotes } from "../../../../node/catalog/remotes/read-remotes.ts";
+import { readRemoteScanDue, readRemotes } from "../../../../node/catalog/remotes/read-remotes.ts";
 import { type ApiSettings, adminToken } from "../../../api/support/running-api.ts";
 import { PlacedFiles } from "../../../remote/support/placed-files.ts";
 import { nodeId } from "../../../support/in-process-cluster.ts";
@@ -209,4 +209,82 @@ test("remote: remove says which files lie only there, in a dry run too", async (
   await (await PlacedFiles.addRemote(api.cluster)).depositCold(100);
   assert.match((await operate("remove vault --dry-run")).stdout, /^1 file lies only there; a count of 1 stays/m);
   assert.match((await operate("remove vault --dry-run --accept-data-loss")).stdout, /^1 file has no other replica/);
+});
+
+test("remote: only a new backup without a count gets a history by default, and only from level 9", async () => {
+  for (const [level, flags, days] of [
+    [9, "", 30],
+    [9, " --keep-backups 3", undefined],
+    [9, " --history off", 0],
+    [8, "", undefined],
+  ] as const) {
+    const { remotes, operate } = await start({ cluster: { level } });
+    assert.equal((await operate(`add offsite ${address} --backup --detach${flags}`)).code, 0);
+    assert.equal((await remotes.list())[0]?.historySeconds, days && days * 86_400);
+    const other = await operate(`add offsite ${address} --backup --detach --history 7d`);
+    assert.match(other.stderr, level === 8 ? /needs cluster level 9/ : /is the backup already/);
+    if (level === 8) assert.match((await operate("set offsite --history 7d")).stderr, /needs cluster level 9/);
+  }
+});
+
+/** A remote with the points `a` to `c` of the last days, and then the partial backup `d`. */
+async function startWithHistory() {
+  const user = await start();
+  await user.operate(`add offsite ${address} --history 30d --keep-backups 1 --backup-every 0`);
+  const { replication } = user.api.cluster.node(0);
+  const note = { type: "note-backup", remoteId: readRemotes(replication.catalog)[0]?.id ?? assert.fail() } as const;
+  for (const [id, days] of Object.entries({ a: 20, b: 10, c: 2, d: 1 })) {
+    const summary = { isPoint: id !== "d", files: 5, missingFiles: Number(id === "d"), keyNames: [] };
+    await replication.propose({ ...note, begin: { id, at: Date.now() - days * 86_400_000 } });
+    await replication.propose({ ...note, finish: { id, sizeBytes: 1 }, summary });
+    user.api.cluster.remote.objects.set(`backups/${id}`, Buffer.of(0));
+  }
+  return { ...user, ids: async () => (await user.remotes.backups("offsite")).map(({ id }) => id).join("") };
+}
+
+test("remote: points lists the history, and a shorter period or a removal says what goes", async () => {
+  const { remotes, operate } = await startWithHistory();
+  assert.match(
+    (await operate("points offsite")).stdout,
+    /c .* point +5 +0 +a restore takes this *\n *d .* partial +5 +1/,
+  );
+  assert.match((await operate("ls")).stdout, /30 d, back to \d{4}-/);
+  assert.match((await operate("remove offsite --dry-run")).stdout, /gives up its history there: 4 backups/);
+  const asked = await operate("set offsite --history 5d");
+  assert.match(asked.stderr, /would delete 1 backup\s+a .*--force/s);
+  assert.deepEqual([asked.code, (await remotes.list())[0]?.historySeconds], [2, 30 * 86_400]);
+  assert.match((await operate("set offsite --history 5d --force")).stderr, /will delete 1 backup\s+a /);
+  assert.equal((await remotes.list())[0]?.historySeconds, 5 * 86_400);
+});
+
+test("remote: forget needs consent, leaves the newest backup, and takes the newest point only by its id", async () => {
+  const { api, operate, ids } = await startWithHistory();
+  assert.match((await operate("forget offsite a b --dry-run")).stdout, /would delete 2 backups/);
+  assert.match((await operate("forget offsite a d -f")).stderr, /d is the newest/);
+  assert.match((await operate("forget offsite a typo -f")).stderr, /typo is not on offsite/);
+  assert.deepEqual([(await operate("forget offsite a")).code, await ids()], [2, "abcd"]);
+  const { stderr } = await operate("forget offsite --before 1s -f");
+  assert.deepEqual([await ids(), api.cluster.remote.objects.has("backups/a")], ["cd", false], stderr);
+  assert.match((await operate("forget offsite c -f")).stdout, /includes the newest recovery point/);
+  assert.equal(await ids(), "d");
+});
+
+test("remote: backup --wait exits with 6 if the remote fills up or the point stalls, although an earlier point is whole", async () => {
+  const { api, client, remotes, operate } = await start();
+  await remotes.add({ name: "offsite", address, credentials });
+  await remotes.backUp("offsite");
+  await client.rules.set({ folder: "", remote: "offsite" });
+  await client.put("a", "a");
+  const { replication } = api.cluster.node(0);
+  const { id } = readRemotes(replication.catalog)[0] ?? assert.fail();
+  await replication.propose({
+    type: "finish-remote-scan",
+    dueSince: readRemoteScanDue(replication.catalog) ?? assert.fail(),
+  });
+  for (const report of [{ failure: "remote-full" }, { isPointStalled: true }]) {
+    api.cluster.statusOverrides.set(replication.raft().leader ?? assert.fail(), { remotes: [{ id, ...report }] });
+    const { code, stderr } = await operate("backup offsite --wait");
+    assert.deepEqual([code, /latest changes are not backed up/.test(stderr)], [6, true], stderr);
+  }
+  assert.match((await operate("backup offsite")).stderr, /is overdue.*offsite --wait/s);
 });

@@ -1,0 +1,21 @@
+/** Backs up for the console's buttons, and fails unless the current files were saved. */
+
+import type { OperatorClient, Remotes } from "../../client/index.ts";
+import { refreshCluster } from "../state/cluster.ts";
+import { text } from "../text/text.ts";
+
+class PartialBackup extends Error {}
+
+export async function completeBackup(
+  api: OperatorClient,
+  ...request: Parameters<Remotes["completeBackup"]>
+): Promise<void> {
+  const { name, kind } = await api.remotes.completeBackup(...request);
+  await refreshCluster();
+  if (kind === "partial") throw new PartialBackup(text.value.backupStatus.noPoint(name));
+}
+
+/** The `message` for `ErrorMessage`, which would call this failure unexpected. */
+export function partialMessage(error: unknown): string | undefined {
+  return error instanceof PartialBackup ? error.message : undefined;
+}
