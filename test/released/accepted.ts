@@ -54,7 +54,7 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
     matches: [
       /^sequences on [\w ]+: after versioning by owner, reading (?:rules: changed folders\[\]\.keepVersionsDays|buckets: changed buckets\[\]\.trashDays)$/,
       // A trash no longer conflicts with the destination's versioning, so its rule stays for the next reason: files.
-      /^sequences on a new store: rename by owner: changed reason$/,
+      /^sequences on a new store: rename by owner: changed reason from "destination-has-rules" to "destination-has-files"$/,
     ],
   },
   {

@@ -206,6 +206,9 @@ function differencesOf(
       const [was, is] = answers.map((answer) =>
         `${valuesByPath(answer).get(field) ?? ""} in ${answer.text}`.replaceAll(/\s+/g, " ").slice(0, 500),
       );
-      return { summary, detail: `${method} ${path}\n    release:   ${was}\n    candidate: ${is}` };
+      // A reason is one of a few codes, so an accepted difference can name the two that it means.
+      const reasons = answers.map((answer) => valuesByPath(answer).get("reason"));
+      const change = summary === "changed reason" ? ` from ${reasons.join(" to ")}` : "";
+      return { summary: summary + change, detail: `${method} ${path}\n    release:   ${was}\n    candidate: ${is}` };
     });
 }
