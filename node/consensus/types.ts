@@ -12,7 +12,6 @@ import type { Configuration, RaftStatus } from "../raft/types.ts";
 import type { ChangeFeed } from "./change-feed.ts";
 import type { EventFeed } from "./event-feed.ts";
 import type { FileWatch } from "./file-watch.ts";
-import type { HistoryEraser } from "./log/history-eraser.ts";
 import type { StartCounter } from "./membership/start-counter.ts";
 
 /** The client request on whose behalf a command is proposed. */
@@ -59,7 +58,7 @@ export interface Replication {
   readonly files: Pick<FileWatch, "watch" | "watchAll">;
   readonly events: Pick<EventFeed, "listen">;
   readonly changes: Readonly<Pick<ChangeFeed, "listen" | "changedAt">>;
-  readonly history: Pick<HistoryEraser, "isErasingCatalog">;
+  readonly history: { readonly isErasingCatalog: boolean };
   totals(): CatalogTotals;
   members(): readonly MemberRecord[];
   /** The Raft configuration as of `applied`. */

@@ -2,7 +2,7 @@
  * What this node remembers of its backups to one remote, so that the next one costs only what has changed: the runs
  * since its base, the keys that were written since then, and the counts of the files.
  *
- * Seven runs of one level are followed by one of the next level, which replaces them:
+ * Seven runs of one tier are followed by one of the next tier, which replaces them:
  *
  *   base │ 1 │ 0 0 0 0 0 0 0      ──►      base │ 1 1
  */
@@ -28,7 +28,7 @@ import { fingerprintOf } from "./fingerprint.ts";
 import { copiesOf, type Run } from "./runs.ts";
 
 interface ChainRun extends Run {
-  readonly level: number;
+  readonly tier: number;
   /** The last log entry in the snapshot from which it was written. */
   readonly lastIndex: LogIndex;
 }
@@ -36,10 +36,10 @@ interface ChainRun extends Run {
 /** The place of the next run. It is the base if there are no `earlier` runs. */
 export interface NextRun {
   readonly earlier: readonly ChainRun[];
-  readonly level: number;
+  readonly tier: number;
 }
 
-const runsPerLevel = 7;
+const runsPerTier = 7;
 const pageRows = 256;
 /** A longer key counts as several, which bounds the memory. */
 const bytesPerKey = 128;
@@ -82,9 +82,9 @@ export class Chain {
   }
 
   next(): NextRun {
-    let [earlier, level] = [this.#runs, 0];
-    for (; earlier.slice(1).at(-runsPerLevel)?.level === level; level++) earlier = earlier.slice(0, -runsPerLevel);
-    return { earlier, level };
+    let [earlier, tier] = [this.#runs, 0];
+    for (; earlier.slice(1).at(-runsPerTier)?.tier === tier; tier++) earlier = earlier.slice(0, -runsPerTier);
+    return { earlier, tier };
   }
 
   /** Takes a snapshot, which the caller must close, and brings `counts` up to it. */
@@ -130,8 +130,8 @@ export class Chain {
   }
 
   /** Call it once the run's backup is finished. */
-  add({ earlier, level }: NextRun, run: Run, lastIndex: LogIndex): void {
-    this.#runs = [...earlier, { ...run, level, lastIndex }];
+  add({ earlier, tier }: NextRun, run: Run, lastIndex: LogIndex): void {
+    this.#runs = [...earlier, { ...run, tier, lastIndex }];
   }
 
   close(): void {

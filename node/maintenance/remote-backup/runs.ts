@@ -33,6 +33,8 @@ const frameBytes = 128 << 10;
 /** A restore reads many runs side by side, so it asks for ranges, and leaves no connection waiting. */
 const rangeBytes = 4 << 20;
 const lengthBytes = 4;
+/** Rows are mostly ids and digests, on which a harder search is wasted. */
+const effort = 3;
 
 /** The two objects of the run, given the id of either. */
 export function copiesOf(id: string): readonly [ObjectId, ObjectId] {
@@ -50,7 +52,7 @@ export async function writeRun(
 ): Promise<Run> {
   async function* compressed(): AsyncGenerator<Uint8Array> {
     for await (const frame of writeRows(header, pages, frameBytes)) {
-      const bytes = deflateRawSync(frame, { level: 3 });
+      const bytes = deflateRawSync(frame, { level: effort });
       const length = Buffer.alloc(lengthBytes);
       length.writeUInt32BE(bytes.length);
       yield* [length, bytes];

@@ -79,7 +79,7 @@ test("Copies: an objection that stands counts anew in each term, since the origi
   await far.backUp();
   await far.pass(3000);
 
-  assert.deepEqual(far.stored().slice(0, -1), shared);
+  assert.deepEqual(far.stored().slice(0, shared.length), shared);
 });
 
 test("Copies: a new remote stays if only its proof times out, since the leader may have written there", async (t) => {
@@ -112,7 +112,8 @@ test("Copies: once the original has objected, only what was stored since is dele
   await far.remove("far/new");
   const newest = await far.backUp().then(() => `backups/${far.record()?.backups.at(-1)?.id}`);
   await far.cluster.until(() => far.dataKeys().length === 1, "the new object is deleted");
-  assert.deepEqual(far.stored(), [...held, newest]);
+  const newRuns = far.runKeys().filter((key) => !held.includes(key));
+  assert.deepEqual(far.stored(), [...held, ...newRuns, newest]);
 
   const unknown = `data/${randomUUID()}`;
   far.store.objects.set(unknown, Buffer.from("unknown"));

@@ -5,8 +5,10 @@ import type { TestContext } from "node:test";
 import { parseFileName } from "../../../../node/catalog/model/names.ts";
 import type { RemoteRecord, RemoteSettings, RemoteTotals } from "../../../../node/catalog/model/remote-types.ts";
 import type { FileRecord } from "../../../../node/catalog/model/types.ts";
+import { isRun } from "../../../../node/catalog/remotes/backups.ts";
 import { readObject, readRemote, readRemoteTotals } from "../../../../node/catalog/remotes/read-remotes.ts";
 import type { RemoteTuning } from "../../../../node/maintenance/remote/tuning.ts";
+import { idInKey } from "../../../../node/maintenance/remote/unknown.ts";
 import { MemoryRemote, type RemoteCall } from "../../../remote/support/memory-remote.ts";
 import { createTestRemotes } from "../../../remote/support/test-remotes.ts";
 import {
@@ -74,6 +76,12 @@ export async function startWithRemote(t: TestContext, given: Options = {}) {
     const { keyNumber } = readObject(catalog, id, remote.location.objectId) ?? assert.fail("no object");
     return await collect(opened.readBlob(remote.location, keyNumber, blob, undefined, signal));
   };
+  const keysUnderData = (ofRuns: boolean) =>
+    [...store.objects.keys()].filter((key) => {
+      const objectId = idInKey("data/", key);
+      const object = objectId && readObject(catalog, id, objectId);
+      return key.startsWith("data/") && (object !== undefined && isRun(object)) === ofRuns;
+    });
   return {
     cluster,
     store,
@@ -107,7 +115,9 @@ export async function startWithRemote(t: TestContext, given: Options = {}) {
     assertReadable: async (): Promise<void> => {
       for (const [name, bytes] of contents) assert.ok(bytes.equals(await cluster.retrieve(0, name)), name);
     },
-    dataKeys: (): readonly string[] => [...store.objects.keys()].filter((key) => key.startsWith("data/")),
+    /** The objects with blobs, and unknown ones. */
+    dataKeys: (): readonly string[] => keysUnderData(false),
+    runKeys: (): readonly string[] => keysUnderData(true),
     count: (method: RemoteCall["method"]): number =>
       store.calls.filter((call) => call.method === method && call.key.startsWith("data/")).length,
   };

@@ -1,0 +1,156 @@
+/** What happens between a partial backup and its point, and to the runs that points share. */
+
+import assert from "node:assert/strict";
+import { type TestContext, test } from "node:test";
+import { DepositoError } from "../../../node/base/errors.ts";
+import { isPoint } from "../../../node/catalog/remotes/backups.ts";
+import { isFileKey } from "../../../node/catalog/tables/keys.ts";
+import { fileOfRow } from "../../../node/catalog/tables/read-rows.ts";
+import { openRemoteBackup } from "../../../node/maintenance/remote-backup/open-backup.ts";
+import { copiesOf } from "../../../node/maintenance/remote-backup/runs.ts";
+import { collect } from "../../remote/support/bytes.ts";
+import { createTestRemotes } from "../../remote/support/test-remotes.ts";
+import { offsite, partBytes, signal, startWithRemote } from "../remote/support/remote-cluster.ts";
+
+const largeBytes = partBytes + 1;
+
+async function start(t: TestContext) {
+  const far = await startWithRemote(t, { nodes: 1 });
+  const { cluster, store, service, replication } = far;
+  await replication.propose({ type: "set-remote", remoteId: far.id, historyMs: 30 * 86_400_000 });
+  const backups = () => far.record()?.backups ?? [];
+  const remote = await createTestRemotes({ connect: async () => store }).open(far.record() ?? assert.fail());
+  const open = (id = backups().findLast(isPoint)?.id ?? "") =>
+    openRemoteBackup({ store, keys: remote.keys, id }, signal);
+  const backUp = () => service.remotes.backUp(offsite.name, signal);
+  return {
+    ...far,
+    backups,
+    open,
+    backUp,
+    keptBytes: () => cluster.node(0).jobs.temporaryCopies.keptBytes,
+    verify: () => cluster.advanceUntilSettled(service.remotes.verify(offsite.name, undefined, signal)),
+    save: async (name: string, sizeBytes = 10) => {
+      await far.put(name, sizeBytes);
+      await far.untilUploaded();
+      return await backUp();
+    },
+    /** The number of bytes that the remote returns for each file of a backup. */
+    restore: async (id?: string) => {
+      const sizes: Record<string, number | undefined> = {};
+      await (await open(id)).read(async (rows) => {
+        for (const { name, blob, remote: replica } of rows.filter(({ key }) => isFileKey(key)).map(fileOfRow))
+          sizes[name] =
+            replica?.location && (await collect(remote.readBlob(replica.location, 1, blob, undefined, signal))).length;
+      });
+      return sizes;
+    },
+    /** Makes a backup that waits for a large file, and replaces that file. Returns the backup's id. */
+    replaceAwaitedFile: async () => {
+      store.beforeCall = ({ method }) => {
+        if (method === "beginUpload") throw new DepositoError("remote-unreachable", "the line is down");
+      };
+      await far.put("far/dump", largeBytes);
+      await backUp();
+      const awaited = () => backups().find(({ isAwaited, summary }) => isAwaited && summary)?.id;
+      await cluster.until(() => awaited() !== undefined, "the leader awaits a backup");
+      await far.put("far/dump", largeBytes + 1);
+      await far.pass(5000);
+      return awaited();
+    },
+  };
+}
+
+test("Points: a blob that is replaced before its upload stays until its point has it, and then goes", async (t) => {
+  const far = await start(t);
+  const id = await far.replaceAwaitedFile();
+  assert.equal(far.keptBytes(), largeBytes);
+
+  far.store.beforeCall = undefined;
+
+  await far.cluster.until(() => far.keptBytes() === 0, "the blob is released");
+  await far.pass(6000);
+  assert.deepEqual(await far.restore(id), { "far/dump": largeBytes });
+  assert.equal(far.replication.totals().nodes.get(far.cluster.node(0).id)?.pendingDeletion, 0);
+});
+
+test("Points: when space runs short, the blob goes, and a later state becomes the point", async (t) => {
+  const far = await start(t);
+  await far.replaceAwaitedFile();
+
+  far.cluster.freeBytes.set(far.cluster.node(0).id, largeBytes);
+  await far.pass(3000);
+  assert.equal(far.keptBytes(), 0);
+  far.store.beforeCall = undefined;
+
+  await far.cluster.until(() => far.backups().some(isPoint), "there is a point");
+  assert.deepEqual(await far.restore(), { "far/dump": largeBytes + 1 });
+});
+
+test("Points: a point that waits gives way to an erasure, which its snapshot would hold up", async (t) => {
+  const far = await start(t);
+  await far.replaceAwaitedFile();
+
+  far.replication.history.isErasingCatalog = true;
+  await far.pass(4000);
+
+  assert.equal(far.keptBytes(), 0);
+});
+
+test("Runs: a backup sends what has changed, and a restore reads few runs however many came before", async (t) => {
+  const far = await start(t);
+  for (let n = 0; n < 200; n++) await far.put(`near/${n}`, 1);
+  const base = await far.backUp();
+  const sizes: number[] = [];
+
+  for (let n = 0; n < 18; n++) {
+    await far.remove(`near/${n}`);
+    sizes.push((await far.backUp()).sizeBytes);
+  }
+  await far.pass(5000);
+
+  assert.ok(Math.max(...sizes) < base.sizeBytes / 4, `${String(sizes)} after ${base.sizeBytes}`);
+  assert.equal((await far.open()).cover.runs?.length, 1 + 2 + 2);
+  assert.equal(Object.keys(await far.restore()).length, 200 - 18);
+});
+
+test("Runs: any one damaged object of rows costs no point, and is written again", async (t) => {
+  const far = await start(t);
+  await far.save("far/a");
+  await far.save("far/b");
+  for (const key of far.runKeys()) {
+    const intact = Buffer.from(far.store.objects.get(key) ?? assert.fail());
+    far.store.objects.set(key, Buffer.from(intact).fill(0, 100, 120));
+
+    assert.deepEqual(await far.restore(), { "far/a": 10, "far/b": 10 });
+    assert.equal((await far.verify()).damagedBackups, 1);
+    assert.deepEqual(far.store.objects.get(key), intact);
+  }
+});
+
+test("Runs: once both copies of a base are gone, its points are withdrawn, and the next backup is whole", async (t) => {
+  const far = await start(t);
+  await far.save("far/a");
+  for (const id of copiesOf((await far.open()).cover.runs?.[0]?.id ?? "")) far.store.objects.delete(`data/${id}`);
+
+  await far.verify();
+
+  assert.equal(far.service.backupStatus()?.reason, "damaged");
+  await far.backUp();
+  assert.deepEqual([far.backups().length, await far.restore()], [1, { "far/a": 10 }]);
+});
+
+test("History: the loss of an object that only an earlier point needs marks that point", async (t) => {
+  const far = await start(t);
+  await far.save("far/a");
+  const [key = ""] = far.dataKeys();
+  await far.save("far/a", 20);
+  far.store.objects.delete(key);
+
+  assert.equal((await far.verify()).damagedBackups, 1);
+
+  assert.deepEqual(
+    far.backups().map(({ hasDamage }) => hasDamage),
+    [true, undefined],
+  );
+});
