@@ -117,12 +117,13 @@ test("Remote restore: a backup keeps its files through deletion and repacking, u
   for (const name of names) await live.client.put(name, name, { replicas: 1 });
   await live.client.rules.set({ folder: "packed/", remote: "one" });
   await until("they are uploaded", async () => (await live.operator.remotes.list())[0]?.stored.files === names.length);
-  await live.operator.remotes.backUp("one");
-  const [older = assert.fail()] = await store.list("one/backups/");
   const [pack = assert.fail(), ...others] = await store.list("one/data/");
   assert.deepEqual(others, []);
+  await live.operator.remotes.backUp("one");
+  const [older = assert.fail()] = await store.list("one/backups/");
+  const withRuns = (await store.list("one/data/")).length;
   for (const name of names.slice(1)) await live.client.remove(name);
-  await until("the last file is repacked", async () => (await store.list("one/data/")).length > 1);
+  await until("the last file is repacked", async () => (await store.list("one/data/")).length > withRuns);
   await putAndUpload(live, ["files/new"]);
   await live.operator.remotes.backUp("one");
 
