@@ -34,6 +34,7 @@ const usage = `npm run simulate [-- [--seeds N] [--from S] [--seconds T] [--jobs
   --claims      acts on what the nodes say about their health; --no-claims: never (default: 1 in 12 seeds)
   --encryption  encrypts a nearly full store, rotates and restores; --no-encryption: never (default: 1 in 24 seeds)
   --spares      damages each file of a sole node's metadata in turn; --no-spares: never (default: 1 in 24 seeds)
+  --points      restores every recovery point of a store in use; --no-points: never (default: 1 in 24 seeds)
   --duration T  injects faults for T virtual milliseconds (default: chosen by the seed)
   --upgrade-from L  starts at level L and upgrades (default: 1 in 6 seeds, half of them from level ${currentLevel - 1})
 
@@ -60,6 +61,7 @@ const { values } = readOptions(usage, {
     claims: { type: "boolean" },
     encryption: { type: "boolean" },
     spares: { type: "boolean" },
+    points: { type: "boolean" },
     mutants: { type: "boolean", default: false },
     mutant: { type: "string" },
   },
@@ -83,6 +85,7 @@ const overrides: PlanOverrides = {
   checksClaims: values.claims,
   encryptsStore: values.encryption,
   damagesSoleNode: values.spares,
+  restoresPoints: values.points,
   remotes: values.remotes,
   upgradesFrom: integerOption(usage, "upgrade-from", values["upgrade-from"], {
     from: firstLevel,

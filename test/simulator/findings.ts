@@ -27,6 +27,7 @@ export function replayCommand(seed: number, overrides: PlanOverrides): string {
     checksClaims,
     encryptsStore,
     damagesSoleNode,
+    restoresPoints,
   } = overrides;
   const flags = [
     nodes === undefined ? "" : ` --nodes ${nodes}`,
@@ -37,6 +38,7 @@ export function replayCommand(seed: number, overrides: PlanOverrides): string {
     checksClaims === undefined ? "" : checksClaims ? " --claims" : " --no-claims",
     encryptsStore === undefined ? "" : encryptsStore ? " --encryption" : " --no-encryption",
     damagesSoleNode === undefined ? "" : damagesSoleNode ? " --spares" : " --no-spares",
+    restoresPoints === undefined ? "" : restoresPoints ? " --points" : " --no-points",
     ...without.map((name) => ` --without "${name}"`),
   ];
   return `npm run simulate -- --seed ${seed}${flags.join("")}`;

@@ -14,7 +14,7 @@ import { SeededRandom } from "./runtime/seeded-random.ts";
 export interface Plan {
   readonly seed: number;
   /** `load` runs clients under brief faults. The other scenarios are in the folders of their names. */
-  readonly scenario: "load" | "claims" | "encryption" | "spares";
+  readonly scenario: "load" | "claims" | "encryption" | "spares" | "points";
   readonly nodes: number;
   /** How many of the nodes store replicas but do not vote. */
   readonly storageNodes: number;
@@ -89,6 +89,8 @@ export interface PlanOverrides {
   readonly encryptsStore?: boolean | undefined;
   /** Whether to run the scenario `spares`. By default, one in 24 seeds does, unless a cluster size is asked for too. */
   readonly damagesSoleNode?: boolean | undefined;
+  /** Whether to run the scenario `points`. By default, one in 24 seeds does, unless remotes are ruled out too. */
+  readonly restoresPoints?: boolean | undefined;
   readonly nodes?: number | undefined;
   readonly durationMs?: number | undefined;
   /** Faults to omit, even if the seed draws them. */
@@ -160,12 +162,23 @@ const crashFaults: readonly FaultName[] = [
   "lose power on all nodes",
 ];
 
+/** Faults of the line to a remote. They damage no stored object. */
+const lineFaults: readonly FaultName[] = [
+  "fail a remote",
+  "slow remote",
+  "lose responses of a remote",
+  "delay requests to a remote",
+];
+
 export function drawPlan(seed: number, overrides: PlanOverrides = {}): Plan {
-  const { checksClaims, encryptsStore, damagesSoleNode, nodes, upgradesFrom, hurtsCopies } = overrides;
-  const mayDraw = upgradesFrom === undefined && !hurtsCopies && !checksClaims && !encryptsStore && !damagesSoleNode;
+  const { checksClaims, encryptsStore, damagesSoleNode, restoresPoints, nodes, upgradesFrom, hurtsCopies } = overrides;
+  const isChosen = checksClaims || encryptsStore || damagesSoleNode || restoresPoints;
+  const mayDraw = upgradesFrom === undefined && !hurtsCopies && !isChosen;
   if (checksClaims ?? (mayDraw && seed % 12 === 0)) return drawClaimsPlan(seed, overrides);
   if (encryptsStore ?? (mayDraw && seed % 24 === 22)) return drawEncryptionPlan(seed, overrides);
   if (damagesSoleNode ?? (mayDraw && nodes === undefined && seed % 24 === 17)) return drawSparesPlan(seed);
+  if (restoresPoints ?? (mayDraw && overrides.remotes !== false && seed % 24 === 19))
+    return drawPointsPlan(seed, overrides);
   return drawLoadPlan(seed, overrides);
 }
 
@@ -230,6 +243,28 @@ function drawSparesPlan(seed: number): Plan {
     },
     // Only the scrub finds damage within the spare of an idle node.
     scrubIntervalHours: 0.002,
+  };
+}
+
+function drawPointsPlan(seed: number, overrides: PlanOverrides): Plan {
+  const random = new SeededRandom(seed, "plan of points");
+  const [nodes, durationMs] = [random.pick([1, 3]), random.between(30_000, 70_000)];
+  const plan = drawClaimsPlan(seed, { nodes: overrides.nodes ?? nodes, remotes: true });
+  const faults: readonly FaultName[] = [
+    ...random.shuffled(crashFaults).slice(0, 1 + random.int(2)),
+    ...random.shuffled(lineFaults).slice(0, 2 + random.int(3)),
+    ...(random.happens(0.3) ? (["back up to a remote"] as const) : []),
+  ];
+  return {
+    ...plan,
+    scenario: "points",
+    remotes: 1,
+    // Such a bucket has hundreds of objects, so frequent scans would be most of the cost.
+    remoteTuning: { ...plan.remoteTuning, scanEveryMs: 3000, listEveryMs: 30_000 },
+    durationMs: overrides.durationMs ?? durationMs,
+    faults: faults.filter((name) => !overrides.without?.includes(name)),
+    faultIntervalMs: random.pick([5000, 12_000]),
+    faultDurationMs: random.pick([200, 1000]),
   };
 }
 

@@ -4,11 +4,18 @@ import type { Violation } from "./checkers/violation.ts";
 import { runClaims } from "./claims/run-claims.ts";
 import { runEncryption } from "./encryption/run-encryption.ts";
 import { drawPlan, type PlanOverrides } from "./plan.ts";
+import { runPoints } from "./points/run-points.ts";
 import { runScenario } from "./scenarios/run-scenario.ts";
 import { runSpares } from "./spares/run-spares.ts";
 import { World } from "./world.ts";
 
-const scenarios = { load: runScenario, claims: runClaims, encryption: runEncryption, spares: runSpares };
+const scenarios = {
+  load: runScenario,
+  claims: runClaims,
+  encryption: runEncryption,
+  spares: runSpares,
+  points: runPoints,
+};
 
 export interface SeedReport {
   readonly seed: number;

@@ -53,6 +53,17 @@ test("Simulator: a sole node survives damage to each file of its metadata, and t
     assert.ok(reached.get(`state ${state}`), `the seeds no longer reach "${state}"; choose others`);
 });
 
+test("Simulator: every recovery point of a store in use restores the files of its time", async () => {
+  const run = (seed: number, nodes: number) => runSeed(seed, { restoresPoints: true, nodes, durationMs: 15_000 });
+  const [first, other] = [await run(5, 1), await run(6, 3)];
+
+  assert.deepEqual([first.violation, other.violation], [undefined, undefined]);
+  const reached = new Map([...first.coverage, ...other.coverage]);
+  const restored = ["plain points restored", "encrypted points restored", "points restored from several runs"];
+  for (const state of [...restored, "counts of points compared"])
+    assert.ok(reached.get(`state ${state}`), `the seeds no longer reach "${state}"; choose others`);
+});
+
 test("Simulator: an upgrade from the previous level under load passes all checks, and replays identically", async () => {
   const overrides = { upgradesFrom: currentLevel - 1, durationMs: 10_000, nodes: 3, remotes: false };
   const [first, replay] = [await runSeed(13, overrides), await runSeed(13, overrides, { keepsTrace: true })];

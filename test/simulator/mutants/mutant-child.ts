@@ -25,6 +25,7 @@ for (let seed = 1; seed <= Number(maxSeeds) && found === undefined; seed += 1) {
     checksClaims: mutant.checksClaims ?? false,
     encryptsStore: mutant.encryptsStore ?? false,
     damagesSoleNode: mutant.damagesSoleNode ?? false,
+    restoresPoints: mutant.restoresPoints ?? false,
     nodes,
     hurtsCopies,
     others,

@@ -22,6 +22,8 @@ export interface Mutant {
   readonly encryptsStore?: boolean;
   /** Whether to use runs that damage a sole node's metadata. Defaults to false. */
   readonly damagesSoleNode?: boolean;
+  /** Whether to use runs that restore every recovery point. Defaults to false. */
+  readonly restoresPoints?: boolean;
   /** Set if three nodes are too few to expose the bug. By default the seed decides. */
   readonly nodes?: 5;
   /** Whether to use runs in which any copy may be damaged. Defaults to false. */

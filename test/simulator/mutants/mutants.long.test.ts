@@ -18,6 +18,8 @@ for (const name of [
   "health: the forecast ignores keys",
   "spares: the old spare goes before the new one is written",
   "spares: a repair gives up the spare before it is complete",
+  "points: a point is written before its last blob",
+  "points: thinning goes by a point's own age, although it stands for later hours",
 ])
   test(`Mutants: the simulator detects that ${name.replace(/^\w+: /, "")}`, async () => {
     const mutant = mutants.find((each) => each.name === name);

@@ -10,6 +10,7 @@ import { journalMutants } from "./journal.ts";
 import { linkedBlobMutants } from "./linked-blobs.ts";
 import { lostCopyMutants } from "./lost-copies.ts";
 import type { Mutant } from "./mutant.ts";
+import { pointMutants } from "./points.ts";
 import { remoteMutants } from "./remotes.ts";
 import { roleMutants } from "./roles.ts";
 import { spareMutants } from "./spares.ts";
@@ -37,6 +38,7 @@ export const mutants: readonly Mutant[] = [
   ...encryptionMutants,
   ...healthMutants,
   ...spareMutants,
+  ...pointMutants,
   ...eventMutants,
   ...roleMutants,
   ...remoteMutants,

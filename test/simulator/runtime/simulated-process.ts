@@ -4,6 +4,9 @@ import type { Clock } from "../../../node/base/clock.ts";
 import type { NodeId } from "../../../node/base/ids.ts";
 import type { Timeline } from "./timeline.ts";
 
+/** What an exact wall clock shows at the start of a run. */
+export const epochMs = 1_700_000_000_000;
+
 /**
  * All external events enter through `run`. A paused process receives them when it resumes, and a dead one never does.
  */
@@ -88,7 +91,7 @@ export class SimulatedProcess {
     const bootMs = timeline.nowMs - 1000 * this.number;
     return {
       monotonicMs: () => timeline.nowMs - bootMs,
-      wallMs: () => Math.floor(1_700_000_000_000 + timeline.nowMs + this.#skewMs()),
+      wallMs: () => Math.floor(epochMs + timeline.nowMs + this.#skewMs()),
       after: (delayMs, task) => {
         let isDue = true;
         const fire = () => {

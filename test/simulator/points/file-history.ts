@@ -1,0 +1,120 @@
+/** A client that changes files one at a time, and the model of every state that they go through. */
+
+import { parseFileName } from "../../../node/catalog/model/names.ts";
+import { sha256Of } from "../../support/sha256.ts";
+import { assertCheck } from "../checkers/violation.ts";
+import type { CallResult } from "../clients/call-node.ts";
+import { noPreconditions, type SimulatedClient } from "../clients/simulated-client.ts";
+import { SeededRandom } from "../runtime/seeded-random.ts";
+import { pollIntervalMs, settleTimeoutMs } from "../scenarios/wait-until.ts";
+import type { World } from "../world.ts";
+import type { WallClock } from "./wall-clock.ts";
+
+/** The SHA-256 of each file, by name. */
+export type Files = ReadonlyMap<string, string>;
+
+/** A time of the wall clock, and the last log entry by then. */
+interface Moment {
+  readonly at: number;
+  readonly index: number;
+}
+
+interface State {
+  readonly files: Files;
+  /** The last committed entry when the change that leads to this state was first sent. */
+  readonly sentAtIndex: number;
+  /** When the next change was acknowledged. */
+  ended?: Moment;
+}
+
+const names = Array.from({ length: 12 }, (_, at) => `${at % 2 === 0 ? "files" : "other/folder"}/${at}`);
+/** Without them, the changed rows would soon outnumber the base, and no chain of runs would grow long. */
+const stableFiles = 30;
+
+export class FileHistory {
+  readonly #world: World;
+  readonly #client: SimulatedClient;
+  readonly #clock: WallClock;
+  readonly #random: SeededRandom;
+  #current: State = { files: new Map(), sentAtIndex: 0 };
+  readonly #states = [this.#current];
+
+  constructor(world: World, client: SimulatedClient, clock: WallClock) {
+    this.#world = world;
+    this.#client = client;
+    this.#clock = clock;
+    this.#random = new SeededRandom(world.plan.seed, "file history");
+  }
+
+  async fill(): Promise<void> {
+    for (let at = 0; at < stableFiles; at++) await this.#write(`stable/${at}`, at);
+  }
+
+  /** Changes a file and rewrites the index, as a program with a repository does. Takes one call at a time. */
+  async change(): Promise<void> {
+    const random = this.#random;
+    const [name = "", newName = ""] = random.shuffled(names);
+    const { partBytes } = this.#world.plan.remoteTuning;
+    const drawSize = () => 20 + random.int(1000) + (random.happens(0.06) ? partBytes : 0);
+    if (!this.#current.files.has(name) || random.happens(0.5)) await this.#write(name, drawSize());
+    else await (random.happens(0.5) ? this.#move(name, newName) : this.#remove(name));
+    await this.#write("files/index", drawSize());
+  }
+
+  /** @throws {Violation} unless the store had exactly these files at that moment. A change in flight may show or not. */
+  verify(what: string, found: Files, { at, index }: Moment): void {
+    const possible = this.#states.filter(
+      ({ sentAtIndex, ended }) =>
+        sentAtIndex < index && (ended === undefined || (ended.index > index && ended.at >= at)),
+    );
+    const differences = possible.map(({ files }) =>
+      [...new Set([...files.keys(), ...found.keys()])].filter((name) => files.get(name) !== found.get(name)),
+    );
+    assertCheck(
+      "PointsExact",
+      differences.some(({ length }) => length === 0),
+      () => `${what} differs from each state of its time: ${JSON.stringify(differences)}`,
+    );
+  }
+
+  #write(name: string, sizeBytes: number): Promise<void> {
+    const bytes = Buffer.alloc(sizeBytes, `change ${this.#states.length}\n`);
+    const metadata = { replicas: Math.min(2, this.#world.plan.nodes) };
+    return this.#apply({ [name]: sha256Of(bytes) }, () => this.#client.deposit({ name, bytes, metadata }));
+  }
+
+  #move(from: string, to: string): Promise<void> {
+    const move = { name: parseFileName(from), newName: parseFileName(to), preconditions: noPreconditions };
+    return this.#apply({ [from]: undefined, [to]: this.#current.files.get(from) }, () =>
+      this.#client.call((service, grant) => service.edit({ grant, metadata: {}, ...move })),
+    );
+  }
+
+  #remove(name: string): Promise<void> {
+    return this.#apply({ [name]: undefined }, () =>
+      this.#client.call((service, grant) => service.remove(parseFileName(name), { grant, ...noPreconditions })),
+    );
+  }
+
+  /** Repeats the request until it has taken effect, so that the states form one sequence. */
+  async #apply(changes: Record<string, string | undefined>, send: () => Promise<CallResult<unknown>>): Promise<void> {
+    const { timeline, checks } = this.#world;
+    const lastIndex = () => checks.consensus.committed.length - 1;
+    const before = this.#current;
+    const files = new Map(before.files);
+    for (const [name, sha256] of Object.entries(changes))
+      if (sha256 === undefined) files.delete(name);
+      else files.set(name, sha256);
+    this.#current = { files, sentAtIndex: lastIndex() };
+    this.#states.push(this.#current);
+    const deadlineMs = timeline.nowMs + this.#world.plan.durationMs + settleTimeoutMs;
+    for (let isRetry = false; ; isRetry = true) {
+      const response = await send();
+      const outcome = response.type === "failed" ? response.error.code : response.type;
+      if (outcome === "done" || (isRetry && outcome === "file-not-found")) break;
+      assertCheck("Liveness", timeline.nowMs < deadlineMs, () => `a change keeps failing: ${outcome}`);
+      await timeline.sleep(pollIntervalMs);
+    }
+    before.ended = { at: this.#clock.nowMs, index: lastIndex() };
+  }
+}

@@ -1,0 +1,189 @@
+/** Compares the points in the bucket and in the catalog with the model, and with what the history promises. */
+
+import { isDeepStrictEqual } from "node:util";
+import type { RemoteBackup, RemoteRecord } from "../../../node/catalog/model/remote-types.ts";
+import { readCountedBackup, scopeOf } from "../../../node/catalog/remotes/backup-contents.ts";
+import { isFinished, isPoint } from "../../../node/catalog/remotes/backups.ts";
+import { readRemotes } from "../../../node/catalog/remotes/read-remotes.ts";
+import type { Replication } from "../../../node/consensus/types.ts";
+import {
+  type BackupCover,
+  backupKey,
+  readBackupObject,
+} from "../../../node/maintenance/remote-backup/backup-object.ts";
+import { copiesOf } from "../../../node/maintenance/remote-backup/runs.ts";
+import { backupsPrefix, dataKey } from "../../../node/remote/layout.ts";
+import { allFiles } from "../../catalog/support/invariant-checker.ts";
+import { allObjects } from "../../catalog/support/remote-invariants.ts";
+import { assertCheck } from "../checkers/violation.ts";
+import { leaderOf } from "../faults/processes.ts";
+import { isCollectable, type SimulatedBucket } from "../remote/simulated-bucket.ts";
+import { effects } from "../remote/simulated-store.ts";
+import type { World } from "../world.ts";
+import type { FileHistory } from "./file-history.ts";
+import { type OperatorSecrets, type RestoredPoint, restorePoint } from "./restore-point.ts";
+import { dayMs, hourMs, type WallClock } from "./wall-clock.ts";
+
+export interface BackedUpStore {
+  readonly world: World;
+  readonly bucket: SimulatedBucket;
+  readonly clock: WallClock;
+  readonly history: FileHistory;
+  readonly secrets: OperatorSecrets;
+  readonly historyMs: number;
+}
+
+/** What the restore of a point has found. */
+interface Findings {
+  /** The number of files in the store, and in each client and bucket. */
+  readonly counts: ReadonlyMap<string, number>;
+  readonly neededKeys: readonly string[];
+}
+
+const never = new AbortController().signal;
+
+export class PointChecks {
+  /** The keys that a late request has written after their deletion. Only an operator's prune removes those. */
+  readonly strays = new Set<string>();
+  readonly #store: BackedUpStore;
+  /** Every point that the catalog has listed at some time. */
+  readonly #made = new Map<string, RemoteBackup>();
+  readonly #findings = new Map<string, Findings>();
+  #seenCovers = new WeakSet<Buffer>();
+
+  constructor(store: BackedUpStore) {
+    this.#store = store;
+    store.world.watchRequest =
+      ({ bucket, verb, keys: [key = ""] }) =>
+      () => {
+        if (effects[verb] === "write" && isCollectable(key) && bucket.isLate(key)) this.strays.add(key);
+      };
+  }
+
+  get listed(): readonly RemoteBackup[] {
+    return this.#record.backups.filter(isFinished).filter(isPoint);
+  }
+
+  get #record(): RemoteRecord {
+    const [record] = this.#store.world.checks.remotes.records;
+    assertCheck("PointsKept", record !== undefined, () => "the remote is gone");
+    return record;
+  }
+
+  /** Restores the points that have appeared since the last call. Takes no virtual time. */
+  async verifyNew(): Promise<void> {
+    const { bucket, secrets } = this.#store;
+    for (const [key, bytes] of bucket.memory.objects) {
+      if (!key.startsWith(backupsPrefix) || this.#seenCovers.has(bytes) || this.strays.has(key)) continue;
+      this.#seenCovers.add(bytes);
+      const [store, id] = [bucket.frozen(), key.slice(backupsPrefix.length)];
+      const cover = await readBackupObject({ store, keys: [secrets.recoveryKey], id }, never, async (read) => read);
+      if (isPoint(cover)) this.#compare(id, cover, await restorePoint(store, secrets, id));
+      else this.#findings.delete(id);
+    }
+    this.#verifyListed();
+    this.#verifyCounts();
+    for (const { id, at } of this.#promised(0))
+      assertCheck("PointsKept", bucket.memory.objects.has(backupKey(id)), () => {
+        return `point ${id} of ${new Date(at).toISOString()} ended an hour or a day of the history, but is gone`;
+      });
+  }
+
+  /** Restores every point again, because collection and repacking have gone on since. */
+  verifyAll(): Promise<void> {
+    this.#seenCovers = new WeakSet();
+    return this.verifyNew();
+  }
+
+  /** What a store at rest must get rid of: backups beyond the history, and objects that nothing needs. */
+  surplus(): readonly string[] {
+    const { world, bucket, clock, historyMs } = this.#store;
+    const { objects, uploads } = bucket.memory;
+    const { backups, settings } = this.#record;
+    const oldest = this.listed.find(({ summary }) => summary?.files !== 0);
+    const wanted = [
+      ...this.#promised(1),
+      ...this.listed.slice(-settings.keepBackups),
+      ...(oldest !== undefined && clock.nowMs - oldest.at <= historyMs ? [oldest] : []),
+    ].filter(({ id }) => objects.has(backupKey(id)));
+    const needed = new Set(wanted.flatMap(({ id }) => this.#findings.get(id)?.neededKeys ?? []));
+    return [
+      ...backups.map(({ id }) => backupKey(id)),
+      ...objects.keys(),
+      ...uploads.values().map(({ key }) => key),
+    ].filter((key) => isCollectable(key) && !needed.has(key) && world.checks.remotes.filesIn(key).length === 0);
+  }
+
+  /** The newest point before each full hour of the last day and each midnight of the period, and `extra` earlier ones. */
+  #promised(extra: number): readonly RemoteBackup[] {
+    const { clock, historyMs } = this.#store;
+    const made = [...this.#made.values()].sort((one, other) => one.index - other.index);
+    const boundaries = (stepMs: number, periodMs: number) =>
+      Array.from(
+        { length: periodMs / stepMs + extra },
+        (_, back) => (Math.floor(clock.nowMs / stepMs) - back) * stepMs,
+      );
+    return [...boundaries(hourMs, dayMs), ...boundaries(dayMs, historyMs)].flatMap(
+      (boundary) => made.findLast(({ at }) => at < boundary) ?? [],
+    );
+  }
+
+  #compare(id: string, cover: BackupCover, { catalog, files }: RestoredPoint): void {
+    const { history, world, secrets } = this.#store;
+    const { summary, runs = [] } = cover;
+    history.verify(`point ${id} at entry ${cover.index}`, files, cover);
+    assertCheck("PointsCounted", summary?.files === files.size && summary.missingFiles === 0, () => {
+      return `point ${id} has ${files.size} files, but its cover says ${JSON.stringify(summary)}`;
+    });
+    const counts = new Map<string, number>();
+    for (const { clientId, name } of allFiles(catalog))
+      for (const scope of [scopeOf(), scopeOf(clientId), scopeOf(clientId, name.slice(0, name.indexOf("/") + 1))])
+        counts.set(scope, (counts.get(scope) ?? 0) + 1);
+    // An object that dies between a backup's begin and its snapshot stays too.
+    const begin = readRemotes(catalog)[0]?.backups.find((each) => each.id === id)?.index ?? cover.index;
+    const objects = allObjects(catalog).filter(
+      ({ liveBlobs, deadAtIndex = 0 }) => liveBlobs > 0 || deadAtIndex > begin,
+    );
+    const objectIds = [...objects.map(({ objectId }) => objectId), ...runs.flatMap((run) => copiesOf(run.id))];
+    this.#findings.set(id, { counts, neededKeys: [backupKey(id), ...objectIds.map(dataKey)] });
+    world.coverage.count(secrets.encryptionKeys.length > 0 ? "encrypted points restored" : "plain points restored");
+    if (runs.length > 1) world.coverage.count("points restored from several runs");
+  }
+
+  #verifyListed(): void {
+    const { bucket } = this.#store;
+    for (const point of this.listed) {
+      const { id, summary } = point;
+      this.#made.set(id, point);
+      // A point leaves the bucket before it leaves the catalog.
+      if (bucket.isLate(backupKey(id))) continue;
+      const counts = this.#findings.get(id)?.counts;
+      assertCheck("PointsRestore", counts !== undefined, () => `the listed point ${id} is no point on the remote`);
+      assertCheck(
+        "PointsCounted",
+        summary?.files === (counts.get(scopeOf()) ?? 0) && summary.missingFiles === 0,
+        () => {
+          return `point ${id} has ${counts.get(scopeOf())} files, but the catalog says ${JSON.stringify(summary)}`;
+        },
+      );
+    }
+  }
+
+  #verifyCounts(): void {
+    const { world } = this.#store;
+    const leader = leaderOf(world);
+    const { catalog }: Partial<Pick<Replication, "catalog" | "raft">> =
+      (leader && world.hosts.apis.get(leader.id)?.options.replication) ?? {};
+    const [record] = catalog === undefined ? [] : readRemotes(catalog);
+    const counted = catalog && record && readCountedBackup(catalog, record);
+    if (typeof counted !== "object" || !isPoint(counted.backup)) return;
+    const { backupId, scopes } = counted.contents;
+    const saved = new Map(scopes.flatMap(({ scope, saved }) => saved.map(({ files }) => [scope, files] as const)));
+    const lacksFiles = scopes.some((each) => each.excluded || each.waiting || each.damaged || each.missingVersions);
+    const recount = this.#findings.get(backupId)?.counts;
+    assertCheck("PointsCounted", !lacksFiles && isDeepStrictEqual(saved, recount), () => {
+      return `point ${backupId} has ${[...(recount ?? [])].join(" ")}, but is counted as ${JSON.stringify(scopes)}`;
+    });
+    world.coverage.count("counts of points compared");
+  }
+}

@@ -1,0 +1,81 @@
+/** Restores one point with only the bucket and the operator's keys, and reads every file in it. */
+
+import assert from "node:assert/strict";
+import type { BackupRow } from "../../../node/backup/read.ts";
+import type { FileRecord } from "../../../node/catalog/model/types.ts";
+import { readMeta } from "../../../node/catalog/tables/meta.ts";
+import { Keyring } from "../../../node/encryption/cluster-keys.ts";
+import type { OperatorKey } from "../../../node/encryption/operator-key.ts";
+import { RangeOpener } from "../../../node/encryption/sealed-file.ts";
+import { planRestore } from "../../../node/maintenance/remote-backup/plan-restore.ts";
+import type { MasterKey } from "../../../node/remote/format/keyring.ts";
+import { readSealed } from "../../../node/remote/format/sealed-blob.ts";
+import type { RemoteStore } from "../../../node/remote/types.ts";
+import { TestCatalog } from "../../catalog/support/fixture.ts";
+import { allFiles, checkCatalog } from "../../catalog/support/invariant-checker.ts";
+import { sha256Of } from "../../support/sha256.ts";
+import { Violation } from "../checkers/violation.ts";
+import { remoteCredentials } from "../clients/remote-operator.ts";
+import type { Files } from "./file-history.ts";
+
+export interface OperatorSecrets {
+  readonly recoveryKey: MasterKey;
+  /** Empty unless the store encrypts every file. */
+  readonly encryptionKeys: readonly OperatorKey[];
+}
+
+export interface RestoredPoint {
+  readonly catalog: TestCatalog;
+  readonly files: Files;
+}
+
+const never = new AbortController().signal;
+
+/** @throws {Violation} if the restore fails, its rows are inconsistent, or a file cannot be read. */
+export async function restorePoint(store: RemoteStore, secrets: OperatorSecrets, id: string): Promise<RestoredPoint> {
+  try {
+    const catalog = await restoreCatalog(store, secrets, id);
+    checkCatalog(catalog, true);
+    const clusterKeys = new Keyring(() => catalog, secrets.encryptionKeys);
+    const files = new Map<string, string>();
+    for (const file of allFiles(catalog)) {
+      assert.equal(file.blob.seal !== undefined, secrets.encryptionKeys.length > 0, `the encryption of ${file.name}`);
+      files.set(file.name, sha256Of(await readFile(store, secrets.recoveryKey, clusterKeys, file)));
+    }
+    return { catalog, files };
+  } catch (cause) {
+    throw new Violation("PointsRestore", `point ${id}: ${String(cause)}`, { cause });
+  }
+}
+
+async function restoreCatalog(store: RemoteStore, { recoveryKey }: OperatorSecrets, id: string): Promise<TestCatalog> {
+  const plan = await planRestore({
+    store,
+    address: { url: "https://remote.example", bucket: "restored", prefix: "", region: "simulated" },
+    credentials: remoteCredentials,
+    recoveryKey,
+    sealingKeys: { clients: [], remotes: [Buffer.alloc(32, "a new cluster")] },
+    backupId: id,
+    ownership: "leave",
+    nowMs: 0,
+    onDamaged: (_, error) => assert.fail(error),
+    signal: never,
+  });
+  assert.deepEqual([plan.isPartial, plan.lost.examples], [false, []]);
+  const writes: BackupRow[] = [];
+  await plan.read(async (rows) => {
+    for (const { key, value } of rows) writes.push({ key: Buffer.from(key), value: Buffer.from(value) });
+  });
+  const meta = readMeta({ get: (key) => writes.find((row) => Buffer.compare(row.key, key) === 0)?.value });
+  return new TestCatalog(undefined, [], () => ({ writes, meta }));
+}
+
+async function readFile(store: RemoteStore, recoveryKey: MasterKey, clusterKeys: Keyring, file: FileRecord) {
+  const { name, blob, remote } = file;
+  assert.ok(remote?.location, `${name} has no location`);
+  const chunks = await Array.fromAsync(readSealed(store, recoveryKey.key, remote.location, blob, undefined, never));
+  const { seal } = blob;
+  if (seal === undefined) return Buffer.concat(chunks);
+  const opener = new RangeOpener(clusterKeys.require(seal.keyId), seal, { start: 0, end: seal.sizeBytes });
+  return Buffer.concat([...opener.update(Buffer.concat(chunks))]);
+}
