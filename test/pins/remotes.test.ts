@@ -72,7 +72,7 @@ test("Pins: a remote's owner, in the form of level 6", async () => {
 
 test("Pins: the names of a remote's objects", async () => {
   const context = { store: new MemoryRemote(), log: new MemoryMarkLog(), clusterId, random: fixedRandom, signal };
-  await advanceMark(context, await readMarks(context), false);
+  await advanceMark(context, await readMarks(context), false, () => false);
   const copy = { ...context, log: new MemoryMarkLog() };
   await objectToCopy(copy, await readMarks(copy));
 

@@ -8,8 +8,8 @@ import { isFileKey } from "../../../node/catalog/tables/keys.ts";
 import { fileOfRow } from "../../../node/catalog/tables/read-rows.ts";
 import { openRemoteBackup } from "../../../node/maintenance/remote-backup/open-backup.ts";
 import { copiesOf } from "../../../node/maintenance/remote-backup/runs.ts";
-import { collect } from "../../remote/support/bytes.ts";
 import { createTestRemotes } from "../../remote/support/test-remotes.ts";
+import { collect } from "../../support/in-process-cluster.ts";
 import { offsite, partBytes, signal, startWithRemote } from "../remote/support/remote-cluster.ts";
 
 const largeBytes = partBytes + 1;

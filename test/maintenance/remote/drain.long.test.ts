@@ -114,7 +114,8 @@ test("Drain: the objects stay until the other remotes have the files, and a back
   await remotes.remove("offsite");
   await followRules(far, "far/file");
   await far.cluster.until(() => far.record() === undefined, "the remote is forgotten");
-  assert.deepEqual(events, ["data", "backups", "delete"]);
+  // The file, the two copies of the rows, and the backup.
+  assert.deepEqual(events, ["data", "data", "data", "backups", "delete"]);
 });
 
 for (const state of ["full", "being removed"])
