@@ -1,6 +1,7 @@
 /** Implements `operator.remotes`: adds, changes, verifies and removes the S3 buckets that hold encrypted replicas. */
 
 import { sleep } from "../base/abortable.ts";
+import { featureLevels } from "../base/feature-levels.ts";
 import type { Abortable, Connection } from "../connection/connection.ts";
 import type { RemoteStatusJson } from "../remote-status-wire.ts";
 import type {
@@ -23,8 +24,6 @@ import type { ClusterStatusJson } from "../wire.ts";
 const path = "/v1/cluster/remotes";
 const pathOf = (name: string, suffix = "") => `${path}/${encodeURIComponent(name)}${suffix}`;
 const pollMs = 500;
-/** The cluster level from which there are recovery points. */
-export const recoveryPointLevel = 9;
 const remote = { name: "string", state: "string" } as const;
 
 export type RemoteVerification = Omit<VerificationPage, "next">;
@@ -178,7 +177,7 @@ export class Remotes {
       const status = followUploads(cluster, name, options);
       if (status === undefined) return;
       if (!cluster.files.isExact) continue;
-      if (cluster.level >= recoveryPointLevel) return;
+      if (cluster.level >= featureLevels.recoveryPoints) return;
       goal ??= status.files + status.backlog.files;
       if (status.files >= goal || status.backlog.files <= cluster.files.unreadable) return;
     }

@@ -1,9 +1,9 @@
 /** Sets up the backup in three views: the store's address and key, the recovery key to keep, and the progress. */
 
 import { useEffect, useState } from "preact/hooks";
+import { featureLevels } from "../../client/base/feature-levels.ts";
 import { restoreCommand, restoreNotes } from "../../client/display/restore-command.ts";
 import type { AddedRemote, BackupProgress, OperatorClient } from "../../client/index.ts";
-import { recoveryPointLevel } from "../../client/operations/remotes.ts";
 import { ShellCommands } from "../access/shell-commands.tsx";
 import { ShownOnce } from "../access/shown-once.tsx";
 import { useAction, useQuery } from "../components/async-hooks.ts";
@@ -62,7 +62,7 @@ function StoreForm({ api, onAdded }: { readonly api: OperatorClient; readonly on
   const [name] = useState(existing ?? freeName());
   const { isBusy, error, submit } = useAction();
   const isNew = existing === undefined;
-  const asksHistory = isNew && (cluster.value?.level ?? 0) >= recoveryPointLevel;
+  const asksHistory = isNew && (cluster.value?.level ?? 0) >= featureLevels.recoveryPoints;
   const [historyDays, setHistoryDays] = useState(30);
   const add = async (form: HTMLFormElement) => {
     const value = (field: string) => fieldValue(form, field).trim();

@@ -8,8 +8,7 @@
 
 import { CatalogOverlay } from "../../backup/catalog-overlay.ts";
 import { Pacer } from "../../base/flow/pacer.ts";
-import { applyChange } from "../../catalog/apply/apply.ts";
-import { addLateObject } from "../../catalog/apply/decide-objects.ts";
+import { addLateObject, applyChange } from "../../catalog/apply/apply.ts";
 import type { RemoteRecord } from "../../catalog/model/remote-types.ts";
 import type { CatalogReader } from "../../catalog/model/types.ts";
 import { hasReplica, intactLocation } from "../../catalog/placement/remote-replica.ts";
