@@ -66,6 +66,8 @@ export interface BackupObject {
   readonly id: string;
 }
 
+/** Precedes the keys of the late rows. Release 0.8.0 would otherwise fail to decode them before it checks the level. */
+export const lateRowPrefix = 0xfe;
 const lengthBytes = 4;
 const chunkBytes = 1 << 20;
 const maxListedPages = 1000;

@@ -3,7 +3,7 @@
 import { mergeRuns } from "../../backup/merge.ts";
 import { openBackup, type ReadRows, readBackup, verifyRows } from "../../backup/read.ts";
 import { ByteReader } from "../../base/byte-reader.ts";
-import { type BackupCover, type BackupObject, readBackupObject } from "./backup-object.ts";
+import { type BackupCover, type BackupObject, lateRowPrefix, readBackupObject } from "./backup-object.ts";
 import { readRun } from "./runs.ts";
 
 export interface OpenedBackup {
@@ -19,7 +19,9 @@ export function openRemoteBackup(object: BackupObject, signal: AbortSignal): Pro
     if (runs === undefined)
       return { cover, read: (onRows) => readBackupObject(object, signal, (_, whole) => readBackup(whole, onRows)) };
     const { header, pages } = await openBackup(new ByteReader(file));
-    const own = await Array.fromAsync(pages);
+    const own = await Array.fromAsync(pages, (rows) =>
+      rows.filter(({ key }) => key[0] === lateRowPrefix).map(({ key, value }) => ({ key: key.subarray(1), value })),
+    );
     const merged = () => mergeRuns([...runs.map((run) => readRun(object, run, signal)), own]);
     return { cover, read: (onRows) => verifyRows(header, merged(), onRows) };
   });

@@ -24,6 +24,7 @@ import {
   type BackupCover,
   type BackupObject,
   backupKey,
+  lateRowPrefix,
   readBackupObject,
   writeBackupObject,
 } from "./backup-object.ts";
@@ -107,7 +108,8 @@ export async function saveCover(
   cover: BackupCover,
   changes: readonly Write[] = [],
 ): Promise<number> {
-  const rows = [{ key: levelKey, value: view.get(levelKey) }, ...changes]
+  const late = changes.map(({ key, value }) => ({ key: Buffer.concat([Buffer.of(lateRowPrefix), key]), value }));
+  const rows = [{ key: levelKey, value: view.get(levelKey) }, ...late]
     .map(runRow)
     .sort((a, b) => Buffer.compare(a.key, b.key));
   const sizeBytes = await saveObject(job, cover, () => writeRows(headerOf(view, new Date(job.at)), [rows]));
