@@ -16,6 +16,7 @@ import { type BlobIdentity, sealedSize } from "../../remote/format/sealed-blob.t
 import { dataKey } from "../../remote/layout.ts";
 import { type ByteSpan, type UploadedPart, uploadLimits } from "../../remote/types.ts";
 import { inParallel } from "../../storage/blobs/in-parallel.ts";
+import { abortUploads } from "../remote-backup/expire.ts";
 import { readFromNodes } from "./blob-source.ts";
 import type { LeaderContext } from "./context.ts";
 import { rangesOf, requireIntact } from "./read-object.ts";
@@ -60,6 +61,8 @@ export class MultipartUploader {
     unfinished.set(blob.blobId, objectId);
     await context.whileWriting(objectId, async () => {
       if (resumed === undefined) await context.beginObject(row);
+      // An earlier attempt may have begun an upload, whose id was lost with the response.
+      else if (resumed.uploadId === undefined) await abortUploads(remote.store, dataKey(objectId), context.signal);
       const uploadId = resumed?.uploadId ?? (await remote.store.beginUpload(dataKey(objectId), context.signal));
       if (resumed?.uploadId === undefined) await context.beginObject({ ...row, uploadId });
       try {
