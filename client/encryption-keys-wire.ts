@@ -10,8 +10,11 @@ const earlierBackups = z.object({
   keys: z.array(operatorKey).meta({
     description: "With `earlier-key`: any of them restores these backups. Empty for backups from before release 0.9",
   }),
-  oldestAt: z.iso.datetime(),
-  newestAt: z.iso.datetime(),
+  oldestAt: z.iso.datetime().optional(),
+  newestAt: z.iso
+    .datetime()
+    .optional()
+    .meta({ description: "Omitted for unknown backups, which only a prune removes" }),
   hasLaterPoint: z.boolean().meta({ description: "If false, make a new backup before you forget these" }),
 });
 

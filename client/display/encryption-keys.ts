@@ -17,6 +17,8 @@ const en = {
     '"erased" does not cover files that are still plain, blobs that a restore has set aside, backups, remotes, nodes that are not listed, or the digests in stored responses and waiting events.',
   backups: {
     span: ({ remote, oldestAt, newestAt }: Backups) => `The backups on ${remote} from ${oldestAt} to ${newestAt}`,
+    unknown: (remote: string) => `The unknown backups on ${remote}`,
+    prune: (remote: string) => `Only this command ends them: deposito remote prune ${remote}`,
     needKey: (keys: string) => `need the key ${keys}. Keep a copy of that key until they expire.`,
     mayNeedKey: "may need a previous key. Keep a copy of each previous key until they expire.",
     holdPlain:
@@ -41,6 +43,8 @@ const pt: typeof en = {
     '"apagados" não inclui arquivos ainda sem criptografia, blobs postos de lado por uma restauração, backups, remotos, nós fora da lista, nem os hashes em respostas guardadas e eventos pendentes.',
   backups: {
     span: ({ remote, oldestAt, newestAt }) => `Os backups em ${remote} de ${oldestAt} a ${newestAt}`,
+    unknown: (remote) => `Os backups desconhecidos em ${remote}`,
+    prune: (remote) => `Só este comando os remove: deposito remote prune ${remote}`,
     needKey: (keys) => `exigem a chave ${keys}. Guarde uma cópia dessa chave até que expirem.`,
     mayNeedKey: "podem exigir uma chave anterior. Guarde uma cópia de cada chave anterior até que expirem.",
     holdPlain:
@@ -105,8 +109,10 @@ export function earlierBackupLines(
     .map((backups) => {
       const { remote, keys, newestAt, hasLaterPoint } = backups;
       const need = keys.length === 0 ? texts.mayNeedKey : texts.needKey(keys.map(keyText).join(or));
+      const fact = reason === "plain-files" ? texts.holdPlain : need;
+      if (newestAt === undefined) return [texts.unknown(remote), fact, texts.prune(remote)].join(" ");
       const forget = `deposito remote forget ${remote} --before ${new Date(Date.parse(newestAt) + 1).toISOString()}`;
       const command = hasLaterPoint ? forget : `deposito remote backup ${remote} --wait && ${forget}`;
-      return [texts.span(backups), reason === "plain-files" ? texts.holdPlain : need, texts.forget(command)].join(" ");
+      return [texts.span(backups), fact, texts.forget(command)].join(" ");
     });
 }

@@ -259,7 +259,7 @@ export async function joinCluster(
 
 /** Builds the status that this node gossips to its peers. */
 function buildLocalStatus(
-  { nodeConfig, config, environment, late, carryOver, listedHosts, operatorKeys }: NodeContext,
+  { nodeConfig, config, environment, late, carryOver, listedHosts, operatorKeys, jobs }: NodeContext,
   replicated: ReplicatedCatalog,
   disk: LocalDisk,
   startedAtMs: number,
@@ -268,6 +268,7 @@ function buildLocalStatus(
   const { term, last, applied, lostAcks } = replicated.raft();
   const { meta } = replicated;
   const freeBytes = disk.freeBytes();
+  const { keptBlobs, keptBytes } = jobs.temporaryCopies;
   const { rulesResumeAtMs = 0 } = disk.setAside;
   const coverage = disk.coverage.current();
   const remotes = late.remotes?.states() ?? [];
@@ -299,7 +300,8 @@ function buildLocalStatus(
     freeBytes,
     measuredReplicaBytes: disk.measuredReplicaBytes(),
     reclaimableBytes: disk.reclaimableBytes(),
-    ...((totals?.pendingDeletion ?? 0) > 0 && { isDeleting: true }),
+    ...((totals?.pendingDeletion ?? 0) > keptBlobs && { isDeleting: true }),
+    ...(keptBlobs > 0 && { kept: { blobs: keptBlobs, bytes: keptBytes } }),
     totalBytes: disk.totalBytes(),
     overhead: disk.overhead(),
     takesBytes: freeBytes >= config.limits.minFreeBytes && !replicated.isInstalling,

@@ -17,6 +17,7 @@ interface Replicas {
 export class TemporaryCopies {
   /** The replaced blobs that this node keeps for a recovery point. They count as free space, for deposits too. */
   keptBytes = 0;
+  keptBlobs = 0;
   readonly #clock: Pick<Clock, "monotonicMs">;
   #metadataBytes = 0;
   readonly #replicaBytes = new Map<NodeId, number>();

@@ -175,7 +175,7 @@ export type RemoteCommand =
       /** Those of the backup that `finish` names. */
       readonly contents?: BackupContents | undefined;
       readonly expire?: readonly string[] | undefined;
-      /** A backup that cannot be read. It counts as unfinished again, so the next one replaces it. */
+      /** A backup that cannot be read. It counts as unfinished again, so the next one replaces it, except in a history. */
       readonly damaged?: string | undefined;
     } & OfRemote)
   /** Records a mark before it is written. Ignored unless the current mark is `after`. */

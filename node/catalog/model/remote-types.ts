@@ -78,6 +78,8 @@ export interface RemoteBackup {
 export interface BackupSummary {
   /** It waits for no upload. Any file that it lacks was excluded, lost, or late for another remote. */
   readonly isPoint: boolean;
+  /** It has stopped waiting for a blob, so an earlier point may have a file that it lacks. */
+  readonly hasGaps?: boolean | undefined;
   /** The current files that come back, and those that do not. */
   readonly files: number;
   readonly missingFiles: number;

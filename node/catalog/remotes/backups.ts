@@ -27,6 +27,18 @@ export function isFinished(backup: RemoteBackup): backup is FinishedBackup {
   return backup.sizeBytes !== undefined;
 }
 
+/** Whether it was finished, and could not be read since. The fault may pass, so a history keeps it and its objects. */
+export function isUnreadable(backup: RemoteBackup): boolean {
+  return backup.summary !== undefined && !isFinished(backup);
+}
+
+/** The backups that an operator sees, with the unreadable ones as damaged. */
+export function listedBackups({ backups }: Pick<RemoteRecord, "backups">): readonly FinishedBackup[] {
+  const listed = (backup: RemoteBackup): RemoteBackup =>
+    isUnreadable(backup) ? { ...backup, sizeBytes: 0, hasDamage: true } : backup;
+  return backups.map(listed).filter(isFinished);
+}
+
 export function isPoint({ summary }: Summarized): boolean {
   return summary?.isPoint === true;
 }
@@ -57,7 +69,7 @@ export function recentBackups({ backups, settings, isBackup, historyMs = 0 }: Re
 
 /** The unfinished backups after which two others were begun. They cannot finish, so their objects may be deleted. */
 export function overtakenBackups(backups: RemoteRecord["backups"]): RemoteRecord["backups"] {
-  return backups.slice(0, -2).filter((backup) => !isFinished(backup));
+  return backups.slice(0, -2).filter((backup) => !isFinished(backup) && !isUnreadable(backup));
 }
 
 /** A backup shows the catalog at some entry from its `index` on, and before its `finishedAtIndex`. */

@@ -113,6 +113,7 @@ export const summaryField = rowOf<BackupSummary>({
   missingFiles: integer,
   keyNames: repeated(remoteText),
   keyFingerprints: optional(repeated(remoteText)),
+  hasGaps: optional(bool),
 });
 
 type BackupExtras = Pick<RemoteBackup, "summary" | "isAwaited" | "hasDamage">;

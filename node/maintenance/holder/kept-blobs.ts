@@ -1,15 +1,16 @@
 /**
  * Postpones the deletion of the replaced blobs that a coming recovery point still needs.
  *
- * Their space counts as free, so they cause no refusal. They go as soon as the writes in flight would reach the disk's
- * headroom, which is before an eviction. The leader then finds them gone, and gives up that point.
+ * Their space counts as free, so they cause neither a refusal nor an eviction. They may use half of the disk's headroom,
+ * because a disk that is full of trash has no other room. Once the writes in flight need more, they go. The leader then
+ * finds them gone, and gives up that point.
  */
 
 import type { BlobId } from "../../base/ids.ts";
 import type { TaskRow } from "../../catalog/model/types.ts";
 import { stayingMembers } from "../../catalog/placement/members.ts";
 import { isAwaitedByBackup } from "../../catalog/remotes/backups.ts";
-import { hasRoomForOptionalWork } from "../disk/capacity.ts";
+import { headroomBytes, usableBytesOf } from "../disk/capacity.ts";
 import type { MaintenanceOptions } from "../options.ts";
 
 export class KeptBlobs {
@@ -30,6 +31,7 @@ export class KeptBlobs {
     if (!isAwaitedByBackup(replication.catalog, task) || !this.#hasRoom()) return false;
     this.#tasks.set(task.blob.blobId, task);
     jobs.temporaryCopies.keptBytes += task.blob.sizeBytes;
+    jobs.temporaryCopies.keptBlobs += 1;
     return true;
   }
 
@@ -44,6 +46,7 @@ export class KeptBlobs {
     return released.map(({ blob }) => {
       this.#tasks.delete(blob.blobId);
       jobs.temporaryCopies.keptBytes -= blob.sizeBytes;
+      jobs.temporaryCopies.keptBlobs -= 1;
       return blob.blobId;
     });
   }
@@ -54,6 +57,7 @@ export class KeptBlobs {
     if (!stayingMembers(replication.members()).some(({ id }) => id === self)) return false;
     const { keptBytes } = jobs.temporaryCopies;
     const usedBytes = (replication.totals().nodes.get(self)?.bytes ?? 0) + keptBytes;
-    return hasRoomForOptionalWork({ freeBytes: holder.freeBytes() - keptBytes, usedBytes }, 0, limits);
+    const freeBytes = holder.freeBytes() - keptBytes;
+    return usableBytesOf(freeBytes, limits) > headroomBytes({ freeBytes, usedBytes }) / 2;
   }
 }

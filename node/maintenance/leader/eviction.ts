@@ -123,8 +123,10 @@ function deficitByNode({ cluster, gossipOf, limits, jobs }: EvictionOptions): Ma
   const bytes = new Map<NodeId, number>();
   for (const { id } of cluster.members()) {
     const peer = gossipOf(id);
-    if (peer?.alive !== true || peer.status.isDeleting === true || (nodes.get(id)?.pendingDeletion ?? 0) > 0) continue;
-    const { freeBytes, bytes: usedBytes, reclaimableBytes = 0 } = peer.status;
+    if (peer?.alive !== true || peer.status.isDeleting === true) continue;
+    const { freeBytes, reclaimableBytes = 0, kept = { blobs: 0, bytes: 0 } } = peer.status;
+    if ((nodes.get(id)?.pendingDeletion ?? 0) !== kept.blobs) continue;
+    const usedBytes = peer.status.bytes - kept.bytes;
     const deficitBytes =
       bytesToEvict({ freeBytes, usedBytes }, reclaimableBytes, limits) - jobs.temporaryCopies.replicaBytes(id);
     if (deficitBytes > 0) bytes.set(id, deficitBytes);

@@ -47,6 +47,7 @@ const coverSchema = z.object({
   summary: z
     .object({
       isPoint: z.boolean(),
+      hasGaps: z.boolean().optional(),
       files: z.int(),
       missingFiles: z.int(),
       keyNames: z.array(z.string()).readonly(),

@@ -3,16 +3,23 @@
 import { hasCode } from "../../base/errors.ts";
 import { Pacer } from "../../base/flow/pacer.ts";
 import type { ObjectId, RemoteObject } from "../../catalog/model/remote-types.ts";
-import { type FinishedBackup, isFinished, isPoint, isRun, mayRefer } from "../../catalog/remotes/backups.ts";
+import {
+  type FinishedBackup,
+  isFinished,
+  isPoint,
+  isRun,
+  isUnreadable,
+  mayRefer,
+} from "../../catalog/remotes/backups.ts";
 import { readRemotes } from "../../catalog/remotes/read-remotes.ts";
 import { dataKey } from "../../remote/layout.ts";
 import { unlessForeign } from "../../remote/owner.ts";
 import { reportCheck } from "../remote/check-object.ts";
 import type { RemoteContext } from "../remote/context.ts";
 import { storesEvidence } from "../remote/ownership.ts";
-import { backupKey, isBackupDamage, readTwice } from "./backup-object.ts";
+import { backupKey, isBackupDamage, listBackupObjects, readTwice } from "./backup-object.ts";
 import { openRemoteBackup } from "./open-backup.ts";
-import { keptBackups } from "./retention.ts";
+import { historyOf, keptBackups } from "./retention.ts";
 import { copiesOf, type Run, repairCopy, verifyCopy } from "./runs.ts";
 
 /**
@@ -44,10 +51,43 @@ export async function checkBackup(
       (await store.list(backupKey(id), undefined, context.signal)).objects.length === 0;
     const note = { type: "note-backup", remoteId: context.id } as const;
     const damaged = storesEvidence(context.options) ? id : undefined;
-    if (isGone) await context.propose({ ...note, damaged, expire: [id] });
+    const inHistory = historyOf(context.record(), context.clock.wallMs()).some(
+      (each) => each.id === id && each.summary,
+    );
+    if (isGone && !inHistory) await context.propose({ ...note, damaged, expire: [id] });
     else if (damaged !== undefined) await context.propose({ ...note, damaged });
     return false;
   }
+}
+
+/**
+ * Reads the unreadable backups again, newest first, and lists those that have returned as finished. It begins no
+ * further one after `endMs` once one has returned.
+ * @throws the errors of `RemoteStore` and of `propose`
+ */
+export async function retryUnreadable(context: RemoteContext, endMs = Number.POSITIVE_INFINITY): Promise<void> {
+  const { clock, signal } = context;
+  const unreadable = context.record().backups.filter(isUnreadable);
+  if (unreadable.length === 0) return;
+  const { store, keys } = await context.open();
+  const stored = await listBackupObjects(store, signal);
+  const pacer = new Pacer(clock);
+  for (const { id, fingerprint, summary } of unreadable.toReversed())
+    try {
+      const sizeBytes = stored.find((each) => each.id === id)?.sizeBytes;
+      if (sizeBytes === undefined) continue;
+      await (await openRemoteBackup({ store, keys, id }, signal)).read(() => pacer.next());
+      await context.propose({
+        type: "note-backup",
+        remoteId: context.id,
+        finish: { id, sizeBytes, fingerprint },
+        summary,
+      });
+      if (clock.monotonicMs() >= endMs) return;
+    } catch (error) {
+      // It may have expired meanwhile.
+      if (!isBackupDamage(error) && !hasCode(error, "precondition-failed")) throw error;
+    }
 }
 
 /** Whether the object is a copy of a run that a finished backup may need. */

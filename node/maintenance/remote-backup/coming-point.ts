@@ -43,6 +43,7 @@ export class ComingPoint {
   readonly #backup: PartialBackup;
   readonly #startedMs: number;
   #nextCheckMs = 0;
+  #hasGaps = false;
   #completed: CatalogOverlay | undefined;
 
   constructor(job: BackupJob, backup: PartialBackup) {
@@ -82,13 +83,20 @@ export class ComingPoint {
       if (entry && location) this.blobs.noteUploads([{ ...entry, ...location, remoteId }]);
       const isExcluded = file !== undefined && file.remote?.id !== remoteId;
       const isLost = file !== undefined && (!hasReplica(file) || nowMs - (unreadableSinceMs ?? nowMs) >= patienceMs);
-      if (isExcluded || isLost || (isLate && remoteId !== record.id)) waiting.delete(blobId);
+      if (isExcluded || isLost || (isLate && remoteId !== record.id))
+        this.#hasGaps = waiting.delete(blobId) || this.#hasGaps;
     }
     return true;
   }
 
   /** Call it once no blob is waiting. It can be repeated after a failure. @throws {DepositoError} as `backUp` */
-  async complete(ownerMaxAgeMs: number): Promise<void> {
+  complete(ownerMaxAgeMs: number): Promise<void> {
+    const { backupMemory, remoteId, signal } = this.#job;
+    // Another backup could delete the cover while it is being written again.
+    return backupMemory.inTurn(remoteId, signal, () => this.#complete(ownerMaxAgeMs));
+  }
+
+  async #complete(ownerMaxAgeMs: number): Promise<void> {
     const { id, remoteId, signal, logger } = this.#job;
     const { cover, counts } = this.#backup;
     const job = { ...this.#job, remote: await openOwned(this.#job, remoteId, signal, ownerMaxAgeMs) };
@@ -97,7 +105,7 @@ export class ComingPoint {
       late: { backupId: id, objects: byObject.flatMap((uploads) => uploads.slice(0, 1)) },
     });
     const view = (this.#completed ??= await this.#withLocations(byObject));
-    const summary = summarize(view, counts, true);
+    const summary = { ...summarize(view, counts, true), hasGaps: this.#hasGaps };
     const sizeBytes = await saveCover(job, view, { ...cover, summary }, view.changes());
     const { fingerprint } = listedBackup(job);
     await noteBackup(job, remoteId, {

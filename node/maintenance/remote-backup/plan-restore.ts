@@ -151,7 +151,13 @@ async function surveyRemote({ store, recoveryKey, onDamaged, signal }: RestoreRe
   return { owner, keys, candidates };
 }
 
-function requireConsent({ ownership, nowMs }: RestoreRequest, { candidates }: Survey): void {
+function requireConsent({ ownership, nowMs, asOfMs }: RestoreRequest, { candidates }: Survey): void {
+  // Most people who ask for the past have a running server, which writes nothing while it is only read.
+  if (ownership === "take-if-idle" && asOfMs !== undefined)
+    throw new DepositoError(
+      "remote-foreign",
+      "--as-of needs --read-only if the cluster still runs, or --take-over if it is gone for good",
+    );
   const recent = candidates.find(({ cover }) => nowMs - cover.at < idleMs);
   if (ownership === "take-if-idle" && recent !== undefined)
     throw new DepositoError(

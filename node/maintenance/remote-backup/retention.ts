@@ -12,12 +12,14 @@ import {
   type FinishedBackup,
   isFinished,
   isPartial,
+  isUnreadable,
   overtakenBackups,
   recentBackups,
 } from "../../catalog/remotes/backups.ts";
 
 const hourMs = 3_600_000;
 const dayMs = 24 * hourMs;
+export const settleMs = 6 * hourMs;
 
 /** The finished backups that stay, oldest first. */
 export function keptBackups(record: RemoteRecord, nowMs: WallMs): readonly FinishedBackup[] {
@@ -25,28 +27,46 @@ export function keptBackups(record: RemoteRecord, nowMs: WallMs): readonly Finis
   return record.backups.filter(isFinished).filter((backup) => kept.has(backup));
 }
 
-/** The backups that the history keeps. Those from below level 9 take part, since they are the only ones of their time. */
-export function historyOf({ backups, historyMs = 0 }: RemoteRecord, nowMs: WallMs): readonly FinishedBackup[] {
+/** The backups that the history keeps. Those from below level 9 count as points: they are the only ones of their time. */
+export function historyOf({ backups, historyMs = 0 }: RemoteRecord, nowMs: WallMs): readonly RemoteBackup[] {
   if (historyMs === 0) return [];
-  const points = backups.filter(isFinished).filter((backup) => !isPartial(backup));
+  const all = backups.filter((backup) => isFinished(backup) || isUnreadable(backup));
+  const points = all.filter((backup) => !isPartial(backup));
+  const whole = points.filter((point) => isFinished(point) && !point.hasDamage && !point.summary?.hasGaps);
+  const keptEvery = (stepMs: number, periodMs: number) => {
+    const stepOf = ({ at }: Pick<RemoteBackup, "at">) => Math.floor(at / stepMs);
+    const lastOfSteps = (row: readonly RemoteBackup[]) =>
+      row.filter((backup, position) => {
+        const [own, later] = [stepOf(backup), stepOf(row[position + 1] ?? backup)];
+        // The maximum, because the clock may have been set back between the two.
+        return (own !== later || backup === row.at(-1)) && Math.max(own, later) >= stepOf({ at: nowMs - periodMs });
+      });
+    // While one file holds up the points, partial backups are the history of all other files.
+    const covered = new Set(points.map(stepOf));
+    return [points, whole]
+      .flatMap(lastOfSteps)
+      .concat(lastOfSteps(all).filter((backup) => !covered.has(stepOf(backup))));
+  };
   // Without the first point, a history would not reach back to its set-up on its first day.
-  const first = points.find(({ summary }) => summary?.files !== 0);
-  return points.filter((point, position) => {
-    const next = points[position + 1];
-    if (next === undefined || (point === first && nowMs - point.at <= historyMs)) return true;
-    const spansBoundary = (stepMs: number, periodMs: number) => {
-      const [own, later] = [Math.floor(point.at / stepMs), Math.floor(next.at / stepMs)];
-      // The maximum, because the clock may have been set back between the two.
-      return own !== later && Math.max(own, later) >= Math.floor((nowMs - periodMs) / stepMs);
-    };
-    return spansBoundary(hourMs, Math.min(dayMs, historyMs)) || (historyMs > dayMs && spansBoundary(dayMs, historyMs));
-  });
+  const first = points.filter(({ summary }) => summary?.files !== 0).slice(0, 1);
+  return [
+    ...first.filter(({ at }) => nowMs - at <= historyMs),
+    ...points.slice(-1),
+    ...keptEvery(hourMs, Math.min(dayMs, historyMs)),
+    ...(historyMs > dayMs ? keptEvery(dayMs, historyMs) : []),
+  ];
 }
 
 /** The backups to delete. One that was begun after the newest finished one may still finish, unless it is overtaken. */
 export function supersededBackups(record: RemoteRecord, nowMs: WallMs): readonly RemoteBackup[] {
   const { backups } = record;
-  const kept = new Set<RemoteBackup>(keptBackups(record, nowMs));
+  const kept = new Set([...recentBackups(record), ...historyOf(record, trustedTime(record, nowMs))]);
   const older = backups.slice(0, Math.max(0, backups.findLastIndex(isFinished)));
   return [...new Set([...older.filter((backup) => !kept.has(backup)), ...overtakenBackups(backups)])];
+}
+
+/** A clock may jump ahead by years. So a new time counts only once a backup that bears it is some hours old. */
+function trustedTime({ backups }: RemoteRecord, nowMs: WallMs): WallMs {
+  const settled = backups.findLast(({ at }) => at <= nowMs - settleMs);
+  return Math.min(nowMs, (settled?.at ?? nowMs) + 2 * settleMs);
 }

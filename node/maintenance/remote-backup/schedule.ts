@@ -20,7 +20,7 @@ import type { ComingPoint } from "./coming-point.ts";
 import { expireBackups, noteBackup } from "./expire.ts";
 import { fingerprintOf } from "./fingerprint.ts";
 import { PointProgress } from "./point-progress.ts";
-import { keptBackups, supersededBackups } from "./retention.ts";
+import { keptBackups, settleMs, supersededBackups } from "./retention.ts";
 import type { BackupOptions } from "./write-backup.ts";
 
 const pollMs = 1000;
@@ -183,7 +183,9 @@ export class BackupSchedule {
     const { settings, historyMs = 0 } = record;
     const nowMs = clock.wallMs();
     const lasting = keptBackups({ ...record, settings: { ...settings, keepBackups: 1 } }, nowMs);
-    const outdated = recentBackups(record).filter(
+    // Without a new backup, thinning does not believe that the whole period has passed.
+    const hasIdled = historyMs > 0 && record.backups.every(({ at }) => nowMs - at > historyMs + settleMs);
+    const outdated = (hasIdled ? record.backups.filter(isFinished) : recentBackups(record)).filter(
       (backup) =>
         !lasting.includes(backup) && this.#hasChangedSince(backup) && Math.abs(nowMs - backup.at) >= historyMs,
     );

@@ -17,6 +17,7 @@ import {
   checkRun,
   isKeptRun,
   isOnlyInHistory,
+  retryUnreadable,
 } from "../remote-backup/check-backup.ts";
 import type { Run } from "../remote-backup/runs.ts";
 import { checkObject, liveBlobsOf } from "./check-object.ts";
@@ -68,6 +69,7 @@ async function tryDefaultBackup(context: RemoteContext): Promise<void> {
 async function takeInventory(context: RemoteContext): Promise<void> {
   const { store } = await context.open();
   const since = logIndex(context.options.replication.applied);
+  await retryUnreadable(context);
   const listed = await listBackupObjects(store, context.signal);
   for (const backup of context.record().backups.filter(isFinished)) {
     const found = listed.find(({ id }) => id === backup.id);

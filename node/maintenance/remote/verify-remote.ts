@@ -10,7 +10,7 @@ import type { PackedBlob } from "../../remote/format/sealed-blob.ts";
 import { ownerKey } from "../../remote/layout.ts";
 import { unlessForeign } from "../../remote/owner.ts";
 import type { MaintenanceOptions } from "../options.ts";
-import { checkBackup, checkHistoryObject, checkRun } from "../remote-backup/check-backup.ts";
+import { checkBackup, checkHistoryObject, checkRun, retryUnreadable } from "../remote-backup/check-backup.ts";
 import { keptBackups } from "../remote-backup/retention.ts";
 import { liveBlobsOf, reportCheck, slicesOf } from "./check-object.ts";
 import { RemoteContext } from "./context.ts";
@@ -53,6 +53,7 @@ export async function verifyRemote(
   const backups = cursor === undefined ? keptBackups(record, clock.wallMs()) : [];
   const totals = { files: 0, bytes: 0, damagedFiles: 0, backups: backups.length, damagedBackups: 0 };
   if (cursor === undefined) await verifyOwner(context);
+  if (cursor === undefined) await retryUnreadable(context, endMs);
   const chosen = defaultBackup(recentBackups(record));
   for (const backup of backups)
     if (!(await checkBackup(context, backup, () => backup === chosen))) totals.damagedBackups += 1;

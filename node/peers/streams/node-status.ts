@@ -182,6 +182,8 @@ const status = z.object({
   reclaimableBytes: lenient(nonNegativeInt).optional(),
   /** Set while deletions are pending. The leader can learn of their end before it gets the next status. */
   isDeleting: lenient(z.boolean()).optional(),
+  /** The pending deletions that wait for a recovery point. `freeBytes` includes them, and `isDeleting` does not. */
+  kept: lenient(z.object({ blobs: nonNegativeInt, bytes: nonNegativeInt })).optional(),
   /** The names of the jobs that wait so as not to cause an eviction. */
   waitingForSpace: lenient(z.array(z.string()).readonly()).optional(),
   /** When a repair last took space that eviction must free. */

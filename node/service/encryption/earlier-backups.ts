@@ -2,7 +2,7 @@
 
 import type { RemoteBackup } from "../../catalog/model/remote-types.ts";
 import type { CatalogView, WallMs } from "../../catalog/model/types.ts";
-import { isFinished, isPartial } from "../../catalog/remotes/backups.ts";
+import { isFinished, isPartial, listedBackups } from "../../catalog/remotes/backups.ts";
 import { readRemotes } from "../../catalog/remotes/read-remotes.ts";
 import { type OperatorKeyLabel, readClusterKeys } from "../../catalog/tables/cluster-keys.ts";
 import { readEncryptionRun } from "../../catalog/tables/encryption-run.ts";
@@ -16,8 +16,9 @@ interface Cause {
 /** One remote's backups with the same cause. */
 export interface EarlierBackups extends Cause {
   readonly remote: string;
-  readonly oldestAt: WallMs;
-  readonly newestAt: WallMs;
+  /** Both are absent for backups that this cluster does not know, which only a prune removes. */
+  readonly oldestAt?: WallMs;
+  readonly newestAt?: WallMs;
   /** Without a later point, they cannot all be forgotten. */
   readonly hasLaterPoint: boolean;
 }
@@ -25,7 +26,7 @@ export interface EarlierBackups extends Cause {
 /** `rewrittenAt` is the last log entry that replaced a plain blob; 0 if no node knows of one, as after a restore. */
 export function earlierBackups(view: CatalogView, rewrittenAt: number): readonly EarlierBackups[] {
   const plainBefore = rewrittenAt || (readEncryptionRun(view)?.since ?? 0);
-  return readRemotes(view).flatMap(({ name: remote, backups }) => {
+  return readRemotes(view).flatMap(({ name: remote, backups, unknown }) => {
     const finished = backups.filter(isFinished);
     const lastPointAt = finished.findLast((backup) => !isPartial(backup))?.at ?? 0;
     const groups = new Map<string, EarlierBackups>();
@@ -35,12 +36,18 @@ export function earlierBackups(view: CatalogView, rewrittenAt: number): readonly
       const newestAt = Math.max(at, groups.get(id)?.newestAt ?? at);
       groups.set(id, { remote, ...cause, oldestAt, newestAt, hasLaterPoint: lastPointAt > newestAt });
     };
-    for (const backup of finished) {
+    for (const backup of listedBackups({ backups })) {
       const keys = earlierKeysOf(view, backup);
       if (keys !== undefined) add(backup, { reason: "earlier-key", keys });
       if (backup.index < plainBefore) add(backup, { reason: "plain-files", keys: [] });
     }
-    return [...groups.values()];
+    const ofUnknown = (reason: Cause["reason"], applies: boolean) =>
+      applies && (unknown?.backups ?? 0) > 0 ? [{ remote, reason, keys: [], hasLaterPoint: true }] : [];
+    return [
+      ...groups.values(),
+      ...ofUnknown("earlier-key", readClusterKeys(view).revision > 1),
+      ...ofUnknown("plain-files", plainBefore > 0),
+    ];
   });
 }
 

@@ -3,15 +3,15 @@
 import { asExpectedError, DepositoError, hasCode } from "../../base/errors.ts";
 import type { ClusterId } from "../../base/ids.ts";
 import type { CommandOf } from "../../catalog/commands/command-types.ts";
-import type { RemoteRecord } from "../../catalog/model/remote-types.ts";
-import { mayRefer } from "../../catalog/remotes/backups.ts";
+import type { RemoteBackup, RemoteRecord } from "../../catalog/model/remote-types.ts";
+import { isFinished, mayRefer } from "../../catalog/remotes/backups.ts";
 import { readMeta } from "../../catalog/tables/meta.ts";
 import { RemoteContext } from "../../maintenance/remote/context.ts";
 import { compareObjects } from "../../maintenance/remote/inventory.ts";
 import { openOwned, requireUnshared, takeOwnership } from "../../maintenance/remote/ownership.ts";
 import { unknownBackups } from "../../maintenance/remote/unknown.ts";
 import { backupKey, listBackupObjects } from "../../maintenance/remote-backup/backup-object.ts";
-import { keptBackups } from "../../maintenance/remote-backup/retention.ts";
+import { historyOf, keptBackups } from "../../maintenance/remote-backup/retention.ts";
 import { type Keyring, keyCheckOf, rotateKeyring } from "../../remote/format/keyring.ts";
 import { formatRecoveryKey } from "../../remote/format/recovery-key.ts";
 import { dataKey } from "../../remote/layout.ts";
@@ -157,8 +157,15 @@ async function requireComplete(context: RemoteContext, store: RemoteStore): Prom
     ];
     const newest = backups.at(-1);
     if (newest && !backups.some(({ id }) => listed.some((each) => each.id === id))) return backupKey(newest.id);
+    // But a copy that lacks a point from before its newest backup would shorten the history.
+    const isCopied = ({ id }: RemoteBackup) => listed.some((each) => each.id === id);
+    const copiedUpTo = backups.findLast(isCopied)?.index ?? 0;
+    const skipped = historyOf(context.record(), clock.wallMs()).find(
+      (each) => isFinished(each) && each.index < copiedUpTo && !isCopied(each),
+    );
+    if (skipped !== undefined) return backupKey(skipped.id);
     // The backups that the copy has must be whole.
-    const copied = backups.filter(({ id }) => listed.some((each) => each.id === id));
+    const copied = backups.filter(isCopied);
     for await (const { absent } of compareObjects(context, store)) {
       const lacking = absent.find(
         (object) => object.liveBlobs > 0 || copied.some((backup) => mayRefer(backup, object)),

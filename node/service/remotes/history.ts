@@ -3,7 +3,13 @@
 import { DepositoError } from "../../base/errors.ts";
 import { hasFeature } from "../../catalog/model/level.ts";
 import type { RemoteRecord } from "../../catalog/model/remote-types.ts";
-import { defaultBackup, type FinishedBackup, isFinished, isPartial } from "../../catalog/remotes/backups.ts";
+import {
+  defaultBackup,
+  type FinishedBackup,
+  isFinished,
+  isPartial,
+  listedBackups,
+} from "../../catalog/remotes/backups.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
 import { requireUnshared } from "../../maintenance/remote/ownership.ts";
 import { expireBackups } from "../../maintenance/remote-backup/expire.ts";
@@ -32,7 +38,7 @@ export async function listBackups(
   const nowMs = clock.wallMs();
   const staying = new Set(keptBackups({ ...record, historyMs, settings: { ...record.settings, keepBackups } }, nowMs));
   const expiring = keptBackups(record, nowMs).filter((backup) => !staying.has(backup));
-  return { ...listOf(record, record.backups.filter(isFinished)), expiring };
+  return { ...listOf(record, listedBackups(record)), expiring };
 }
 
 export async function forgetBackups(
@@ -66,6 +72,7 @@ function select(
   { ids = [], beforeMs, isDryRun }: ForgetRequest,
 ): readonly FinishedBackup[] {
   const finished = backups.filter(isFinished);
+  const listed = listedBackups({ backups });
   const obstacleOf = (backup: FinishedBackup) => {
     if (backup === finished.at(-1)) return `is the newest: first make another with deposito remote backup ${name}`;
     // The leader would write its object again.
@@ -73,15 +80,15 @@ function select(
   };
   if (beforeMs !== undefined) {
     const newestPoint = finished.findLast((backup) => !isPartial(backup));
-    return finished.filter((backup) => backup.at < beforeMs && backup !== newestPoint && !obstacleOf(backup));
+    return listed.filter((backup) => backup.at < beforeMs && backup !== newestPoint && !obstacleOf(backup));
   }
   for (const id of ids) {
-    const backup = finished.find((each) => each.id === id);
+    const backup = listed.find((each) => each.id === id);
     // In a real run, thinning or an earlier attempt may have removed it since the preview.
     const obstacle = backup
       ? obstacleOf(backup)
       : isDryRun && `is not on ${name}: deposito remote points ${name} lists the ids`;
     if (obstacle) throw new DepositoError("precondition-failed", `backup ${id} ${obstacle}`);
   }
-  return finished.filter(({ id }) => ids.includes(id));
+  return listed.filter(({ id }) => ids.includes(id));
 }

@@ -151,7 +151,7 @@ test("Backup status: a backup with a file in flight leaves the claim and the res
 
   await backUp();
 
-  assert.partialDeepStrictEqual(said(), { state: "complete", until: at, files: 2, missing: noneMissing });
+  assert.partialDeepStrictEqual(said(), { state: "complete", until: at, files: 2, missing: { waiting: 1 } });
   assert.deepEqual(await restore(), ["far/a", "far/b"]);
 });
 

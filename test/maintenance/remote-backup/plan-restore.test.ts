@@ -213,6 +213,7 @@ test("Restore plan: a recent backup needs consent, and a rehearsal takes over no
   const { at } = await backUp();
 
   await assert.rejects(plan({ ownership: "take-if-idle" }), /may still be running: pass --take-over/);
+  await assert.rejects(plan({ ownership: "take-if-idle", nowMs: at + 86_400_000, asOfMs: at }), /needs --read-only/);
   await plan({ ownership: "take-if-idle", nowMs: at + 86_400_000 });
   const { source } = await remotesIn(await plan({ ownership: "leave" }));
   assert.deepEqual([source.takeOverFrom, source.isReadOnly], [undefined, true]);

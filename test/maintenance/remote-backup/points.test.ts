@@ -3,11 +3,12 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { DepositoError } from "../../../node/base/errors.ts";
-import { isPoint } from "../../../node/catalog/remotes/backups.ts";
+import { isFinished, isPoint } from "../../../node/catalog/remotes/backups.ts";
 import { isFileKey } from "../../../node/catalog/tables/keys.ts";
 import { fileOfRow } from "../../../node/catalog/tables/read-rows.ts";
 import { openRemoteBackup } from "../../../node/maintenance/remote-backup/open-backup.ts";
 import { copiesOf } from "../../../node/maintenance/remote-backup/runs.ts";
+import { earlierBackups } from "../../../node/service/encryption/earlier-backups.ts";
 import { createTestRemotes } from "../../remote/support/test-remotes.ts";
 import { collect } from "../../support/in-process-cluster.ts";
 import { offsite, partBytes, signal, startWithRemote } from "../remote/support/remote-cluster.ts";
@@ -128,16 +129,22 @@ test("Runs: any one damaged object of rows costs no point, and is written again"
   }
 });
 
-test("Runs: once both copies of a base are gone, its points are withdrawn, and the next backup is whole", async (t) => {
+test("Runs: while both copies of a base are gone, its point is withdrawn but stays, and the next backup is whole", async (t) => {
   const far = await start(t);
-  await far.save("far/a");
-  for (const id of copiesOf((await far.open()).cover.runs?.[0]?.id ?? "")) far.store.objects.delete(`data/${id}`);
+  const { id } = await far.save("far/a").then(() => far.backups()[0] ?? assert.fail());
+  const before = new Map(far.store.objects);
+  const keys = copiesOf((await far.open()).cover.runs?.[0]?.id ?? "").map((copy) => `data/${copy}`);
+  for (const key of keys) far.store.objects.delete(key);
 
   await far.verify();
 
   assert.equal(far.service.backupStatus()?.reason, "damaged");
-  await far.backUp();
-  assert.deepEqual([far.backups().length, await far.restore()], [1, { "far/a": 10 }]);
+  for (const sizeBytes of [11, 12, 13, 14]) await far.save("far/a", sizeBytes);
+  await far.pass(5000);
+  assert.deepEqual(await far.restore(), { "far/a": 14 });
+  for (const key of keys) far.store.objects.set(key, before.get(key) ?? assert.fail());
+  await far.verify();
+  assert.deepEqual([await far.restore(id), far.backups().every(isFinished)], [{ "far/a": 10 }, true]);
 });
 
 test("History: the loss of an object that only an earlier point needs marks that point", async (t) => {
@@ -153,4 +160,13 @@ test("History: the loss of an object that only an earlier point needs marks that
     far.backups().map(({ hasDamage }) => hasDamage),
     [true, undefined],
   );
+});
+
+test("History: backups that a take-over has left unknown count as holding plain files after an encryption", async (t) => {
+  const { replication, id: remoteId } = await start(t);
+  const unknown = { objects: 0, bytes: 0, backups: 1 };
+
+  await replication.propose({ type: "note-unknown", remoteId, since: replication.applied, unknown });
+
+  assert.partialDeepStrictEqual(earlierBackups(replication.catalog, 1), [{ remote: "offsite", reason: "plain-files" }]);
 });

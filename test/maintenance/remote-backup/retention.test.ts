@@ -2,18 +2,19 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { logIndex } from "../../../node/base/ids.ts";
 import type { RemoteRecord } from "../../../node/catalog/model/remote-types.ts";
-import { keptBackups } from "../../../node/maintenance/remote-backup/retention.ts";
+import { supersededBackups } from "../../../node/maintenance/remote-backup/retention.ts";
 
 const hourMs = 3_600_000;
 const dayMs = 24 * hourMs;
 
 /** Makes a backup at each time, thins after each, and returns the times that stay. */
-function thinned(times: readonly number[], fields: Partial<RemoteRecord>, isPoint = (_at: number) => true) {
+function thinned(times: readonly number[], fields: Partial<RemoteRecord>, kindAt = (_at: number) => ({})) {
   let record = { isBackup: true, settings: { keepBackups: 3 }, backups: [], ...fields } as RemoteRecord;
   for (const [position, at] of times.entries()) {
-    const summary = { isPoint: isPoint(at), files: 1, missingFiles: 0, keyNames: [] };
+    const summary = { isPoint: true, files: 1, missingFiles: 0, keyNames: [], ...kindAt(at) };
     const backups = [...record.backups, { id: `${at}`, index: logIndex(position + 1), at, sizeBytes: 1, summary }];
-    record = { ...record, backups: keptBackups({ ...record, backups }, at) };
+    const superseded = supersededBackups({ ...record, backups }, at);
+    record = { ...record, backups: backups.filter((backup) => !superseded.includes(backup)) };
   }
   return record.backups.map(({ at }) => at);
 }
@@ -38,7 +39,7 @@ test("Retention: no number of backups pushes out the first point or yesterday's"
 
 test("Retention: the state of a quiet year stays for the period after its first change", () => {
   assert.equal(thinned([1, ...every(dayMs, 30, 365 * dayMs)], month)[0], 1);
-  assert.notEqual(thinned([1, ...every(dayMs, 33, 365 * dayMs)], month)[0], 1);
+  assert.notEqual(thinned([1, ...every(dayMs, 34, 365 * dayMs)], month)[0], 1);
 });
 
 test("Retention: a clock that is set back takes no point", () => {
@@ -47,7 +48,7 @@ test("Retention: a clock that is set back takes no point", () => {
 });
 
 test("Retention: partial backups push out the newest point only on cold storage without a history", () => {
-  const kept = (fields: Partial<RemoteRecord>) => thinned(every(1, 6), fields, (at) => at <= 2);
+  const kept = (fields: Partial<RemoteRecord>) => thinned(every(1, 6), fields, (at) => ({ isPoint: at <= 2 }));
   assert.deepEqual(
     [kept({}), kept({ isBackup: undefined })],
     [
@@ -55,4 +56,22 @@ test("Retention: partial backups push out the newest point only on cold storage 
       [4, 5, 6],
     ],
   );
+});
+
+test("Retention: a clock that is a year ahead for some hours takes no day", () => {
+  const before = every(dayMs, 5, 100 * dayMs);
+  assert.deepEqual(thinned([...before, ...every(hourMs, 5, 465 * dayMs)], month).slice(0, 5), before);
+});
+
+test("Retention: a day without a point keeps its last partial backup, also after the next point", () => {
+  const times = every(dayMs, 8);
+  assert.deepEqual(
+    thinned(times, month, (at) => ({ isPoint: at < dayMs || at > 6 * dayMs })),
+    times,
+  );
+});
+
+test("Retention: a point that left out a blob does not replace the day's last whole one", () => {
+  const kept = thinned([1, 2, 3, 4, ...every(1, 4, dayMs)], month, (at) => (at === 4 ? { hasGaps: true } : {}));
+  assert.deepEqual(kept.slice(0, -3), [1, 3, 4]);
 });

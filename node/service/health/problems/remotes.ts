@@ -1,7 +1,8 @@
 /** The problems of remotes and of their metadata backups. */
 
 import { hasFeature } from "../../../catalog/model/level.ts";
-import { isFinished, isPoint } from "../../../catalog/remotes/backups.ts";
+import { isPoint, listedBackups } from "../../../catalog/remotes/backups.ts";
+import { keptBackups } from "../../../maintenance/remote-backup/retention.ts";
 import { isBackupUnfinished, type RemoteStatus } from "../../cluster/remote-status.ts";
 import type { Facts } from "../facts.ts";
 import { stepToOpenRemotes } from "./keys.ts";
@@ -26,6 +27,8 @@ export const remoteProblems = problemSource(codes, (facts) =>
 );
 
 const replaceClosed: Step = { code: "replace-closed-remote", values: {}, reversible: true };
+
+const maxHeldBackups = 100;
 
 const repairs = { unreachable: "reach-remote", full: "free-remote-space" } as const;
 
@@ -79,7 +82,7 @@ function* problemsOf(status: RemoteStatus, facts: Facts): Generator<Finding<(typ
   if (status.isPointStalled)
     yield { ...warning, code: "remote-point-stalled", steps: ifUp(run("check-remote-uploads", "ls")) };
   // No warning, because nothing repairs an old point: `status --check` would fail for the whole period.
-  const points = record.backups.filter((backup) => isFinished(backup) && isPoint(backup) && backup.hasDamage).length;
+  const points = listedBackups(record).filter((backup) => isPoint(backup) && backup.hasDamage).length;
   if (points > 0)
     yield {
       ...info,
@@ -95,7 +98,12 @@ function* problemsOf(status: RemoteStatus, facts: Facts): Generator<Finding<(typ
       steps: [run("keep-history", `set ${remote} --history 30d`)],
       forClients: false,
     };
-  if (contestedAt !== undefined) yield { ...info, code: "remote-contested", steps: ifUp(takeOver), forClients: false };
+  // Each election makes the points of its time stay for the copy, until the list is full.
+  const isCrowded = () =>
+    (record.historyMs ?? 0) > 0 &&
+    record.backups.length - keptBackups(record, record.backups.at(-1)?.at ?? 0).length > maxHeldBackups;
+  if (contestedAt !== undefined)
+    yield { ...(isCrowded() ? warning : info), code: "remote-contested", steps: ifUp(takeOver), forClients: false };
   if (unknown !== undefined)
     yield {
       ...info,

@@ -53,11 +53,11 @@ function stateJson({ keys, nodes, earlierBackups }: EncryptionKeysState): Encryp
   return {
     keys: keysJson(keys),
     nodes: nodes.map(({ keys: [key = null, otherKey = null], ...node }) => ({ ...node, key, otherKey })),
-    earlierBackups: earlierBackups.map((backups) => ({
+    earlierBackups: earlierBackups.map(({ oldestAt, newestAt, ...backups }) => ({
       ...backups,
       keys: [...backups.keys],
-      oldestAt: new Date(backups.oldestAt).toISOString(),
-      newestAt: new Date(backups.newestAt).toISOString(),
+      ...(oldestAt !== undefined && { oldestAt: new Date(oldestAt).toISOString() }),
+      ...(newestAt !== undefined && { newestAt: new Date(newestAt).toISOString() }),
     })),
   };
 }
