@@ -71,10 +71,13 @@ test("Upgrade: a remote with backups of 0.8.0, the last release without recovery
   await server.upgradeTo(candidate);
   await client.remove("deleted");
   await backUp({ replaced: "tuesday's dump" });
-  await backUp({ added: "wednesday" });
+  // A point that has waited for an upload has rows in its own object, and 0.8.0 reads those.
+  const added = "wednesday ".repeat(50_000);
+  await operator.remotes.set("offsite", { maxBytesPerSecond: added.length / 5 });
+  await backUp({ added });
 
   await t.test("after the upgrade, a restore takes the newest point, or the old backup by its id", async () => {
-    assert.deepEqual(await restoredFiles(), { kept: "monday", replaced: "tuesday's dump", added: "wednesday" });
+    assert.deepEqual(await restoredFiles(), { kept: "monday", replaced: "tuesday's dump", added });
     assert.deepEqual(await restoredFiles("--backup", oldId), monday);
   });
 
