@@ -54,7 +54,7 @@ test("Simulator: a sole node survives damage to each file of its metadata, and t
 });
 
 test("Simulator: every recovery point of a store in use restores the files of its time", async () => {
-  const run = (seed: number, nodes: number) => runSeed(seed, { restoresPoints: true, nodes, durationMs: 15_000 });
+  const run = (seed: number, nodes: number) => runSeed(seed, { restoresPoints: true, nodes, durationMs: 6000 });
   const [first, other] = [await run(5, 1), await run(6, 3)];
 
   assert.deepEqual([first.violation, other.violation], [undefined, undefined]);

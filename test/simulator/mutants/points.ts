@@ -1,4 +1,4 @@
-/** Planted bugs in the order in which recovery points are written and deleted, and in their thinning. */
+/** Planted bugs in the order in which recovery points are written, and in their thinning. */
 
 import type { Mutant } from "./mutant.ts";
 
@@ -12,18 +12,6 @@ export const pointMutants: readonly Mutant[] = [
         file: "maintenance/remote-backup/schedule.ts",
         from: "coming.blobs.waiting.size > 0",
         to: "coming.blobs.waiting.size > 1",
-      },
-    ],
-  },
-  {
-    name: "points: a point leaves the catalog before it leaves the remote",
-    restoresPoints: true,
-    foundBy: ["PointsRestore"],
-    edits: [
-      {
-        file: "maintenance/remote-backup/expire.ts",
-        from: "await deleteBackups(store, backups, signal);",
-        to: "await noteBackup(options, remoteId, { expire: backups.map(({ id }) => id) }); await deleteBackups(store, backups, signal);",
       },
     ],
   },

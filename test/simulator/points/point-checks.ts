@@ -18,7 +18,7 @@ import { allObjects } from "../../catalog/support/remote-invariants.ts";
 import { assertCheck } from "../checkers/violation.ts";
 import { leaderOf } from "../faults/processes.ts";
 import { isCollectable, type SimulatedBucket } from "../remote/simulated-bucket.ts";
-import { effects } from "../remote/simulated-store.ts";
+import { effects, type RemoteRequest } from "../remote/simulated-store.ts";
 import type { World } from "../world.ts";
 import type { FileHistory } from "./file-history.ts";
 import { type OperatorSecrets, type RestoredPoint, restorePoint } from "./restore-point.ts";
@@ -43,7 +43,7 @@ interface Findings {
 const never = new AbortController().signal;
 
 export class PointChecks {
-  /** The keys that a late request has written after their deletion. Only an operator's prune removes those. */
+  /** Objects that arrived after their deletion, and uploads that began after their retry. Only a prune removes those. */
   readonly strays = new Set<string>();
   readonly #store: BackedUpStore;
   /** Every point that the catalog has listed at some time. */
@@ -53,11 +53,16 @@ export class PointChecks {
 
   constructor(store: BackedUpStore) {
     this.#store = store;
-    store.world.watchRequest =
-      ({ bucket, verb, keys: [key = ""] }) =>
-      () => {
-        if (effects[verb] === "write" && isCollectable(key) && bucket.isLate(key)) this.strays.add(key);
+    const lastBegins = new Map<string, RemoteRequest>();
+    store.world.watchRequest = (request) => {
+      const { bucket, verb, keys } = request;
+      const [key = ""] = keys;
+      if (verb === "begin") lastBegins.set(key, request);
+      return () => {
+        const isLate = bucket.isLate(key) || (verb === "begin" && lastBegins.get(key) !== request);
+        if (effects[verb] === "write" && isLate) this.strays.add(key);
       };
+    };
   }
 
   get listed(): readonly RemoteBackup[] {
