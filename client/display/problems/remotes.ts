@@ -41,7 +41,7 @@ const en = {
     "replace-closed-remote": () =>
       'If the remote was added before the encryption key was lost, only that key opens it. Add a new remote in its place ("A lost key" in docs/how-to/encryption.md).',
     "free-remote-space": ({ remote = "NAME" }: Partial<Remote>) =>
-      `Give the remote more space, or raise its quota. Or delete recovery points with “deposito remote forget ${remote} --before TIME”, or shorten their period with “deposito remote set ${remote} --history PERIOD”. Both spare the newest point and its deleted files: to give those up, forget that point by its id.`,
+      `Give the remote more space, or raise its quota. Or delete recovery points with “deposito remote forget ${remote} --before TIME”, or shorten their period with “deposito remote set ${remote} --history PERIOD”. Both spare the newest point and its deleted files: to give those up, forget that point by its id. The points of other remotes keep deleted files here too.`,
     "check-remote-uploads": () =>
       "Check the remote's rate limit, the leader's bandwidth, and the free space of the nodes.",
     "list-points": () => "See which points are affected.",
@@ -83,7 +83,7 @@ const pt: typeof en = {
     "replace-closed-remote": () =>
       'Se o remoto foi adicionado antes da perda da chave de criptografia, só essa chave o abre. Adicione um novo remoto no lugar dele ("A lost key" em docs/how-to/encryption.md).',
     "free-remote-space": ({ remote = "NOME" }) =>
-      `Dê mais espaço ao remoto, ou aumente a cota dele. Ou apague pontos de recuperação com “deposito remote forget ${remote} --before HORÁRIO”, ou encurte o período com “deposito remote set ${remote} --history PERÍODO”. Ambos poupam o ponto mais recente e seus arquivos apagados: para abrir mão deles, apague esse ponto pelo id.`,
+      `Dê mais espaço ao remoto, ou aumente a cota dele. Ou apague pontos de recuperação com “deposito remote forget ${remote} --before HORÁRIO”, ou encurte o período com “deposito remote set ${remote} --history PERÍODO”. Ambos poupam o ponto mais recente e seus arquivos apagados: para abrir mão deles, apague esse ponto pelo id. Os pontos de outros remotos também mantêm arquivos apagados aqui.`,
     "check-remote-uploads": () => "Verifique o limite de taxa do remoto, a banda do líder e o espaço livre dos nós.",
     "list-points": () => "Veja quais pontos foram afetados.",
     "keep-history": () => "Mantenha 30 dias, o que ocupa mais espaço lá. Para recusar, informe “off” como período.",

@@ -56,14 +56,19 @@ export function defaultBackup<Backup extends Summarized>(backups: readonly Backu
   return (point?.summary?.files ?? 0) > 0 ? point : backups.at(-1);
 }
 
+/** False for cold storage, which must free the space of deleted files even while it is too full for the next point. */
+export function keepsNewestPoint({ isBackup, historyMs = 0 }: RemoteRecord): boolean {
+  return isBackup === true || historyMs > 0;
+}
+
 /** The finished backups that stay whatever their age, oldest first. A point replaces the partial backups before it. */
-export function recentBackups({ backups, settings, isBackup, historyMs = 0 }: RemoteRecord): readonly FinishedBackup[] {
+export function recentBackups(record: RemoteRecord): readonly FinishedBackup[] {
+  const { backups, settings } = record;
   const finished = backups.filter(isFinished);
   const whole = finished.findLast((backup) => !isPartial(backup));
   const useful = finished.filter((backup) => !isPartial(backup) || backup.index > (whole?.index ?? 0));
   const counted = useful.slice(-Math.max(1, settings.keepBackups));
-  // Cold storage must free the space of deleted files even while it is too full for the next point.
-  const keepsWhole = isBackup === true || historyMs > 0;
+  const keepsWhole = keepsNewestPoint(record);
   return useful.filter((backup) => counted.includes(backup) || backup.isAwaited || (keepsWhole && backup === whole));
 }
 

@@ -9,6 +9,7 @@ import {
   isPoint,
   isRun,
   isUnreadable,
+  keepsNewestPoint,
   mayRefer,
 } from "../../catalog/remotes/backups.ts";
 import { readRemotes } from "../../catalog/remotes/read-remotes.ts";
@@ -51,10 +52,11 @@ export async function checkBackup(
       (await store.list(backupKey(id), undefined, context.signal)).objects.length === 0;
     const note = { type: "note-backup", remoteId: context.id } as const;
     const damaged = storesEvidence(context.options) ? id : undefined;
-    const inHistory = historyOf(context.record(), context.clock.wallMs()).some(
-      (each) => each.id === id && each.summary,
-    );
-    if (isGone && !inHistory) await context.propose({ ...note, damaged, expire: [id] });
+    const record = context.record();
+    // The object may return, and then its point needs its files.
+    const lasting = [...historyOf(record, context.clock.wallMs()), ...record.backups.filter(isPoint).slice(-1)];
+    const stays = keepsNewestPoint(record) && lasting.some((each) => each.id === id && each.summary);
+    if (isGone && !stays) await context.propose({ ...note, damaged, expire: [id] });
     else if (damaged !== undefined) await context.propose({ ...note, damaged });
     return false;
   }
@@ -62,7 +64,7 @@ export async function checkBackup(
 
 /**
  * Reads the unreadable backups again, newest first, and lists those that have returned as finished. It begins no
- * further one after `endMs` once one has returned.
+ * further one after `endMs`.
  * @throws the errors of `RemoteStore` and of `propose`
  */
 export async function retryUnreadable(context: RemoteContext, endMs = Number.POSITIVE_INFINITY): Promise<void> {
@@ -72,10 +74,11 @@ export async function retryUnreadable(context: RemoteContext, endMs = Number.POS
   const { store, keys } = await context.open();
   const stored = await listBackupObjects(store, signal);
   const pacer = new Pacer(clock);
+  let reads = 0;
   for (const { id, fingerprint, summary } of unreadable.toReversed())
     try {
       const sizeBytes = stored.find((each) => each.id === id)?.sizeBytes;
-      if (sizeBytes === undefined) continue;
+      if (sizeBytes === undefined || (reads++ > 0 && clock.monotonicMs() >= endMs)) continue;
       await (await openRemoteBackup({ store, keys, id }, signal)).read(() => pacer.next());
       await context.propose({
         type: "note-backup",
@@ -83,7 +86,6 @@ export async function retryUnreadable(context: RemoteContext, endMs = Number.POS
         finish: { id, sizeBytes, fingerprint },
         summary,
       });
-      if (clock.monotonicMs() >= endMs) return;
     } catch (error) {
       // It may have expired meanwhile.
       if (!isBackupDamage(error) && !hasCode(error, "precondition-failed")) throw error;

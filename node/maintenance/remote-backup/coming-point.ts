@@ -39,6 +39,8 @@ const checkMsPerBlob = 2;
 export class ComingPoint {
   readonly id: string;
   readonly blobs: AwaitedBlobs;
+  /** How often its cover could not be written. */
+  failures = 0;
   readonly #job: BackupJob;
   readonly #backup: PartialBackup;
   readonly #startedMs: number;

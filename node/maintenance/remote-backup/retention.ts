@@ -12,7 +12,9 @@ import {
   type FinishedBackup,
   isFinished,
   isPartial,
+  isPoint,
   isUnreadable,
+  keepsNewestPoint,
   overtakenBackups,
   recentBackups,
 } from "../../catalog/remotes/backups.ts";
@@ -21,14 +23,29 @@ const hourMs = 3_600_000;
 const dayMs = 24 * hourMs;
 export const settleMs = 6 * hourMs;
 
-/** The finished backups that stay, oldest first. */
-export function keptBackups(record: RemoteRecord, nowMs: WallMs): readonly FinishedBackup[] {
-  const kept = new Set([...recentBackups(record), ...historyOf(record, nowMs)]);
-  return record.backups.filter(isFinished).filter((backup) => kept.has(backup));
+/** The backups that stay, unreadable ones included. `history` replaces what the remote's history keeps now. */
+export function stayingBackups(
+  record: RemoteRecord,
+  nowMs: WallMs,
+  history = historyOf(record, nowMs),
+): ReadonlySet<RemoteBackup> {
+  const newestPoint = keepsNewestPoint(record) ? record.backups.filter(isPoint).slice(-1) : [];
+  return new Set([...recentBackups(record), ...newestPoint, ...history]);
 }
 
-/** The backups that the history keeps. Those from below level 9 count as points: they are the only ones of their time. */
-export function historyOf({ backups, historyMs = 0 }: RemoteRecord, nowMs: WallMs): readonly RemoteBackup[] {
+/** The finished backups that stay, oldest first. */
+export function keptBackups(record: RemoteRecord, nowMs: WallMs): readonly FinishedBackup[] {
+  const staying = stayingBackups(record, nowMs);
+  return record.backups.filter(isFinished).filter((backup) => staying.has(backup));
+}
+
+/** The backups that the history keeps. */
+export function historyOf(record: RemoteRecord, nowMs: WallMs): readonly RemoteBackup[] {
+  return historyAt(record, trustedTime(record, nowMs));
+}
+
+/** What the history keeps once it trusts this time. Backups from below level 9 count as points: their time has no others. */
+export function historyAt({ backups, historyMs = 0 }: RemoteRecord, nowMs: WallMs): readonly RemoteBackup[] {
   if (historyMs === 0) return [];
   const all = backups.filter((backup) => isFinished(backup) || isUnreadable(backup));
   const points = all.filter((backup) => !isPartial(backup));
@@ -51,7 +68,6 @@ export function historyOf({ backups, historyMs = 0 }: RemoteRecord, nowMs: WallM
   const first = points.filter(({ summary }) => summary?.files !== 0).slice(0, 1);
   return [
     ...first.filter(({ at }) => nowMs - at <= historyMs),
-    ...points.slice(-1),
     ...keptEvery(hourMs, Math.min(dayMs, historyMs)),
     ...(historyMs > dayMs ? keptEvery(dayMs, historyMs) : []),
   ];
@@ -60,7 +76,7 @@ export function historyOf({ backups, historyMs = 0 }: RemoteRecord, nowMs: WallM
 /** The backups to delete. One that was begun after the newest finished one may still finish, unless it is overtaken. */
 export function supersededBackups(record: RemoteRecord, nowMs: WallMs): readonly RemoteBackup[] {
   const { backups } = record;
-  const kept = new Set([...recentBackups(record), ...historyOf(record, trustedTime(record, nowMs))]);
+  const kept = stayingBackups(record, nowMs);
   const older = backups.slice(0, Math.max(0, backups.findLastIndex(isFinished)));
   return [...new Set([...older.filter((backup) => !kept.has(backup)), ...overtakenBackups(backups)])];
 }

@@ -20,12 +20,14 @@ import type { ComingPoint } from "./coming-point.ts";
 import { expireBackups, noteBackup } from "./expire.ts";
 import { fingerprintOf } from "./fingerprint.ts";
 import { PointProgress } from "./point-progress.ts";
-import { keptBackups, settleMs, supersededBackups } from "./retention.ts";
+import { historyAt, settleMs, stayingBackups, supersededBackups } from "./retention.ts";
 import type { BackupOptions } from "./write-backup.ts";
 
 const pollMs = 1000;
 /** How often an idle leader looks for backups that have aged out. */
 const thinEveryMs = 60_000;
+/** A point whose cover cannot be written must not hold up the later backups for long. */
+const maxCoverFailures = 8;
 
 /** Lives as long as this node leads. */
 export class BackupSchedule {
@@ -92,7 +94,8 @@ export class BackupSchedule {
     try {
       await coming.complete(2 * probeEveryMs);
     } catch (error) {
-      if (!asExpectedError(error).code.startsWith("remote-")) await this.#giveUp();
+      if (!asExpectedError(error).code.startsWith("remote-") || ++coming.failures >= maxCoverFailures)
+        await this.#giveUp();
       throw error;
     }
     this.#early = { count: 0, nextMs: Number.NEGATIVE_INFINITY };
@@ -146,6 +149,9 @@ export class BackupSchedule {
     if (record.settings.backupEveryMs === 0 || !storesContents(this.#options)) return false;
     const counted = readCountedBackup(catalog, record);
     if (typeof counted === "string") return true;
+    // Below level 9, only the count shows that a backup was partial.
+    const hasWaiting = counted.contents.scopes.some(({ waiting }) => waiting > 0);
+    if (newest.summary === undefined && hasWaiting && this.#hasChangedSince(newest)) return true;
     // The first files do not wait for the interval. By bytes, because the markers of empty folders are uploaded too.
     const hasNoFiles = counted.contents.scopes.every(({ saved }) => saved.length === 0);
     return (
@@ -182,12 +188,15 @@ export class BackupSchedule {
     const { replication, clock } = this.#options;
     const { settings, historyMs = 0 } = record;
     const nowMs = clock.wallMs();
-    const lasting = keptBackups({ ...record, settings: { ...settings, keepBackups: 1 } }, nowMs);
+    const lasting = stayingBackups(
+      { ...record, settings: { ...settings, keepBackups: 1 } },
+      nowMs,
+      historyAt(record, nowMs),
+    );
     // Without a new backup, thinning does not believe that the whole period has passed.
     const hasIdled = historyMs > 0 && record.backups.every(({ at }) => nowMs - at > historyMs + settleMs);
     const outdated = (hasIdled ? record.backups.filter(isFinished) : recentBackups(record)).filter(
-      (backup) =>
-        !lasting.includes(backup) && this.#hasChangedSince(backup) && Math.abs(nowMs - backup.at) >= historyMs,
+      (backup) => !lasting.has(backup) && this.#hasChangedSince(backup) && Math.abs(nowMs - backup.at) >= historyMs,
     );
     for (const { id } of outdated.length === 0 ? [] : readRemotes(replication.catalog))
       for await (const rows of rangePages(replication, objectRange(id))) {

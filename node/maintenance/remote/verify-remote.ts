@@ -5,7 +5,7 @@
 
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import type { ObjectId, RemoteObject, RemoteRecord } from "../../catalog/model/remote-types.ts";
-import { defaultBackup, isRun, recentBackups } from "../../catalog/remotes/backups.ts";
+import { defaultBackup, isRun, isUnreadable, recentBackups } from "../../catalog/remotes/backups.ts";
 import type { PackedBlob } from "../../remote/format/sealed-blob.ts";
 import { ownerKey } from "../../remote/layout.ts";
 import { unlessForeign } from "../../remote/owner.ts";
@@ -53,7 +53,11 @@ export async function verifyRemote(
   const backups = cursor === undefined ? keptBackups(record, clock.wallMs()) : [];
   const totals = { files: 0, bytes: 0, damagedFiles: 0, backups: backups.length, damagedBackups: 0 };
   if (cursor === undefined) await verifyOwner(context);
-  if (cursor === undefined) await retryUnreadable(context, endMs);
+  if (cursor === undefined) {
+    await retryUnreadable(context, endMs);
+    totals.backups += record.backups.filter(isUnreadable).length;
+    totals.damagedBackups += context.record().backups.filter(isUnreadable).length;
+  }
   const chosen = defaultBackup(recentBackups(record));
   for (const backup of backups)
     if (!(await checkBackup(context, backup, () => backup === chosen))) totals.damagedBackups += 1;

@@ -13,7 +13,7 @@ import {
 import { readLevel } from "../../catalog/tables/read-rows.ts";
 import { requireUnshared } from "../../maintenance/remote/ownership.ts";
 import { expireBackups } from "../../maintenance/remote-backup/expire.ts";
-import { keptBackups } from "../../maintenance/remote-backup/retention.ts";
+import { historyAt, stayingBackups } from "../../maintenance/remote-backup/retention.ts";
 import type { ServiceOptions } from "../options.ts";
 import { findRemote } from "./find-remote.ts";
 import { inStep } from "./try-store.ts";
@@ -36,8 +36,11 @@ export async function listBackups(
   const record = findRemote(replication.catalog, name);
   const { historyMs = record.historyMs, keepBackups = record.settings.keepBackups } = retention;
   const nowMs = clock.wallMs();
-  const staying = new Set(keptBackups({ ...record, historyMs, settings: { ...record.settings, keepBackups } }, nowMs));
-  const expiring = keptBackups(record, nowMs).filter((backup) => !staying.has(backup));
+  const changed = { ...record, historyMs, settings: { ...record.settings, keepBackups } };
+  // Thinning may take some hours to trust the present time, and then removes all that a shorter period leaves out.
+  const history = historyMs < (record.historyMs ?? 0) ? historyAt(changed, nowMs) : undefined;
+  const gone = stayingBackups(record, nowMs).difference(stayingBackups(changed, nowMs, history));
+  const expiring = listedBackups({ backups: record.backups.filter((backup) => gone.has(backup)) });
   return { ...listOf(record, listedBackups(record)), expiring };
 }
 

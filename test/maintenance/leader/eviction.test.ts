@@ -25,7 +25,8 @@ async function start(rules: RulesChange = { restorableMs: 99 * dayMs }) {
   await service.rules.set(cluster.grant, "", rules);
   const disk = { bytes: 1_000_000, freeBytes: 1_000_000 };
   // Nothing deletes replicas in this setup, so hide the pending deletions that the leader would wait for.
-  const totals = () => ({ ...replication.totals(), nodes: new Map() });
+  const nodes = new Map();
+  const totals = () => ({ ...replication.totals(), nodes });
   const leader = {
     catalog: replication.catalog,
     members: () => replication.members(),
@@ -48,6 +49,7 @@ async function start(rules: RulesChange = { restorableMs: 99 * dayMs }) {
     s3,
     http,
     disk,
+    nodes,
     peer,
     jobs,
     service,
@@ -213,6 +215,20 @@ test("Eviction: nothing is evicted for space that compaction can free", async ()
     [40_000, 0],
   ]) {
     Object.assign(node.disk, { reclaimableBytes });
+    for (let at = 0; at < 3; at++) await node.round();
+    assert.equal(node.undoBytes(), undoBytes);
+  }
+});
+
+test("Eviction: it waits for a pending deletion, but not for one that is kept for a recovery point", async () => {
+  const node = await start();
+  for (let at = 0; at < 2; at++) await node.put("a", 100);
+  node.nodes.set(node.cluster.node(0).id, { pendingDeletion: 1 });
+  for (const [kept, undoBytes] of [
+    [undefined, 100],
+    [{ blobs: 1, bytes: 10 }, 0],
+  ]) {
+    Object.assign(node.disk, { freeBytes: 10, kept });
     for (let at = 0; at < 3; at++) await node.round();
     assert.equal(node.undoBytes(), undoBytes);
   }

@@ -88,6 +88,17 @@ test("Remote backup: superseded ones expire first, so that a full list does not 
   assert.deepEqual(record().backups, [next]);
 });
 
+test("Remote backup: one that the remote fails to delete stays listed, so that its objects stay", async (t) => {
+  const { store, record, backUp } = await clusterWithRemote(t, { keepBackups: 1 });
+  const older = await backUp();
+  store.beforeCall = ({ method, key }) =>
+    void store.faults.set("down", Number(method === "delete" && key.startsWith("backups/")));
+
+  const newer = await backUp();
+
+  assert.deepEqual(record().backups, [older, newer]);
+});
+
 test("Remote backup: a large one goes in parts", async (t) => {
   const { store, keys, clusterId } = await clusterWithRemote(t);
   const object = { store, keys, id: randomUUID() };

@@ -98,6 +98,18 @@ test("Points: a point that waits gives way to an erasure, which its snapshot wou
   assert.equal(far.keptBytes(), 0);
 });
 
+test("Points: a remote that refuses to replace a cover gets a later point", async (t) => {
+  const far = await start(t);
+  await far.replaceAwaitedFile();
+
+  far.store.beforeCall = ({ method, key }) => {
+    if (method === "put" && far.store.objects.has(key)) throw new DepositoError("remote-refused", "it exists");
+  };
+  await far.pass(30_000);
+
+  assert.deepEqual(await far.restore(), { "far/dump": largeBytes + 1 });
+});
+
 test("Runs: a backup sends what has changed, and a restore reads few runs however many came before", async (t) => {
   const far = await start(t);
   for (let n = 0; n < 200; n++) await far.put(`near/${n}`, 1);
@@ -142,6 +154,7 @@ test("Runs: while both copies of a base are gone, its point is withdrawn but sta
   for (const sizeBytes of [11, 12, 13, 14]) await far.save("far/a", sizeBytes);
   await far.pass(5000);
   assert.deepEqual(await far.restore(), { "far/a": 14 });
+  assert.equal((await far.verify()).damagedBackups, 1);
   for (const key of keys) far.store.objects.set(key, before.get(key) ?? assert.fail());
   await far.verify();
   assert.deepEqual([await far.restore(id), far.backups().every(isFinished)], [{ "far/a": 10 }, true]);

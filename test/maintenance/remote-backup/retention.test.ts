@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { logIndex } from "../../../node/base/ids.ts";
 import type { RemoteRecord } from "../../../node/catalog/model/remote-types.ts";
-import { supersededBackups } from "../../../node/maintenance/remote-backup/retention.ts";
+import { keptBackups, supersededBackups } from "../../../node/maintenance/remote-backup/retention.ts";
 
 const hourMs = 3_600_000;
 const dayMs = 24 * hourMs;
@@ -74,4 +74,28 @@ test("Retention: a day without a point keeps its last partial backup, also after
 test("Retention: a point that left out a blob does not replace the day's last whole one", () => {
   const kept = thinned([1, 2, 3, 4, ...every(1, 4, dayMs)], month, (at) => (at === 4 ? { hasGaps: true } : {}));
   assert.deepEqual(kept.slice(0, -3), [1, 3, 4]);
+});
+
+const pointAt = (at: number, fields = {}) => ({
+  id: `${at}`,
+  index: at,
+  at,
+  sizeBytes: 1,
+  summary: { isPoint: true, files: 1 },
+  ...fields,
+});
+const backupWith = (backups: readonly object[], fields = {}) =>
+  ({ isBackup: true, settings: { keepBackups: 1 }, backups, ...fields }) as RemoteRecord;
+
+test("Retention: without a history too, the newest point stays while it is unreadable", () => {
+  const record = backupWith([pointAt(1, { sizeBytes: undefined }), pointAt(2, { summary: { isPoint: false } })]);
+  assert.deepEqual(supersededBackups(record, 3), []);
+});
+
+test("Retention: on an idle server too, each backup is either kept or superseded", () => {
+  const record = backupWith(
+    every(dayMs, 40).map((at) => pointAt(at)),
+    month,
+  );
+  assert.deepEqual([...supersededBackups(record, 50 * dayMs), ...keptBackups(record, 50 * dayMs)], record.backups);
 });

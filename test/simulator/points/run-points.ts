@@ -40,10 +40,6 @@ async function runPhases(run: Run): Promise<void> {
   await repeatDuring(world, passWeeksWithFaults(run), random.pick([700, 1500]), () => history.change());
   await points.verifyAll();
   await advanceOverSlowLine(run);
-  // The last change may be in a point already, but a point of a later time needs a later change.
-  const lastChangeAt = clock.nowMs;
-  await history.change();
-  await awaitPointAfter(run, lastChangeAt);
   await awaitThinning(run);
   clock.step(random.between(0.5, 1.5) * historyMs);
   await awaitThinning(run);
@@ -107,7 +103,13 @@ function awaitPointAfter({ world, points }: Run, wallMs: number): Promise<void> 
   return waitUntil(world, "a new point is made", settleTimeoutMs, hasPoint, state);
 }
 
-async function awaitThinning({ world, bucket, points, random }: Run): Promise<void> {
+async function awaitThinning(run: Run): Promise<void> {
+  const { world, bucket, points, random, clock, history } = run;
+  // Thinning trusts a new time once a backup of that time is six hours old.
+  const lastChangeAt = clock.nowMs;
+  await history.change();
+  await awaitPointAfter(run, lastChangeAt);
+  clock.step(7 * hourMs);
   const isThinned = async () => {
     if (points.surplus().some((key) => points.strays.has(key)))
       await pruneRemote(world, random.pick(world.nodes).id, bucket.name);
