@@ -40,6 +40,8 @@ export interface NextRun {
 }
 
 const runsPerTier = 7;
+/** About what a changed key adds to a run. Most belong to rows that are deleted again. */
+const runBytesPerKey = 32;
 const pageRows = 256;
 /** A longer key counts as several, which bounds the memory. */
 const bytesPerKey = 128;
@@ -72,7 +74,9 @@ export class Chain {
   /** Whether the next backup may build on these runs, and is then cheaper than a new base. */
   canGoOn(view: CatalogView, record: RemoteRecord): boolean {
     const [base] = this.#runs;
-    if (base === undefined || this.#changed === undefined || this.#changed.size > this.#baseRows) return false;
+    if (base === undefined || this.#changed === undefined) return false;
+    // Most of a small store's base is the journal, whose rows are few and large.
+    if (this.#changed.size > Math.max(this.#baseRows, base.sizeBytes / runBytesPerKey)) return false;
     if (this.#fingerprint !== fingerprintOf(view, record) || this.#remoteCount !== readRemotes(view).length)
       return false;
     if (Math.max(record.damagedAt ?? 0, record.doubtedAt ?? 0) > base.lastIndex) return false;
