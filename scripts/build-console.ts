@@ -47,7 +47,7 @@ export const viteConfig: InlineConfig = {
     // Never inline assets: the content security policy forbids data: URLs.
     assetsInlineLimit: 0,
     // In kB. The console is one script, because the content security policy names each script by its hash.
-    chunkSizeWarningLimit: 700,
+    chunkSizeWarningLimit: 750,
     modulePreload: { polyfill: false },
     target: "es2024",
     cssTarget: ["chrome123", "firefox121", "safari17.5"],

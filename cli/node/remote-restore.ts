@@ -79,7 +79,7 @@ function describeNewer(newer: readonly string[], { backup, asOf }: RemoteRestore
 }
 
 export function describeRemoteBackup(
-  { id, header, lost, otherRemotes, newer, isPartial }: RemoteBackup,
+  { id, header, lost, otherRemotes, newer, isPartial, nearerId }: RemoteBackup,
   flags: RemoteRestoreFlags,
 ): readonly string[] {
   const unnamed = lost.count - lost.examples.length;
@@ -90,6 +90,9 @@ export function describeRemoteBackup(
   ];
   return [
     `this is backup ${id}. Changes after ${header.madeAt} are lost. ${describeNewer(newer, flags)}`,
+    ...(nearerId === undefined
+      ? []
+      : [`--backup ${nearerId} is nearer to that time, but lacks the files that were not uploaded yet`]),
     ...(isPartial ? ["it is partial, not a recovery point: files were still waiting for their upload"] : []),
     ...(lost.count === 0 ? ["every file and version in it had reached a remote"] : lostLines),
     ...otherRemotes.map(({ name, isSealed }) =>

@@ -43,6 +43,8 @@ const runsPerTier = 7;
 /** About what a changed key adds to a run. Most belong to rows that are deleted again. */
 const runBytesPerKey = 32;
 const pageRows = 256;
+/** Each page waits for its turn on an event loop that the first uploads keep busy. */
+const basePageRows = 1024;
 /** A longer key counts as several, which bounds the memory. */
 const bytesPerKey = 128;
 
@@ -115,7 +117,7 @@ export class Chain {
   async *rows(view: CatalogReader, { earlier }: NextRun, pacer: Pacer): AsyncGenerator<readonly Row[], void> {
     const since = earlier.at(-1)?.lastIndex;
     if (since === undefined) {
-      for await (const rows of rangePages({ catalog: view }, allRowsRange)) {
+      for await (const rows of rangePages({ catalog: view }, allRowsRange, basePageRows)) {
         this.#baseRows += rows.length;
         yield rows;
       }

@@ -2,7 +2,7 @@
 
 import { hasCode } from "../../base/errors.ts";
 import { Pacer } from "../../base/flow/pacer.ts";
-import type { ObjectId, RemoteObject } from "../../catalog/model/remote-types.ts";
+import type { ObjectId, RemoteBackup, RemoteObject } from "../../catalog/model/remote-types.ts";
 import {
   type FinishedBackup,
   isFinished,
@@ -46,11 +46,17 @@ export async function checkBackup(
     await context.barrier();
     // A backup that a newer one has replaced is deleted before it expires.
     if (keptBackups(context.record(), context.clock.wallMs()).every((backup) => backup.id !== id)) return true;
-    context.logger.warn({ backup: id, error: error.message }, "a backup on the remote is damaged or gone");
     const isGone =
       hasCode(error, "remote-not-found") &&
       (await store.list(backupKey(id), undefined, context.signal)).objects.length === 0;
     const note = { type: "note-backup", remoteId: context.id } as const;
+    // A restored catalog lists the backups of its time, some of which its predecessor has thinned since.
+    const inherited = context.record().backups.filter((each) => isFinished(each) && each.fingerprint === undefined);
+    if (isGone && inherited.slice(0, -1).some((each) => each.id === id)) {
+      await context.propose({ ...note, expire: [id] });
+      return true;
+    }
+    context.logger.warn({ backup: id, error: error.message }, "a backup on the remote is damaged or gone");
     const damaged = storesEvidence(context.options) ? id : undefined;
     const record = context.record();
     // The object may return, and then its point needs its files.
@@ -136,11 +142,16 @@ export async function checkRun(context: RemoteContext, object: RemoteObject): Pr
   return isIntact;
 }
 
-/** Whether only backups need this object of blobs, and one of them is not known to have damage. */
-export function isOnlyInHistory({ options: { replication } }: RemoteContext, object: RemoteObject): boolean {
+/** Whether only points need this object of blobs. Without a history, points with known damage are soon replaced. */
+export function isOnlyInHistory(context: RemoteContext, object: RemoteObject): boolean {
   if (object.state !== "stored" || object.liveBlobs > 0 || isRun(object)) return false;
-  const backups = readRemotes(replication.catalog).flatMap((remote) => remote.backups);
-  return backups.some((backup) => isPoint(backup) && !backup.hasDamage && mayRefer(backup, object));
+  return pointsWith(context, object).length > 0;
+}
+
+function pointsWith({ options: { replication } }: RemoteContext, object: RemoteObject): readonly RemoteBackup[] {
+  return readRemotes(replication.catalog).flatMap(({ backups, historyMs = 0 }) =>
+    backups.filter((backup) => isPoint(backup) && (historyMs > 0 || !backup.hasDamage) && mayRefer(backup, object)),
+  );
 }
 
 /**
@@ -148,10 +159,8 @@ export function isOnlyInHistory({ options: { replication } }: RemoteContext, obj
  * blobs need ids that only the backups have.
  * @throws the errors of `RemoteStore` and of `propose`
  */
-export async function checkHistoryObject(
-  context: RemoteContext,
-  { objectId, sizeBytes }: RemoteObject,
-): Promise<boolean> {
+export async function checkHistoryObject(context: RemoteContext, object: RemoteObject): Promise<boolean> {
+  const { objectId, sizeBytes } = object;
   const { store } = await context.open();
   try {
     await readTwice(() =>
@@ -160,6 +169,7 @@ export async function checkHistoryObject(
     return true;
   } catch (error) {
     if (!isBackupDamage(error)) throw error;
+    if (pointsWith(context, object).every(({ hasDamage }) => hasDamage)) return false;
     context.logger.warn({ objectId }, "the remote has lost files of earlier recovery points");
     await context.propose({ type: "note-backup", remoteId: context.id, lostObject: objectId });
     return false;

@@ -64,6 +64,8 @@ export interface RestorePlan {
   readonly isPartial: boolean;
   /** The ids and times of the newer backups on the remote. */
   readonly newer: readonly string[];
+  /** The newest of those that is partial and not after `asOfMs`. */
+  readonly nearerId?: string | undefined;
 }
 
 type Candidate = StoredBackup & { readonly cover: BackupCover };
@@ -195,6 +197,7 @@ async function verify(request: RestoreRequest, survey: Survey, chosen: Candidate
     lost,
     otherRemotes,
     isPartial: isPartial(cover),
+    nearerId: newer.find((each) => isPartial(each.cover) && each.cover.at <= (request.asOfMs ?? -1))?.id,
     newer: newer.map((each) => `${each.id} (${timeOf(each.cover)})`),
   };
 }

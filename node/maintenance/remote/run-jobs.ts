@@ -19,6 +19,7 @@ import type { JobDefinition } from "../../base/flow/job.ts";
 import type { BlobId } from "../../base/ids.ts";
 import type { RemoteObject, RemoteRecord } from "../../catalog/model/remote-types.ts";
 import { mayRelease } from "../../catalog/remotes/follow-rule.ts";
+import { readRemotes } from "../../catalog/remotes/read-remotes.ts";
 import { readFileByBlob } from "../../catalog/tables/read-rows.ts";
 import type { MaintenanceOptions } from "../options.ts";
 import { BackupSchedule } from "../remote-backup/schedule.ts";
@@ -149,12 +150,18 @@ function isRefilled({ options, clock }: LeaderContext, blobId: BlobId): boolean 
 }
 
 // Moves the live blobs out of packs that are more than half dead, so that garbage collection can delete those. It
-// therefore never writes more bytes than it frees. The blobs come from the remote, since no node may have them.
+// therefore never writes more bytes than it frees in the end. The blobs come from the remote: no node may have them.
 
 /** Makes one pass over the object rows, and returns the delay before the next. */
 async function repack(context: RemoteContext): Promise<number> {
   const { tuning } = context;
   if (!context.isActive || context.totals().deadBytes === 0) return tuning.scanEveryMs;
+  // While a history keeps the old packs, repacking only takes more room from a full remote.
+  const { lastError } = await context.open();
+  const hasHistory = readRemotes(context.options.replication.catalog).some(({ historyMs = 0 }) => historyMs > 0);
+  const wasFull =
+    lastError?.code === "remote-full" && Math.abs(context.clock.wallMs() - lastError.at) < tuning.listEveryMs;
+  if (hasHistory && wasFull) return tuning.scanEveryMs;
   let items: PackItem[] = [];
   let liveBytes = 0;
   for await (const objects of context.objects())

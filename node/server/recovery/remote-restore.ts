@@ -22,7 +22,10 @@ export interface RemoteSource
   readonly recoveryKey: string;
 }
 
-export type RemoteBackup = Pick<RestorePlan, "id" | "header" | "lost" | "otherRemotes" | "newer" | "isPartial">;
+export type RemoteBackup = Pick<
+  RestorePlan,
+  "id" | "header" | "lost" | "otherRemotes" | "newer" | "isPartial" | "nearerId"
+>;
 
 /**
  * Calls `restore` with the chosen backup. `secret` is the one that the new cluster will run with.

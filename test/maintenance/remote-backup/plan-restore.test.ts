@@ -241,3 +241,18 @@ test("Restore plan: a wrong prefix, a wrong key and a missing backup are told ap
   store.objects.delete("owner");
   assert.equal((await plan()).id, id);
 });
+
+test("Restore plan: a time chooses the point before it, and names a nearer partial backup", async (t) => {
+  const { cluster, options, record, backUp, plan } = await clusterWithRemote(t);
+  await cluster.node(0).service.rules.set(cluster.grant, "", { remote: record().id });
+  await cluster.deposit(0, "saved", Buffer.from("bytes"));
+  const entries = [{ blobId: (await cluster.record(0, "saved")).blob.blobId, offset: 0 }];
+  const object = { remoteId: record().id, objectId: systemRandom.uuid() as ObjectId, at: 0 };
+  await options.replication.propose({ type: "begin-object", ...object, keyNumber: 1 });
+  await options.replication.propose({ type: "finish-object", ...object, sizeBytes: 21, entries });
+  const point = await backUp();
+  await cluster.deposit(0, "waiting", Buffer.from("bytes"));
+  const partial = await backUp();
+
+  assert.partialDeepStrictEqual(await plan({ asOfMs: partial.at }), { id: point.id, nearerId: partial.id });
+});

@@ -167,7 +167,7 @@ test("History: the loss of an object that only an earlier point needs marks that
   await far.save("far/a", 20);
   far.store.objects.delete(key);
 
-  assert.equal((await far.verify()).damagedBackups, 1);
+  assert.deepEqual([(await far.verify()).damagedBackups, (await far.verify()).damagedBackups], [1, 1]);
 
   assert.deepEqual(
     far.backups().map(({ hasDamage }) => hasDamage),
@@ -182,4 +182,39 @@ test("History: backups that a take-over has left unknown count as holding plain 
   await replication.propose({ type: "note-unknown", remoteId, since: replication.applied, unknown });
 
   assert.partialDeepStrictEqual(earlierBackups(replication.catalog, 1), [{ remote: "offsite", reason: "plain-files" }]);
+});
+
+test("History: a point that the predecessor has thinned is no damage to a restored cluster", async (t) => {
+  const far = await start(t);
+  await far.save("far/a");
+  await far.save("far/b");
+  // As a restore leaves them.
+  for (const { id, sizeBytes = 0, summary } of far.backups())
+    await far.replication.propose({
+      type: "note-backup",
+      remoteId: far.id,
+      finish: { id, sizeBytes, fingerprint: undefined },
+      summary,
+    });
+
+  far.store.objects.delete(`backups/${far.backups()[0]?.id}`);
+
+  assert.deepEqual([(await far.verify()).damagedBackups, far.backups().length], [0, 1]);
+});
+
+test("History: a full remote is not repacked again and again", async (t) => {
+  const far = await start(t);
+  await far.put("far/large", 5000);
+  await far.save("far/small");
+  far.store.faults.set("nearly-full", 1);
+  await far.remove("far/large");
+  await far.pass(3000);
+  far.store.calls.length = 0;
+
+  await far.pass(6000);
+
+  assert.deepEqual(
+    far.store.calls.filter(({ method, key }) => method === "put" && !key.startsWith("marks/")),
+    [],
+  );
 });
