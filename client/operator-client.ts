@@ -24,7 +24,7 @@ import { registerClient } from "./operations/register-client.ts";
 import { Remotes } from "./operations/remotes.ts";
 import { Webhooks } from "./operations/webhooks.ts";
 import type { EncryptionJobJson, PlainFilesJson, PlainFilesPage } from "./plain-files-wire.ts";
-import { type OptOutJson } from "./rules-wire.ts";
+import type { OptOutJson } from "./rules-wire.ts";
 import type { StoreSettingsEdit, StoreSettingsJson } from "./store-settings-wire.ts";
 import type {
   AddNodeRequest,

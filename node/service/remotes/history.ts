@@ -34,7 +34,7 @@ export async function listBackups(
 ): Promise<BackupList> {
   await replication.barrier();
   const record = findRemote(replication.catalog, name);
-  const { historyMs = record.historyMs, keepBackups = record.settings.keepBackups } = retention;
+  const { historyMs = record.historyMs ?? 0, keepBackups = record.settings.keepBackups } = retention;
   const nowMs = clock.wallMs();
   const changed = { ...record, historyMs, settings: { ...record.settings, keepBackups } };
   // Thinning may take some hours to trust the present time, and then removes all that a shorter period leaves out.
