@@ -2,7 +2,7 @@
 
 import { hasCode } from "../../base/errors.ts";
 import { Pacer } from "../../base/flow/pacer.ts";
-import type { ObjectId, RemoteBackup, RemoteObject } from "../../catalog/model/remote-types.ts";
+import type { ObjectId, RemoteObject } from "../../catalog/model/remote-types.ts";
 import {
   type FinishedBackup,
   isFinished,
@@ -51,8 +51,12 @@ export async function checkBackup(
       (await store.list(backupKey(id), undefined, context.signal)).objects.length === 0;
     const note = { type: "note-backup", remoteId: context.id } as const;
     // A restored catalog lists the backups of its time, some of which its predecessor has thinned since.
-    const inherited = context.record().backups.filter((each) => isFinished(each) && each.fingerprint === undefined);
-    if (isGone && inherited.slice(0, -1).some((each) => each.id === id)) {
+    // The restore's hold keeps their objects, in case they return.
+    const { backups, heldUpTo } = context.record();
+    const inherited = backups.filter((each) => isFinished(each) && each.fingerprint === undefined).slice(0, -1);
+    const isThinned = inherited.some((each) => each.id === id && each !== backups.findLast(isPoint));
+    if (isGone && isThinned && heldUpTo !== undefined) {
+      context.logger.info({ backup: id }, "a backup from before the restore is no longer on the remote");
       await context.propose({ ...note, expire: [id] });
       return true;
     }
@@ -143,14 +147,10 @@ export async function checkRun(context: RemoteContext, object: RemoteObject): Pr
 }
 
 /** Whether only points need this object of blobs. Without a history, points with known damage are soon replaced. */
-export function isOnlyInHistory(context: RemoteContext, object: RemoteObject): boolean {
+export function isOnlyInHistory({ options: { replication } }: RemoteContext, object: RemoteObject): boolean {
   if (object.state !== "stored" || object.liveBlobs > 0 || isRun(object)) return false;
-  return pointsWith(context, object).length > 0;
-}
-
-function pointsWith({ options: { replication } }: RemoteContext, object: RemoteObject): readonly RemoteBackup[] {
-  return readRemotes(replication.catalog).flatMap(({ backups, historyMs = 0 }) =>
-    backups.filter((backup) => isPoint(backup) && (historyMs > 0 || !backup.hasDamage) && mayRefer(backup, object)),
+  return readRemotes(replication.catalog).some(({ backups, historyMs = 0 }) =>
+    backups.some((backup) => isPoint(backup) && (historyMs > 0 || !backup.hasDamage) && mayRefer(backup, object)),
   );
 }
 
@@ -169,7 +169,8 @@ export async function checkHistoryObject(context: RemoteContext, object: RemoteO
     return true;
   } catch (error) {
     if (!isBackupDamage(error)) throw error;
-    if (pointsWith(context, object).every(({ hasDamage }) => hasDamage)) return false;
+    const backups = readRemotes(context.options.replication.catalog).flatMap((remote) => remote.backups);
+    if (backups.every((backup) => backup.hasDamage || !mayRefer(backup, object))) return false;
     context.logger.warn({ objectId }, "the remote has lost files of earlier recovery points");
     await context.propose({ type: "note-backup", remoteId: context.id, lostObject: objectId });
     return false;

@@ -184,23 +184,26 @@ test("History: backups that a take-over has left unknown count as holding plain 
   assert.partialDeepStrictEqual(earlierBackups(replication.catalog, 1), [{ remote: "offsite", reason: "plain-files" }]);
 });
 
-test("History: a point that the predecessor has thinned is no damage to a restored cluster", async (t) => {
-  const far = await start(t);
-  await far.save("far/a");
-  await far.save("far/b");
-  // As a restore leaves them.
-  for (const { id, sizeBytes = 0, summary } of far.backups())
-    await far.replication.propose({
-      type: "note-backup",
-      remoteId: far.id,
-      finish: { id, sizeBytes, fingerprint: undefined },
-      summary,
-    });
+for (const isHeld of [true, false])
+  test(`History: a missing inherited point counts as ${isHeld ? "thinned during" : "damage after"} the restore's hold`, async (t) => {
+    const far = await start(t);
+    await far.save("far/a");
+    await far.save("far/b");
+    const unknown = { objects: 0, bytes: 0, backups: Number(isHeld) };
+    await far.replication.propose({ type: "note-unknown", remoteId: far.id, since: far.replication.applied, unknown });
+    // As a restore leaves them.
+    for (const { id, sizeBytes = 0, summary } of far.backups())
+      await far.replication.propose({
+        type: "note-backup",
+        remoteId: far.id,
+        finish: { id, sizeBytes, fingerprint: undefined },
+        summary,
+      });
 
-  far.store.objects.delete(`backups/${far.backups()[0]?.id}`);
+    far.store.objects.delete(`backups/${far.backups()[0]?.id}`);
 
-  assert.deepEqual([(await far.verify()).damagedBackups, far.backups().length], [0, 1]);
-});
+    assert.deepEqual([(await far.verify()).damagedBackups, far.backups().length], isHeld ? [0, 1] : [1, 2]);
+  });
 
 test("History: a full remote is not repacked again and again", async (t) => {
   const far = await start(t);
