@@ -54,19 +54,24 @@ export function setUpNodeProcess(
   // Node.js saves the compile cache only on exit, and a node may be killed.
   flushCompileCache();
   process.umask(privateUmask);
-  setMemoryLimit(memoryLimit);
+  limitMemory(memoryLimit);
   const warning = lowMemoryWarning(memoryLimit);
   if (warning !== undefined) logger.warn(warning);
-  const { semiSpaceBytes } = memoryBudgets();
-  if (semiSpaceBytes !== undefined) limitYoungHeap(systemClock, semiSpaceBytes);
-  countBuffersInHeapLimit();
-  startBufferGcMonitor(systemClock);
   const die = (error: unknown) => {
     logger.fatal({ err: error }, "exiting immediately, so that no further write is acknowledged");
     fail(error); // also prints to standard error, because the log may be on the failed disk
   };
   process.on("uncaughtException", die);
   return { stop, die, print };
+}
+
+/** Fits the budgets and the garbage collector of this process to the limit. */
+export function limitMemory(limit: MemoryLimit | undefined): void {
+  setMemoryLimit(limit);
+  const { semiSpaceBytes } = memoryBudgets();
+  if (semiSpaceBytes !== undefined) limitYoungHeap(systemClock, semiSpaceBytes);
+  countBuffersInHeapLimit();
+  startBufferGcMonitor(systemClock);
 }
 
 /** Calls `stop` for each exit signal. A second signal exits the process immediately. */

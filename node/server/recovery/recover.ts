@@ -9,9 +9,10 @@ import { forceExit } from "../../process/force-exit.ts";
 import { privateUmask } from "../../storage/system/private-folder.ts";
 import { configuredJob, dropRoot, type Job } from "../root/drop-root.ts";
 import { directoryJob } from "../root/server-job.ts";
-import { onStopSignal } from "../run-process.ts";
+import { limitMemory, onStopSignal } from "../run-process.ts";
 import { loadNodeConfig, type NodeSelection } from "../serve.ts";
 import { readEncryptionSettings } from "../settings/encryption-variables.ts";
+import { readMemoryLimit } from "../settings/memory-limit.ts";
 import { readVariables } from "../settings/variables.ts";
 import { type BackupSource, type SavedBackup, saveBackup } from "./backup.ts";
 import type { RemoteBackup, RemoteSource } from "./remote-restore.ts";
@@ -152,9 +153,11 @@ function withBackup<Result>(
 
 /**
  * Runs work on a data directory or a backup. An exit signal aborts the work, which cleans up as after a failure before
- * the process exits.
+ * the process exits. The work keeps to the memory limit, because it often runs in the server's container.
  */
 async function runUntilSignal<T>(work: (stop: AbortSignal) => Promise<T>): Promise<T> {
+  const memoryLimit = readMemoryLimit(process.env);
+  if (memoryLimit !== undefined) limitMemory(memoryLimit);
   const stop = new AbortController();
   const { code } = exitCodes.interrupted;
   onStopSignal(code, () => stop.abort());
