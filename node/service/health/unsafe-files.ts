@@ -63,8 +63,7 @@ export async function unsafeFiles(
   const inspect = (row: Row): UnsafeFile | undefined => {
     const record = fileOfRow(row);
     const condition = currentCondition(options, record);
-    const kind = fileKindOf(record.name);
-    if (kind === "upload" || isLeftover(kind, condition)) return undefined;
+    if (isLeftover(fileKindOf(record.name), condition)) return undefined;
     const state = stateOfCondition(condition);
     if (state === "safe" || (wanted !== undefined && state !== wanted)) return undefined;
     return { record, ...healthOf(options, record) };

@@ -83,7 +83,8 @@ test("Key problems: a node whose key is unknown is started first, and a key that
 test("Key problems: a refused remote needs new credentials only if the leader has the encryption key", async (t) => {
   const cluster = await InProcessCluster.start({ nodes: 3 }, t);
   const facts = withKeyOnN3(await cluster.node(0).service.clusterStatus());
-  const remotes = [{ record: { name: "attic" }, condition: "refused", backlog: { files: 0 } } as RemoteStatus];
+  const backups: RemoteStatus["record"]["backups"] = [];
+  const remotes = [{ record: { name: "attic", backups }, condition: "refused", backlog: { files: 0 } } as RemoteStatus];
   const adviceUnder = (leader: number) => {
     const changed = { ...facts, remotes, leader: cluster.ids[leader], risk: { ...facts.risk, short: 1 } };
     return [...remoteProblems.find(changed), ...fileProblems.find(changed)]
