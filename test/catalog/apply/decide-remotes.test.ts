@@ -39,11 +39,13 @@ function remoteRows(catalog: TestCatalog): number {
   return [...catalog.rows.values()].filter(({ key }) => tables.includes(key[0] ?? 0)).length;
 }
 
-test("Remotes: every command about remotes, and every rule that names one, needs level 4, its evidence level 5, a proof level 6, and the backup level 8", () => {
+test("Remotes: every command about remotes, and every rule that names one, needs level 4, its evidence level 5, a proof level 6, the backup level 8, and points level 9", () => {
   const remote = 5 as RemoteId;
   const isEvidence = (command: Command) =>
     ["mark-remote", "note-unknown", "note-scrub", "note-owner"].includes(command.type) || "damaged" in command;
   const isProof = (command: Command) => "provenInTerm" in command || "isContested" in command;
+  const isPoint = (command: Command) =>
+    ["historyMs", "plan", "summary", "run", "late", "givenUp", "lostObject"].some((field) => field in command);
   const rules: readonly Command[] = [
     { type: "set-rules", clientId: ann, folder: "", remote },
     { type: "set-rules", clientId: ann, folder: "", remote: "none" },
@@ -52,7 +54,15 @@ test("Remotes: every command about remotes, and every rule that names one, needs
   for (const command of [...remoteCommands.flatMap((each) => fc.sample(each, 3)), ...rules])
     assert.equal(
       levelOfCommand(command),
-      "isBackup" in command || "contents" in command ? 8 : isProof(command) ? 6 : isEvidence(command) ? 5 : 4,
+      isPoint(command)
+        ? 9
+        : "isBackup" in command || "contents" in command
+          ? 8
+          : isProof(command)
+            ? 6
+            : isEvidence(command)
+              ? 5
+              : 4,
       command.type,
     );
 });

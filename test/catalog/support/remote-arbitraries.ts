@@ -48,7 +48,7 @@ export const remoteCommands: readonly fc.Arbitrary<Command>[] = [
         settings: record(settings),
       }),
     },
-    { storesResponse, isBackup: fc.constant(true) },
+    { storesResponse, isBackup: fc.constant(true), historyMs: integer },
   ),
   command(
     "set-remote",
@@ -59,6 +59,7 @@ export const remoteCommands: readonly fc.Arbitrary<Command>[] = [
       storesResponse,
       addressing,
       seen: integer,
+      historyMs: integer,
       caCertificate: text,
       takeOverFrom: uuid,
       settings: record({}, settings),
