@@ -2,8 +2,9 @@
 
 import type { BlobId, NodeId } from "../../../node/base/ids.ts";
 import { decodeProposal } from "../../../node/catalog/commands/proposal-codec.ts";
-import type { ObjectId, RemoteBackup, RemoteRecord } from "../../../node/catalog/model/remote-types.ts";
+import type { ObjectId, RemoteBackup, RemoteObject, RemoteRecord } from "../../../node/catalog/model/remote-types.ts";
 import type { CatalogView, FileRecord, MemberRecord } from "../../../node/catalog/model/types.ts";
+import { isRun } from "../../../node/catalog/remotes/backups.ts";
 import { rulesOfVersion } from "../../../node/catalog/remotes/follow-rule.ts";
 import { readObject, readRemotes, uploadTarget } from "../../../node/catalog/remotes/read-remotes.ts";
 import { readFileByBlob, readMembers } from "../../../node/catalog/tables/read-rows.ts";
@@ -45,6 +46,8 @@ export class RemoteChecks {
   readonly #unsettled = new Set<BlobId>();
   /** The blob of each unfinished upload that the catalog knows, by its key. */
   readonly #uploads = new Map<string, BlobId>();
+  /** The rows of the objects that hold the rows of backups, by key. */
+  readonly #runs = new Map<string, RemoteObject>();
   #adopted: readonly BlobId[] = [];
   #copiedWith = new Set<string>();
   #checkedIndex = 0;
@@ -113,6 +116,7 @@ export class RemoteChecks {
     for (const bucket of this.#world.buckets)
       bucket.wasDrained ||= this.records.some((record) => record.bucket === bucket.name && record.state !== "active");
     this.#noteUploads(catalog);
+    this.#noteRuns(catalog);
     this.#unsettled.clear();
     for (const blobId of this.#adopted) {
       const record = readFileByBlob(catalog, blobId);
@@ -169,6 +173,24 @@ export class RemoteChecks {
       () => `${key}, the newest backup, is deleted`,
     );
     if (this.#referenced.has(key)) this.#world.coverage.count("remote objects collected");
+  }
+
+  /** Whether a listed backup lies within the span of this run. `points/` checks runs against the backups themselves. */
+  isKeptRun(key: string): boolean {
+    const { remoteId, storedAtIndex = 0, deadAtIndex = 0 } = this.#runs.get(key) ?? {};
+    const { backups = [] } = this.records.find(({ id }) => id === remoteId) ?? {};
+    return backups.some(
+      ({ index, finishedAtIndex = Number.POSITIVE_INFINITY }) => index < deadAtIndex && storedAtIndex < finishedAtIndex,
+    );
+  }
+
+  #noteRuns(catalog: CatalogView): void {
+    for (const { id, bucket } of this.records)
+      for (const key of this.#world.buckets.find(({ name }) => name === bucket)?.memory.objects.keys() ?? []) {
+        if (!key.startsWith(dataPrefix) || this.#referenced.has(key)) continue;
+        const object = readObject(catalog, id, key.slice(dataPrefix.length) as ObjectId);
+        if (object !== undefined && isRun(object)) this.#runs.set(key, object);
+      }
   }
 
   #noteUploads(catalog: CatalogView): void {

@@ -211,6 +211,9 @@ function garbageIn(world: World, { memory }: SimulatedBucket): readonly string[]
     ? remotes.records.flatMap((record) => (record.state === "draining" ? record.backups : []))
     : [];
   const isNeeded = (key: string) =>
-    backups.includes(key) || remotes.filesIn(key).length > 0 || frozen.some((backup) => remotes.mayList(backup, key));
+    backups.includes(key) ||
+    remotes.isKeptRun(key) ||
+    remotes.filesIn(key).length > 0 ||
+    frozen.some((backup) => remotes.mayList(backup, key));
   return keys.filter((key) => isCollectable(key) && !isNeeded(key) && !remotes.awaitsLostBytes(key));
 }
