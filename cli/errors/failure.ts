@@ -70,6 +70,7 @@ function hintOf({ slug, status, detail }: DepositoProblem, texts: Texts): string
     /deposito (rule|remote|ls|mv|rm)\b|aws s3api |: try again |: choose another/.test(detail)
   )
     return undefined;
+  if (slug === "not-enough-nodes" && detail.includes("handing over to its standby")) return undefined;
   if (slug === "not-enough-space" && detail.includes("deposito bucket set ")) return undefined;
   if (isOverQuota({ slug, detail })) return texts.overQuotaHint;
   // A key limited to a folder is not told whether the disks or the quota are full.

@@ -32,6 +32,13 @@ test("Command line: a size that a proxy refuses suggests raising its limit, not 
     assert.match(toFailure(error, english).hint ?? "", /client_max_body_size/);
 });
 
+test("Command line: a refusal during a hand-over does not suggest fewer replicas", () => {
+  const hintFor = (detail: string) =>
+    toFailure(new DepositoProblem({ slug: "not-enough-nodes", status: 503, title: "", detail }), english).hint;
+  assert.equal(hintFor("this server is handing over to its standby, and takes no changes"), undefined);
+  assert.match(hintFor("2 replicas need 2 nodes") ?? "", /fewer replicas/);
+});
+
 test("Command line: a refused change of the encryption key points to the nodes' keys, not to a file", async () => {
   const { environment } = await startCliUser();
   const { stderr } = await runCommand(["encryption", "start-over"], {
