@@ -425,7 +425,7 @@ async function requireRoom(
 function riseRefusal(): DepositoError {
   return new DepositoError(
     "forbidden",
-    "this key may not make replica counts rise with age, because that could evict the undo history later: ask the owner, who can set this rule with a key that has full access",
+    "this key may not make replica counts rise with age, because that could evict files from the trash later: ask the owner, who can set this rule with a key that has full access",
   );
 }
 

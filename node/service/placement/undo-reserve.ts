@@ -43,7 +43,7 @@ export function roomFor(options: ReserveOptions & Pick<ServiceOptions, "limits">
 export function reserveRefusal(): DepositoError {
   return new DepositoError(
     "not-enough-space",
-    "a disk is nearly full, and a restricted key may not evict the undo history: free some space, or ask an administrator",
+    "a disk is nearly full, and this key may not evict files from the trash: free some space, or ask an administrator",
   );
 }
 

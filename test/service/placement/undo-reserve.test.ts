@@ -7,7 +7,7 @@ import { PlacedFiles } from "../../remote/support/placed-files.ts";
 import { grantOf } from "../../support/grants.ts";
 import { InProcessCluster, minFreeBytes, noPreconditions, someBytes } from "../../support/in-process-cluster.ts";
 
-const refusal = { code: "not-enough-space", message: /restricted key may not evict the undo history/ };
+const refusal = { code: "not-enough-space", message: /this key may not evict files from the trash/ };
 
 /** Starts a cluster in which the nodes at the indexes `short` have 100,000 bytes left for a restricted key. */
 async function start(short: readonly number[]) {
