@@ -46,7 +46,7 @@ function filesOf(calls: readonly string[]): string[] {
 }
 
 test("CI: the gate runs its steps, and its parts run the same files", { skip }, (t) => {
-  const quick = ["npm run packed", "npm run check", "npm test"];
+  const quick = ["npm run check", "npm test", "npm run packed"];
   const gate = callsOf(t);
   assert.deepEqual(gate, [...quick, "npm test -- --gate", "npm run test:console -- --gate"]);
   const inParts = partsOf(t, "gate").flatMap((part) => callsOf(t, part));
@@ -107,13 +107,13 @@ test("CI: the gate installs only its own programs", { skip }, (t) => {
 });
 
 test("CI: a step that hangs is killed, and no more steps start after the time limit", { skip }, (t) => {
-  const npm = 'if [ "$*" = "run --silent packed" ]; then exec sleep 600; fi';
+  const npm = 'case "$*" in *check | *packed) exec sleep 600 ;; esac';
   const { status, stdout } = runCi(t, { "bin/npm": npm }, [], script.replace(/limit=\d+/, "limit=2"));
   assert.equal(status, 1);
   // Skip the first two steps. On a slow machine the install may already time out, and no other steps follow.
   const others = (stdout.match(/^[✔✖] .*$/gm) ?? []).slice(2);
   assert.ok(
-    others.every((line) => line.includes(" was not started: ")),
+    others.every((line) => / was not started: |the package, installed and used was stopped: /.test(line)),
     stdout,
   );
 });
@@ -123,6 +123,16 @@ test("CI: the failed tests of an early step are repeated at the end", { skip }, 
   const { status, stdout } = runCi(t, { "bin/npm": `if [ "$*" = "test --silent" ]; then ${failure}; fi` });
   assert.equal(status, 1, stdout);
   assert.match(stdout, /━━ Failed in: tests\n✖ failing tests:\n✖ bad\n\nFailed: tests\n$/);
+});
+
+test("CI: the package runs beside the other steps, and its failure fails the run", { skip }, (t) => {
+  const npm = `case "$*" in
+    *packed) until [ -e tested ]; do sleep 0.1; done; echo "no archive"; exit 1 ;;
+    "test --silent") touch tested ;;
+  esac`;
+  const { status, stdout } = runCi(t, { "bin/npm": npm }, ["quick"], script.replace(/limit=\d+/, "limit=120"));
+  assert.equal(status, 1, stdout);
+  assert.match(stdout, /━━ Failed in: the package.*\nno archive\n\nFailed: the package, installed and used\n$/);
 });
 
 test("CI: installed programs are on the PATH; tests that lack one are listed, and the gate passes", { skip }, (t) => {
