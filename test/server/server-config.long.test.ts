@@ -113,7 +113,8 @@ test("Server behind a port mapping: login and share links work, also after all i
   assert.equal(await response.text(), "<script></script>");
   assert.match(response.headers.get("content-security-policy") ?? "", /^sandbox (?!.*allow-same-origin)/);
   assert.equal(await server.statusOf(link.replace("a.html", "b.html")), 403);
-  assert.equal((await fetch(link, { method: "PUT", body: "x" })).status, 404);
+  const write = await fetch(link, { method: "PUT", body: "x" });
+  assert.deepEqual([write.status, /must be made to the S3 port/.test(await write.text())], [400, true]);
   assert.deepEqual(
     (await server.client(root, mapped).cluster()).nodes.map(({ url }) => url),
     [server.apiUrl],
