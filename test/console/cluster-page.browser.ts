@@ -20,7 +20,7 @@ test("Console: a single server's page labels versions, shows no false zero, and 
   await page.keyboard.press("1");
 
   await page.getByRole("heading", { name: "1 file is stored, with one replica." }).waitFor();
-  await page.getByText(/would lose 3 file versions and stop the cluster/).waitFor();
+  await page.getByText(/would lose 3 file versions\.$/).waitFor();
   assert.deepEqual(await totalsOf(user).allTextContents(), [
     "Files1 ",
     "Earlier versions2 (< 1 MiB)",
