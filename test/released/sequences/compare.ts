@@ -79,7 +79,7 @@ export async function compareSequence<Step>(sequence: Sequence<Step>, builds: Bu
     const pair = new Pair(sequence, sides, await onBoth(sides, sequence.start), result);
     const startMs = Date.now();
     for (const [number, step] of all.entries()) {
-      if (builds.upgrades && number === upgradeAfter) await pair.upgrade(builds);
+      if (builds.upgrades && number === upgradeAfter) await pair.upgradeTo(builds.candidate);
       if (!isDue(number) || (await pair.take(step, { number, nowMs: startMs + number * 1000 }))) continue;
       diverging.push(number);
       return false;
@@ -127,9 +127,8 @@ class Pair<Step> {
     };
   }
 
-  /** The release restarts too, so that both forget what is kept only in memory, such as the recent failures. */
-  async upgrade({ release, candidate }: { readonly release: Build; readonly candidate: Build }): Promise<void> {
-    await Promise.all([this.#sides[0].server.upgradeTo(release), this.#sides[1].server.upgradeTo(candidate)]);
+  async upgradeTo(candidate: Build): Promise<void> {
+    await this.#sides[1].server.upgradeTo(candidate);
     this.#sides[1].forgetReads();
     await this.#compareReads("the upgrade", "the upgrade", this.#listings);
   }
@@ -189,8 +188,12 @@ function isPromise(response: Response): boolean {
   return succeeded(response) || (response.status === 404 && outcomeOf(response) !== "404 no-such-route");
 }
 
-/** These answers are measurements: their values differ, and their lists may still be empty. */
-const isAboutCluster = (path: string) => /^\/v1\/cluster(?!\/settings)|\/v3\/(?:info|datausageinfo)$/.test(path);
+/**
+ * These answers' values differ, and their lists may still be empty. The recent failures are among them because the
+ * candidate is spared the requests that the release refused.
+ */
+const isMeasurement = (path: string) =>
+  /^\/v1\/(?:cluster(?!\/settings)|requests\/failures)|\/v3\/(?:info|datausageinfo)$/.test(path);
 
 function differencesOf(
   { method, path }: Request,
@@ -200,8 +203,8 @@ function differencesOf(
   if (!isPromise(answers[0])) return [];
   // A record's ETag is its position in the log.
   const position = String(answers[0].headers["etag"]).startsWith('"v') ? /^header etag$/ : undefined;
-  return compareAnswers(...answers, isAboutCluster(path) ? /./ : (opaque ?? position))
-    .filter((summary) => !(isAboutCluster(path) && summary.endsWith("[]")))
+  return compareAnswers(...answers, isMeasurement(path) ? /./ : (opaque ?? position))
+    .filter((summary) => !(isMeasurement(path) && summary.endsWith("[]")))
     .map((summary) => {
       const field = summary.replace(/^(?:lost|changed) /, "");
       const [was, is] = answers.map((answer) =>
