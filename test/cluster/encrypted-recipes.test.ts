@@ -50,7 +50,7 @@ test("Recipes: an encrypted store keeps every file", async (t) => {
   });
 
   await t.test("through a restore of the metadata", async () => {
-    await site.onNode(cluster.node(0), shellBlockStartingWith("deposito backup"));
+    await site.onNode(cluster.node(0), commandIn("backup.md", "deposito backup /data"));
     await site.stop();
     await site.restoreCluster();
     await site.compareStore();
