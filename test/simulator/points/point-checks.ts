@@ -13,6 +13,7 @@ import {
 } from "../../../node/maintenance/remote-backup/backup-object.ts";
 import { copiesOf } from "../../../node/maintenance/remote-backup/runs.ts";
 import { backupsPrefix, dataKey } from "../../../node/remote/layout.ts";
+import type { TestCatalog } from "../../catalog/support/fixture.ts";
 import { allFiles } from "../../catalog/support/invariant-checker.ts";
 import { allObjects } from "../../catalog/support/remote-invariants.ts";
 import { assertCheck } from "../checkers/violation.ts";
@@ -21,7 +22,7 @@ import { isCollectable, type SimulatedBucket } from "../remote/simulated-bucket.
 import { effects, type RemoteRequest } from "../remote/simulated-store.ts";
 import type { World } from "../world.ts";
 import type { FileHistory } from "./file-history.ts";
-import { type OperatorSecrets, type RestoredPoint, restorePoint } from "./restore-point.ts";
+import { type OperatorSecrets, type RestoredPoint, restoreCatalog, restorePoint } from "./restore-point.ts";
 import { dayMs, hourMs, type WallClock } from "./wall-clock.ts";
 
 export interface BackedUpStore {
@@ -33,10 +34,10 @@ export interface BackedUpStore {
   readonly historyMs: number;
 }
 
-/** What the restore of a point has found. */
+/** What the restore of a backup has found. */
 interface Findings {
-  /** The number of files in the store, and in each client and bucket. */
-  readonly counts: ReadonlyMap<string, number>;
+  /** The number of files in the store, and in each client and bucket. A partial backup is not counted. */
+  readonly counts?: ReadonlyMap<string, number>;
   readonly neededKeys: readonly string[];
 }
 
@@ -84,7 +85,10 @@ export class PointChecks {
       const [store, id] = [bucket.frozen(), key.slice(backupsPrefix.length)];
       const cover = await readBackupObject({ store, keys: [secrets.recoveryKey], id }, never, async (read) => read);
       if (isPoint(cover)) this.#compare(id, cover, await restorePoint(store, secrets, id));
-      else this.#findings.delete(id);
+      else {
+        const { catalog } = await restoreCatalog(store, secrets, id);
+        this.#findings.set(id, { neededKeys: keysNeededBy(id, cover, catalog) });
+      }
     }
     this.#verifyListed();
     this.#verifyCounts();
@@ -108,6 +112,7 @@ export class PointChecks {
     const oldest = this.listed.find(({ summary }) => summary?.files !== 0);
     const wanted = [
       ...this.#promised(1),
+      ...this.#standIns(),
       ...this.listed.slice(-settings.keepBackups),
       ...(oldest !== undefined && clock.nowMs - oldest.at <= historyMs ? [oldest] : []),
     ].filter(({ id }) => objects.has(backupKey(id)));
@@ -133,6 +138,19 @@ export class PointChecks {
     );
   }
 
+  /** The last partial backup of each hour and day of the history that has no point. */
+  #standIns(): readonly RemoteBackup[] {
+    const { clock, historyMs } = this.#store;
+    const finished = this.#record.backups.filter(isFinished);
+    const inSteps = (stepMs: number, periodMs: number) =>
+      [...Map.groupBy(finished, ({ at }) => Math.floor(at / stepMs)).values()].flatMap((inStep, position, steps) => {
+        // A backup stands for the time until the next one.
+        const untilMs = steps[position + 1]?.[0]?.at ?? clock.nowMs;
+        return inStep.some(isPoint) || untilMs < clock.nowMs - periodMs - stepMs ? [] : inStep.slice(-1);
+      });
+    return [...inSteps(hourMs, dayMs), ...inSteps(dayMs, historyMs)];
+  }
+
   #compare(id: string, cover: BackupCover, { catalog, files }: RestoredPoint): void {
     const { history, world, secrets } = this.#store;
     const { summary, runs = [] } = cover;
@@ -144,13 +162,7 @@ export class PointChecks {
     for (const { clientId, name } of allFiles(catalog))
       for (const scope of [scopeOf(), scopeOf(clientId), scopeOf(clientId, name.slice(0, name.indexOf("/") + 1))])
         counts.set(scope, (counts.get(scope) ?? 0) + 1);
-    // An object that dies between a backup's begin and its snapshot stays too.
-    const begin = readRemotes(catalog)[0]?.backups.find((each) => each.id === id)?.index ?? cover.index;
-    const objects = allObjects(catalog).filter(
-      ({ liveBlobs, deadAtIndex = 0 }) => liveBlobs > 0 || deadAtIndex > begin,
-    );
-    const objectIds = [...objects.map(({ objectId }) => objectId), ...runs.flatMap((run) => copiesOf(run.id))];
-    this.#findings.set(id, { counts, neededKeys: [backupKey(id), ...objectIds.map(dataKey)] });
+    this.#findings.set(id, { counts, neededKeys: keysNeededBy(id, cover, catalog) });
     world.coverage.count(secrets.encryptionKeys.length > 0 ? "encrypted points restored" : "plain points restored");
     if (runs.length > 1) world.coverage.count("points restored from several runs");
   }
@@ -191,4 +203,12 @@ export class PointChecks {
     });
     world.coverage.count("counts of points compared");
   }
+}
+
+function keysNeededBy(id: string, { index, runs = [] }: BackupCover, catalog: TestCatalog): readonly string[] {
+  // An object that dies between a backup's begin and its snapshot stays too.
+  const begin = readRemotes(catalog)[0]?.backups.find((each) => each.id === id)?.index ?? index;
+  const objects = allObjects(catalog).filter(({ liveBlobs, deadAtIndex = 0 }) => liveBlobs > 0 || deadAtIndex > begin);
+  const objectIds = [...objects.map(({ objectId }) => objectId), ...runs.flatMap((run) => copiesOf(run.id))];
+  return [backupKey(id), ...objectIds.map(dataKey)];
 }

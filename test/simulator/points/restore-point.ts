@@ -34,7 +34,8 @@ const never = new AbortController().signal;
 /** @throws {Violation} if the restore fails, its rows are inconsistent, or a file cannot be read. */
 export async function restorePoint(store: RemoteStore, secrets: OperatorSecrets, id: string): Promise<RestoredPoint> {
   try {
-    const catalog = await restoreCatalog(store, secrets, id);
+    const { catalog, plan } = await restoreCatalog(store, secrets, id);
+    assert.deepEqual([plan.isPartial, plan.lost.examples], [false, []]);
     checkCatalog(catalog, true);
     const clusterKeys = new Keyring(() => catalog, secrets.encryptionKeys);
     const files = new Map<string, string>();
@@ -48,7 +49,8 @@ export async function restorePoint(store: RemoteStore, secrets: OperatorSecrets,
   }
 }
 
-async function restoreCatalog(store: RemoteStore, { recoveryKey }: OperatorSecrets, id: string): Promise<TestCatalog> {
+/** Restores only the metadata, so it also takes a partial backup. */
+export async function restoreCatalog(store: RemoteStore, { recoveryKey }: OperatorSecrets, id: string) {
   const plan = await planRestore({
     store,
     address: { url: "https://remote.example", bucket: "restored", prefix: "", region: "simulated" },
@@ -61,13 +63,12 @@ async function restoreCatalog(store: RemoteStore, { recoveryKey }: OperatorSecre
     onDamaged: (_, error) => assert.fail(error),
     signal: never,
   });
-  assert.deepEqual([plan.isPartial, plan.lost.examples], [false, []]);
   const writes: BackupRow[] = [];
   await plan.read(async (rows) => {
     for (const { key, value } of rows) writes.push({ key: Buffer.from(key), value: Buffer.from(value) });
   });
   const meta = readMeta({ get: (key) => writes.find((row) => Buffer.compare(row.key, key) === 0)?.value });
-  return new TestCatalog(undefined, [], () => ({ writes, meta }));
+  return { plan, catalog: new TestCatalog(undefined, [], () => ({ writes, meta })) };
 }
 
 async function readFile(store: RemoteStore, recoveryKey: MasterKey, clusterKeys: Keyring, file: FileRecord) {
