@@ -115,20 +115,22 @@ export const lostCopyMutants: readonly Mutant[] = [
     ],
   },
   {
-    name: "a temporarily unreadable LevelDB is treated as damaged",
+    name: "a temporarily unreadable log is treated as empty",
     damagesSoleNode: true,
-    foundBy: ["HealsItself", "NothingLost"],
+    foundBy: ["LeaderCompleteness"],
     edits: [
       {
         file: "storage/disk/disk-errors.ts",
         from: "isLikelyDamage(error: unknown): boolean {",
         to: "isLikelyDamage(error: unknown): boolean { return true;",
       },
+      // Without the next two edits, this start or the next one would repair the log from its spare.
       {
         file: "storage/log/log-recovery.ts",
-        from: "isReplaceable: replacement !== undefined",
-        to: "isReplaceable: true",
+        from: "finding !== undefined && replacement !== undefined",
+        to: 'finding !== undefined && !finding.includes("EACCES") && replacement !== undefined',
       },
+      { file: "storage/log/log-recovery.ts", from: "{ hasAckedEntries: false,", to: "{ hasAckedEntries: true," },
     ],
   },
 ];
