@@ -12,15 +12,16 @@
  * - A file that the owner has acknowledged since the fork is protected without any allowance.
  */
 
-import { readBackup } from "../../../node/backup/read.ts";
 import type { BlobId } from "../../../node/base/ids.ts";
 import { intactLocation } from "../../../node/catalog/placement/remote-replica.ts";
 import { isFileKey } from "../../../node/catalog/tables/keys.ts";
 import { fileOfRow } from "../../../node/catalog/tables/read-rows.ts";
-import { isBackupDamage, readBackupObject } from "../../../node/maintenance/remote-backup/backup-object.ts";
+import { isBackupDamage } from "../../../node/maintenance/remote-backup/backup-object.ts";
+import { openRemoteBackup } from "../../../node/maintenance/remote-backup/open-backup.ts";
+import { copiesOf } from "../../../node/maintenance/remote-backup/runs.ts";
 import type { Keyring } from "../../../node/remote/format/keyring.ts";
 import { backupsPrefix, dataKey, dataPrefix, marksPrefix, reservePrefix } from "../../../node/remote/layout.ts";
-import { MemoryRemote } from "../../remote/support/memory-remote.ts";
+import type { RemoteStore } from "../../../node/remote/types.ts";
 import { isCollectable, type SimulatedBucket } from "../remote/simulated-bucket.ts";
 import { effects, type RemoteRequest, type RequestWatcher } from "../remote/simulated-store.ts";
 import type { SimulatedProcess } from "../runtime/simulated-process.ts";
@@ -134,7 +135,8 @@ export class ForkChecks {
         // One that arrived after its own deletion has expired.
         if (!backup.startsWith(backupsPrefix) || bucket.isLate(backup)) continue;
         if (sentAtMs - (this.#storedAtMs.get(backup) ?? Number.NEGATIVE_INFINITY) <= workMs) continue;
-        const listed = this.#listedObjects.get(bytes) ?? objectsIn(backup, bytes, this.#keys.get(bucket.name) ?? []);
+        const listed =
+          this.#listedObjects.get(bytes) ?? objectsIn(backup, bucket.frozen(), this.#keys.get(bucket.name) ?? []);
         this.#listedObjects.set(bytes, listed);
         listed
           .then((names) =>
@@ -158,21 +160,19 @@ function isOwner({ mayOwn, checks }: ForkSide, bucket: SimulatedBucket): boolean
   return mayOwn && (newest === undefined || newest === mark?.name || newest === mark?.previous);
 }
 
-/** The keys of the objects that a backup points to, each with the name of a file in it. A damaged backup has none. */
-async function objectsIn(key: string, bytes: Buffer, keys: Keyring): Promise<ReadonlyMap<string, string>> {
-  const store = new MemoryRemote();
-  store.objects.set(key, bytes);
+/** The keys of the objects that a backup needs, each with the name of a file in it. A damaged backup has none. */
+async function objectsIn(key: string, store: RemoteStore, keys: Keyring): Promise<ReadonlyMap<string, string>> {
   const names = new Map<string, string>();
   try {
     const object = { store, keys, id: key.slice(backupsPrefix.length) };
-    await readBackupObject(object, new AbortController().signal, (_, file) =>
-      readBackup(file, async (rows) => {
-        for (const record of rows.filter((row) => isFileKey(row.key)).map(fileOfRow)) {
-          const location = intactLocation(record);
-          if (location !== undefined) names.set(dataKey(location.objectId), record.name);
-        }
-      }),
-    );
+    const { cover, read } = await openRemoteBackup(object, new AbortController().signal);
+    for (const id of cover.runs?.flatMap((run) => copiesOf(run.id)) ?? []) names.set(dataKey(id), "its metadata");
+    await read(async (rows) => {
+      for (const record of rows.filter((row) => isFileKey(row.key)).map(fileOfRow)) {
+        const location = intactLocation(record);
+        if (location !== undefined) names.set(dataKey(location.objectId), record.name);
+      }
+    });
   } catch (error) {
     if (!isBackupDamage(error)) throw error;
     names.clear();

@@ -16,6 +16,7 @@ for (const name of [
   "history: the migration drops delete markers",
   "a small blob is acknowledged without a sync",
   "health: the forecast ignores keys",
+  "remote: the inventory after a fork deletes unknown objects",
   "spares: the old spare goes before the new one is written",
   "spares: a repair gives up the spare before it is complete",
   "points: a point is written before its last blob",
