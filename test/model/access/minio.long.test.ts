@@ -215,8 +215,8 @@ test("Access: MinIO and deposito allow the same requests under a policy", { skip
 
   const cases = fc.tuple(policy, fc.array(attempt, { minLength: 20, maxLength: 20 }));
   const counts = { allowed: 0, denied: 0, excused: 0, refusedPolicies: 0 };
-  const disagreements: string[] = [];
-  for (const [statements, attempts] of fc.sample(cases, { seed: 1, numRuns: examples(100, 1500), unbiased: true })) {
+  const compare = async (statements: readonly Statement[], attempts: readonly Attempt[]) => {
+    const disagreements: string[] = [];
     const [isAccepted, isAcceptedByMinio] = await setPolicy(statements);
     assert.ok(isAccepted, JSON.stringify(statements));
     if (!isAcceptedByMinio) counts.refusedPolicies += 1;
@@ -226,8 +226,15 @@ test("Access: MinIO and deposito allow the same requests under a policy", { skip
       else if (differences.some(({ applies }) => applies(statements, tried, isAllowed === true))) counts.excused += 1;
       else disagreements.push(`only ${isAllowed ? "deposito" : "MinIO"} allows ${JSON.stringify([tried, statements])}`);
     }
-  }
+    assert.equal(disagreements.length, 0, disagreements.join("\n"));
+  };
+  const samples = fc.sample(cases, { seed: 1, numRuns: examples(100, 1500), unbiased: true });
+  // The long form takes longer than the runner waits for a result, and the soak may cut it off.
+  const batchSize = 25;
+  for (let first = 0; first < samples.length; first += batchSize)
+    await t.test(`policies ${first + 1} to ${first + batchSize}`, async () => {
+      for (const [statements, attempts] of samples.slice(first, first + batchSize)) await compare(statements, attempts);
+    });
   t.diagnostic(JSON.stringify(counts));
-  assert.equal(disagreements.length, 0, disagreements.join("\n"));
   assert.ok(Math.min(counts.allowed, counts.denied) > 500, "too few answers of one kind to prove much");
 });
