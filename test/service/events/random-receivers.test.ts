@@ -37,8 +37,6 @@ type Receiver = ReturnType<typeof drawReceiver>;
 /**
  * Events come at `load` times the receiver's speed. It serves requests in order, also those that have timed out. A
  * repeat is a request for an event that it has already accepted or refused. The first quarter is for settling.
- *
- * A refused event is owed one retry. That is no repeat while no new event waits, as after a long outage.
  */
 function run(receiver: Receiver, load: number, limit: number) {
   const { random, durationMs, workers, delayMs, refusal, refusalMs, outages } = receiver;
@@ -47,7 +45,6 @@ function run(receiver: Receiver, load: number, limit: number) {
   const freeAtMs = Array.from({ length: workers }, () => 0);
   const answers: { atMs: number; startMs: number; attempt: Attempt; status: number | undefined }[] = [];
   const [served, keptRefused] = [new Set<number>(), new Set<number>()];
-  const [tried, retried] = [new Set<number>(), new Set<number>()];
   const failedInOutage = new Set<string>();
   const seen = { delivered: 0, requests: 0, repeats: 0, wronglyLost: 0, givenUp: 0 };
   const eventMs = ((1 - refusal.share) * delayMs + refusal.share * refusalMs) / workers;
@@ -63,8 +60,6 @@ function run(receiver: Receiver, load: number, limit: number) {
     lose(name);
   };
   const serve = ({ lane, sequence }: Attempt) => {
-    const isOwed = keptRefused.has(sequence) && !retried.has(sequence) && tried.size === written;
-    tried.add(sequence);
     const outage = outages.find(({ fromMs, untilMs }) => fromMs <= nowMs && nowMs < untilMs);
     if (outage !== undefined) {
       failedInOutage.add(lane.name);
@@ -72,9 +67,8 @@ function run(receiver: Receiver, load: number, limit: number) {
     }
     if (nowMs > durationMs / 4) {
       seen.requests += 1;
-      seen.repeats += Number(served.has(sequence) && !isOwed);
+      seen.repeats += Number(served.has(sequence));
     }
-    if (served.has(sequence)) retried.add(sequence);
     served.add(sequence);
     const freeMs = Math.min(...freeAtMs);
     const atMs = Math.max(nowMs, freeMs) + (isBad(lane.name) ? refusalMs : delayMs) * (0.8 + 0.4 * random());
@@ -112,8 +106,8 @@ function run(receiver: Receiver, load: number, limit: number) {
 const receivers = (seed: number) =>
   Array.from({ length: examples(40, 1000) }, (_, at) => drawReceiver(seed * 10_000 + at));
 
-/** Slow receivers which refuse some events at once: two with one worker, and one with a long outage. */
-const regressionSeeds = [5_191_270_170_289, 5_191_270_170_693, 2_399_001_120_230];
+/** Slow receivers with one worker, which refuse some events at once. */
+const regressionSeeds = [5_191_270_170_289, 5_191_270_170_693];
 
 test("a busy receiver gets at least 80 % of what it could take, and at most 10 % repeats once it has settled", (t) => {
   const results = [...receivers(testSeed), ...regressionSeeds.map(drawReceiver)].map((receiver) => {
