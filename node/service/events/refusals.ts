@@ -12,6 +12,8 @@ const dayMs = 24 * 3_600_000;
  * because a target that is going down or coming up also accepts some events and fails others.
  */
 const maxGapShare = 0.1;
+/** A target that refuses only some events seldom fails this many in a row. */
+const failuresOfOutage = 8;
 /**
  * Statuses that point to a wrong URL, a wrong token or an unavailable target. Any other from 400 up blames the record.
  */
@@ -46,17 +48,24 @@ export class Refusals {
   readonly #recoveredMs = new Map<number, number>();
   /** Since when every answer has blamed a record. */
   #blamedSinceMs: number | undefined;
+  #failuresInARow = 0;
+
+  get seemsToFailAll(): boolean {
+    return this.#failuresInARow >= failuresOfOutage;
+  }
 
   hasAcceptedSince(failing: Failing | undefined): boolean {
     return failing !== undefined && this.#acceptedMs >= failing.lastMs;
   }
 
   noteAccepted(failing: Failing | undefined, tookMs: number, nowMs: number): void {
+    this.#failuresInARow = 0;
     this.#acceptedMs = Math.max(this.#acceptedMs, nowMs - tookMs);
     if (failing !== undefined) this.#recoveredMs.set(failing.patienceMs, nowMs);
   }
 
   noteFailed(before: Failing | undefined, status: number | undefined, nowMs: number): Failing {
+    this.#failuresInARow += 1;
     this.#blamedSinceMs = blamesRecord(status) ? (this.#blamedSinceMs ?? nowMs) : undefined;
     const patienceMs = patienceFor(status);
     let proven = before?.patienceMs === patienceMs ? before.proven : undefined;

@@ -6,7 +6,8 @@
  * 3. A failed event is retried after a backoff, and holds back only its own lane. While retries fail, events that have
  *    not been tried yet get 19 of 20 requests.
  * 4. After a retry has failed, further retries are probes: they go one at a time, and their failures do not slow the
- *    pace. The exception is an event that seems to have failed in an outage that is now over.
+ *    pace. The exception is an event that may have failed in an outage that is now over. Of those, the events that
+ *    failed in a long run of failures go first. During such a run, there is no exception.
  * 5. An event that the target keeps refusing is given up. `refusals.ts` decides when.
  * 6. If the backlog exceeds its limit, events of failing lanes are given up, starting with the lanes that the target
  *    has refused while it accepted others.
@@ -46,16 +47,20 @@ interface GivenUp {
 export class SendQueue {
   readonly #pace = new SendPace();
   readonly #refusals = new Refusals();
-  /** Each lane is also in exactly one of the next five collections. */
+  /** Each lane is also in exactly one of the next six collections. */
   readonly #lanes = new Map<string, Lane>();
   readonly #untried: Lane[] = [];
   readonly #inFlight = new Set<Lane>();
-  /** Lanes in their backoff. At `dueMs`, a lane moves to `next`, which is one of the following two sets. */
+  /** Lanes in their backoff. At `dueMs`, a lane moves to `next`, which is one of the following three sets. */
   readonly #waiting = new Map<Lane, { readonly dueMs: number; readonly next: Set<Lane> }>();
-  /** Lanes that are ready for a retry, and whose failure an outage may explain. */
+  /** Lanes that are ready for a retry, and that failed while the target seemed to fail every event. */
+  readonly #dueAfterOutage = new Set<Lane>();
+  /** Lanes that are ready for a retry, and whose failure a brief outage may explain. */
   readonly #due = new Set<Lane>();
   /** Lanes that are ready for a retry, but whose event has failed again although the target accepted other events. */
   readonly #dueButDoubtful = new Set<Lane>();
+  /** The three take turns, so that the probes of an outage do not all go to events that the target refuses anyway. */
+  #dueSets = [this.#dueAfterOutage, this.#due, this.#dueButDoubtful];
   /** The lanes that have had an event refused and none accepted since, earliest first. */
   readonly #refused = new Set<Lane>();
   /**
@@ -127,7 +132,8 @@ export class SendQueue {
     }
     lane.failing = failing;
     this.#endRequest(lane);
-    const next = failing.proven || this.#refusals.hasAcceptedSince(before) ? this.#dueButDoubtful : this.#due;
+    const due = this.#refusals.seemsToFailAll ? this.#dueAfterOutage : this.#due;
+    const next = failing.proven || this.#refusals.hasAcceptedSince(before) ? this.#dueButDoubtful : due;
     this.#waiting.set(lane, { dueMs: nowMs + backoffMs(retries, failing.count), next });
     return "failed";
   }
@@ -153,7 +159,7 @@ export class SendQueue {
     for (const lane of lanes) {
       if (givenUp.length >= excess) break;
       const [sequence] = lane.sequences;
-      const wasHeldBack = this.#waiting.delete(lane) || this.#due.delete(lane) || this.#dueButDoubtful.delete(lane);
+      const wasHeldBack = this.#waiting.delete(lane) || this.#dueSets.some((lanes) => lanes.delete(lane));
       if (!wasHeldBack || sequence === undefined) continue;
       givenUp.push({ name: lane.name, sequence });
       this.#advance(lane);
@@ -175,19 +181,24 @@ export class SendQueue {
       for (const [lane, { dueMs, next }] of this.#waiting)
         if (dueMs <= nowMs && this.#waiting.delete(lane)) next.add(lane);
     }
-    const [[due], [doubtful]] = [this.#due, this.#dueButDoubtful];
-    const isTargetBack = this.#refusals.hasAcceptedSince(due?.failing);
-    const isDueOlder = (due?.failing?.lastMs ?? Infinity) <= (doubtful?.failing?.lastMs ?? Infinity);
-    const lanes = isTargetBack || isDueOlder ? this.#due : this.#dueButDoubtful;
-    const [lane] = lanes;
-    if (lane === undefined) return undefined;
-    if (this.#hasLastRetryFailed && !isTargetBack) {
+    const promising = this.#promising();
+    const lanes = promising ?? this.#dueSets.find(({ size }) => size > 0);
+    const [lane] = lanes ?? [];
+    if (lanes === undefined || lane === undefined) return undefined;
+    if (this.#hasLastRetryFailed && promising === undefined) {
       if (this.#probe !== undefined || nowMs < this.#nextProbeMs) return undefined;
       this.#probe = lane;
       this.#nextProbeMs = nowMs + restMs;
     }
     lanes.delete(lane);
+    this.#dueSets = [...this.#dueSets.filter((other) => other !== lanes), lanes];
     return lane;
+  }
+
+  /** The set whose first lane failed before the target's latest success, unless the target has gone down since. */
+  #promising(): Set<Lane> | undefined {
+    if (this.#refusals.seemsToFailAll) return undefined;
+    return [this.#dueAfterOutage, this.#due].find(([lane]) => this.#refusals.hasAcceptedSince(lane?.failing));
   }
 
   #endRequest(lane: Lane): void {

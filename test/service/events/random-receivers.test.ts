@@ -106,8 +106,8 @@ function run(receiver: Receiver, load: number, limit: number) {
 const receivers = (seed: number) =>
   Array.from({ length: examples(40, 1000) }, (_, at) => drawReceiver(seed * 10_000 + at));
 
-/** Slow receivers with one worker, which refuse some events at once. */
-const regressionSeeds = [5_191_270_170_289, 5_191_270_170_693];
+/** Slow receivers that refuse some events at once. The last has many of them still to retry when an outage ends. */
+const regressionSeeds = [5_191_270_170_289, 5_191_270_170_693, 2_399_001_120_230];
 
 test("a busy receiver gets at least 80 % of what it could take, and at most 10 % repeats once it has settled", (t) => {
   const results = [...receivers(testSeed), ...regressionSeeds.map(drawReceiver)].map((receiver) => {
