@@ -12,7 +12,7 @@ const dayMs = 24 * 3_600_000;
  * because a target that is going down or coming up also accepts some events and fails others.
  */
 const maxGapShare = 0.1;
-/** A target that refuses only some events seldom fails this many in a row. */
+/** This many failures in a row suggest an outage. The guess only affects the order and pace of retries. */
 const failuresOfOutage = 8;
 /**
  * Statuses that point to a wrong URL, a wrong token or an unavailable target. Any other from 400 up blames the record.

@@ -7,7 +7,7 @@
  *    not been tried yet get 19 of 20 requests.
  * 4. After a retry has failed, further retries are probes: they go one at a time, and their failures do not slow the
  *    pace. The exception is an event that may have failed in an outage that is now over. Of those, the events that
- *    failed in a long run of failures go first. During such a run, there is no exception.
+ *    failed in a long run of failures go first.
  * 5. An event that the target keeps refusing is given up. `refusals.ts` decides when.
  * 6. If the backlog exceeds its limit, events of failing lanes are given up, starting with the lanes that the target
  *    has refused while it accepted others.
@@ -195,10 +195,13 @@ export class SendQueue {
     return lane;
   }
 
-  /** The set whose first lane failed before the target's latest success, unless the target has gone down since. */
+  /**
+   * A set whose first lane failed before the target's latest success. A long run of failures holds back only `#due`,
+   * because the run may also be a folder of refused files among the events of an outage.
+   */
   #promising(): Set<Lane> | undefined {
-    if (this.#refusals.seemsToFailAll) return undefined;
-    return [this.#dueAfterOutage, this.#due].find(([lane]) => this.#refusals.hasAcceptedSince(lane?.failing));
+    const sets = this.#refusals.seemsToFailAll ? [this.#dueAfterOutage] : [this.#dueAfterOutage, this.#due];
+    return sets.find(([lane]) => this.#refusals.hasAcceptedSince(lane?.failing));
   }
 
   #endRequest(lane: Lane): void {

@@ -81,6 +81,15 @@ test("a run of refused records does not delay those behind it, and is given up a
   assert.deepEqual([seen.delivered.length, seen.givenUp.length], [16, 50]);
 });
 
+for (const status of [400, 500])
+  test(`after an outage, runs of events that get ${status} do not delay those behind them`, () => {
+    const { add, run, seen } = target();
+    add(...["a", "b", "c"].flatMap((folder) => [...names(1000, folder), ...names(1000, `bad ${folder}`)]));
+    run(hour, () => 500, 250);
+    run(minute, (name) => (name.startsWith("bad") ? status : 200), 250);
+    assert.equal(seen.delivered.length, 3000);
+  });
+
 test("a quick target gets up to 64 requests at once, and one at which they queue fewer", () => {
   const queue = new SendQueue();
   for (const [sequence, name] of names(1000).entries()) queue.add(name, sequence);
