@@ -186,7 +186,20 @@ export function drawPlan(seed: number, overrides: PlanOverrides = {}): Plan {
   if (damagesSoleNode ?? (mayDraw && nodes === undefined && seed % 24 === 17)) return drawSparesPlan(seed);
   if (restoresPoints ?? (mayDraw && overrides.remotes !== false && seed % 24 === 19))
     return drawPointsPlan(seed, overrides);
-  return drawLoadPlan(seed, overrides);
+  return withLogForCatchUp(drawLoadPlan(seed, overrides));
+}
+
+/**
+ * The scrub of a remote never stops writing entries. If the log is trimmed every few entries and keeps none for an
+ * active peer, a snapshot over a link with a high latency is always outdated on arrival, and no node could catch up. A
+ * real node keeps 1 GiB for such a peer.
+ */
+function withLogForCatchUp(plan: Plan): Plan {
+  const { tuning, remotes, network } = plan;
+  const outrunsSnapshots =
+    remotes > 0 && network.roundTripMs > 0 && tuning.syncEveryEntries < 16 && tuning.activePeerCatalogRatio === 0;
+  if (!outrunsSnapshots) return plan;
+  return { ...plan, tuning: { ...tuning, activePeerBytes: Math.max(tuning.activePeerBytes, 4096) } };
 }
 
 /** The same cluster with a reliable network and slow maintenance, so that nothing fails unless a scenario says so. */

@@ -54,3 +54,8 @@ test("Simulator: a run with webhooks passes all checks, and replays identically"
   for (const state of ["events delivered", "refused changes without events"])
     assert.ok(reached.get(`state ${state}`), state);
 });
+
+test("Simulator: a distant node catches up although the scrub of a remote keeps writing", async () => {
+  const { violation } = await runSeed(11_937_592, { durationMs: 4000 });
+  assert.equal(violation, undefined);
+});
