@@ -81,7 +81,9 @@ test("simulated disk: after a bit flip at rest, corrupt data is never returned a
     disk.crash("kill");
   }
   t.diagnostic(JSON.stringify(Object.fromEntries(damageCounts)));
-  assert.ok(damageCounts.size >= examples(2, 4), JSON.stringify([...damageCounts]));
+  const outcomes = [...damageCounts.keys()];
+  assert.ok(!outcomes.includes("log") && !outcomes.includes("hard-state"), "a spare did not repair the damage");
+  assert.ok(outcomes.length >= examples(2, 3), outcomes.join());
 });
 
 test("simulated disk: rows and blobs that are corrupted while the stores are open are never returned", async (t) => {
