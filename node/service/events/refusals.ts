@@ -65,7 +65,8 @@ export class Refusals {
   }
 
   noteFailed(before: Failing | undefined, status: number | undefined, nowMs: number): Failing {
-    this.#failuresInARow += 1;
+    // An event that fails on both sides of a success is no sign of an outage.
+    if (!this.hasAcceptedSince(before)) this.#failuresInARow += 1;
     this.#blamedSinceMs = blamesRecord(status) ? (this.#blamedSinceMs ?? nowMs) : undefined;
     const patienceMs = patienceFor(status);
     let proven = before?.patienceMs === patienceMs ? before.proven : undefined;

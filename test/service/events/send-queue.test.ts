@@ -90,6 +90,14 @@ for (const status of [400, 500])
     assert.equal(seen.delivered.length, 3000);
   });
 
+test("an event that failed once does not wait for the retries of refused events that came among accepted ones", () => {
+  const { add, run, seen } = target();
+  add(...names(1000).flatMap((name) => [name, `bad ${name}`]), "good", "unlucky");
+  run(1, (name) => (name === "unlucky" ? 500 : refusingBad(name)));
+  run(5000, refusingBad);
+  assert.equal(seen.delivered.at(-1), 2002);
+});
+
 test("a quick target gets up to 64 requests at once, and one at which they queue fewer", () => {
   const queue = new SendQueue();
   for (const [sequence, name] of names(1000).entries()) queue.add(name, sequence);
