@@ -1,6 +1,9 @@
 /**
  * `released-data/format-N.tar.gz` holds the data directories of three nodes of a level N release after a power cut,
  * with one unfinished upload.
+ *
+ * The data lists peer ports 4901 to 4903, which a node tries while a peer is not up yet. So another copy of an archive
+ * must not run at those ports during this test: the two clusters would take each other's nodes for their own.
  */
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
