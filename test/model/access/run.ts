@@ -359,8 +359,12 @@ class Sequence {
   }
 
   /** What a response may repeat from the holder's own rights and policies. It tells nothing about files. */
-  #namedFor(by: Holder, what: string, { status }: Response, token?: Token): readonly string[] {
-    if (status === 403) return this.#accounts.allowedPrefixes(by, token);
+  #namedFor(by: Holder, what: string, { status, text }: Response, token?: Token): readonly string[] {
+    if (status === 403) {
+      // A refused listing names the `Deny` that it meets, which the holder can also read in its account.
+      const denied = text.includes("this listing would omit names") ? this.#accounts.denials(by, token) : [];
+      return [...this.#accounts.allowedPrefixes(by, token), ...denied.map(({ prefix }) => prefix)];
+    }
     // As at Amazon, a `Deny` does not hide a bucket's name.
     if (what === "listBuckets" || what === "buckets") return this.#accounts.allowedBuckets(by, token);
     if (what === "get policy") return this.#accounts.prefixesNamedFor(by);
