@@ -31,11 +31,17 @@ const en = {
   steps: {
     "list-unsafe-files": () => "List the affected files.",
     "restore-files": () => 'Upload the files again ("Restore the files" in docs/how-to/backup.md), or delete them.',
-    "return-holders": ({ nodes, remotes, lackingKey }: Names<"nodes" | "remotes"> & Partial<Names<"lackingKey">>) =>
+    "return-holders": ({
+      nodes,
+      remotes,
+      lackingKey,
+      full,
+    }: Names<"nodes" | "remotes"> & Partial<Names<"lackingKey" | "full">>) =>
       `Bring back ${[...nodes, ...remotes.map((name) => `the remote ${name}`)].join(", ")}.` +
       (lackingKey
         ? ` A remote needs the encryption key, so follow the advice for the nodes that lack it: ${lackingKey.join(", ")}.`
-        : ""),
+        : "") +
+      (full ? ` If the number does not fall, free up space on ${full.join(", ")}.` : ""),
     "make-room": () => "If the number does not fall, add a node, free up space, or lower the files' replica count.",
     "leave-on-remote": () =>
       "This is expected after a restore with --on-demand, or a take-over without room: the files are read from the remote.",
@@ -79,11 +85,12 @@ const pt: typeof en = {
   steps: {
     "list-unsafe-files": () => "Liste os arquivos afetados.",
     "restore-files": () => 'Envie os arquivos novamente ("Restore the files" em docs/how-to/backup.md), ou exclua-os.',
-    "return-holders": ({ nodes, remotes, lackingKey }) =>
+    "return-holders": ({ nodes, remotes, lackingKey, full }) =>
       `Traga de volta ${[...nodes, ...remotes.map((name) => `o remoto ${name}`)].join(", ")}.` +
       (lackingKey
         ? ` Um remoto precisa da chave de criptografia, então siga a orientação para os nós que não a têm: ${lackingKey.join(", ")}.`
-        : ""),
+        : "") +
+      (full ? ` Se o número não cair, libere espaço em ${full.join(", ")}.` : ""),
     "make-room": () =>
       "Se o número não cair, adicione um nó, libere espaço ou reduza o número de réplicas dos arquivos.",
     "leave-on-remote": () =>

@@ -54,6 +54,20 @@ test("File problems: each file counts once, and the advised return leaves only t
   assert.deepEqual(problemsOf(await service.clusterStatus()), [lost]);
 });
 
+test("File problems: with one node down and another full, the step for missing replicas names both", async (t) => {
+  const cluster = await InProcessCluster.start({ nodes: 3 }, t);
+  cluster.takeDown(1);
+  const facts = await cluster.node(0).service.clusterStatus();
+  const risk = { ...facts.risk, short: 2, colocated: 1 };
+  const problems = fileProblems.find({ ...facts, risk, lowSpace: { ...facts.lowSpace, full: cluster.ids.slice(2) } });
+  assert.deepEqual(
+    problems.map(({ code, steps: [first] }) => `${code}: ${stepText(first ?? assert.fail(), "en")}`),
+    ["files-short", "files-colocated"].map(
+      (code) => `${code}: Bring back n2. If the number does not fall, free up space on n3.`,
+    ),
+  );
+});
+
 test("Key problems: each node without the key is named, and starting over is not advised while a node is down", async (t) => {
   const cluster = await InProcessCluster.start({ nodes: 3 }, t);
   const facts = async () => withKeyOnN3(await cluster.node(0).service.clusterStatus());

@@ -32,6 +32,7 @@ const actions: Record<StepCode, (run: ClaimRun, advice: Advice) => void | Promis
     for (const node of namedNodes(run, advice)) await run.outages.giveKey(node);
   },
   "return-holders": async (run, advice) => {
+    for (const node of namedNodes(run, advice, "full")) run.outages.freeSpace(node);
     for (const node of namedNodes(run, advice, "lackingKey")) await run.outages.giveKey(node);
     for (const node of namedNodes(run, advice)) run.outages.start(node);
     for (const name of [advice.step.values["remotes"] ?? []].flat()) run.world.bucket(String(name)).heal();

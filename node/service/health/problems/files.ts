@@ -33,7 +33,8 @@ export const fileProblems = problemSource(codes, (facts) => {
   const { short, colocated, atRisk, unreadable, lost, isExact } = facts.risk;
   const { keyAway, keyGone, uploadFiles } = facts.unreadable;
   const returns = stepsToReturnHolders(facts);
-  const repairs = [...(returns.length > 0 || !isMajorityUp(facts) ? returns : [repairStep(facts)]), listFiles];
+  const awaitsReturn = returns.length > 0 || !isMajorityUp(facts);
+  const repairs = [...(awaitsReturn ? returns.map((step) => withRoom(facts, step)) : [repairStep(facts)]), listFiles];
   const isOnDemand = facts.remotes.some(({ record }) => isReadOnDemand(record));
   return [
     ...counted("files-lost", "critical", lost - keyGone, [listFiles, restoreFiles]),
@@ -88,6 +89,12 @@ function stepsToReturnHolders(facts: Facts): readonly Step[] {
         },
       ]
     : [];
+}
+
+/** Some of the files may wait for room, and not for a holder. */
+function withRoom({ quorums, lowSpace }: Facts, step: Step): Step {
+  const full = storingMembers(quorums.members).flatMap(({ id }) => (lowSpace.full.includes(id) ? id : []));
+  return full.length > 0 ? { ...step, values: { ...step.values, full } } : step;
 }
 
 function repairStep({ quorums, replicas, remotes }: Facts): Step {
