@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { readdir, rm, statfs, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { after, test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
 import { hasCode } from "../../node/base/errors.ts";
 import { logIndex, term } from "../../node/base/ids.ts";
 import { openSmallDisk, whyNoSmallDisk } from "../support/small-disk.ts";
@@ -51,7 +52,9 @@ test("full disk: a write that LevelDB rejects stops all further writes (injected
   const disk = spyDisk();
   await withStores({ path, disk }, async ({ log, catalog }) => {
     await log.persist({ hardState: undefined, append: [entry(2, 1)] });
-    disk.before = ({ operation }) => {
+    disk.before = async ({ operation }) => {
+      // The spare's write is still in flight when the store is closed.
+      if (operation === "write") await sleep(100);
       if (operation !== "level-write") return;
       disk.before = () => undefined;
       throw new Error("IO error: No space left on device");

@@ -68,6 +68,8 @@ export class LogStoreOnDisk implements LogStore {
   /** Whether LevelDB has entries that it has not synced. */
   #isFullSyncDue = false;
   #rewriting: Promise<unknown> | undefined;
+  /** The spare's latest write. It outlives `persist` if LevelDB's write fails first. */
+  #sparing: Promise<unknown> | undefined;
 
   constructor(context: StorageContext, hardState: HardStateFile, db: LevelDbStore, found: RecoveredLog) {
     this.#context = context;
@@ -134,6 +136,7 @@ export class LogStoreOnDisk implements LogStore {
     const { term } = this.#hardState.state;
     invariant(last.term <= term, () => `entry ${last.index} has term ${last.term}, above the current term ${term}`);
     const sparing = this.#spare.append(values).catch((error: unknown) => ({ error }));
+    this.#sparing = sparing;
     const writing = Promise.all([sparing, this.#db.write(writes, { sync: false })]);
     // The replaced entries may be gone from LevelDB before this write resolves, so reads wait for it.
     if (isRewrite) this.#rewriting = writing.catch(() => undefined);
@@ -278,6 +281,8 @@ export class LogStoreOnDisk implements LogStore {
   async close(): Promise<void> {
     // `failStop` records a failure, and the spare has the entries.
     await this.#syncFully().catch(() => undefined);
+    // A write to a closed descriptor could reach the next file that is opened.
+    await this.#sparing;
     this.#spare.close();
     await this.#db.close();
   }
