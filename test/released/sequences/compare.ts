@@ -189,11 +189,11 @@ function isPromise(response: Response): boolean {
 }
 
 /**
- * These answers' values differ, and their lists may still be empty. The recent failures are among them because the
- * candidate is spared the requests that the release refused.
+ * These answers' values differ, and their lists may still be empty. The recent failures and the counts of requests are
+ * among them because the candidate is spared the requests that the release refused.
  */
 const isMeasurement = (path: string) =>
-  /^\/v1\/(?:cluster(?!\/settings)|requests\/failures)|\/v3\/(?:info|datausageinfo)$/.test(path);
+  /^\/v1\/(?:cluster(?!\/settings)|requests\/(?:failures|activity))|\/v3\/(?:info|datausageinfo)$/.test(path);
 
 function differencesOf(
   { method, path }: Request,
