@@ -343,4 +343,10 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
     changelog: "`deposito get` gives a file from S3 or the console the date",
     matches: [],
   },
+  {
+    from: ["0.6.0", "0.7.0", "0.8.0"],
+    reason: "A policy for one subfolder revealed the names and rules of the folders beside it.",
+    changelog: "A user with a policy sees rules and public folders only where",
+    matches: [],
+  },
 ];

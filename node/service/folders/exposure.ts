@@ -70,7 +70,7 @@ export async function exposuresOf(
   prefix: string,
   isAborted: () => boolean = () => false,
 ): Promise<readonly Exposure[]> {
-  if (!grant.covers(prefix) || grant.isWhollyDenied(prefix)) throw missingRight(grant, "list", prefix);
+  if (!grant.covers(prefix) || !grant.hasRightIn(prefix)) throw missingRight(grant, "list", prefix);
   const { catalog } = options.replication;
   const { clientId } = grant;
   const bucket = bucketOf(prefix);
@@ -85,7 +85,7 @@ export async function exposuresOf(
     const cause = name !== bucket ? "folder" : isListedByAcl ? "bucket-acl" : "policy";
     await grant.pacer?.next();
     if (reads.length + lists.length + writes.length > 0)
-      exposures.push({ cause, name: grant.isWhollyDenied(name) ? prefix : name });
+      exposures.push({ cause, name: grant.hasRightIn(name) ? name : prefix });
     if (aclEpoch === undefined) continue;
     const byAcl = { ...access, reads: [] };
     let scanned = 0;

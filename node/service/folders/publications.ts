@@ -77,17 +77,13 @@ export function publicationOperations(options: FolderOptions, barrier: SharedBar
     const { clientId } = grant;
     const whole = reportOf(catalog, clientId, { ...readFolder(catalog, clientId, prefix), prefix, publication });
     if (whole === undefined || grant.may("configure", prefix)) return whole;
-    return accessWithin({ ...whole, indexPage: undefined, errorPage: undefined }, grant.narrowPrefix(prefix, "any"));
+    return accessWithin({ ...whole, indexPage: undefined, errorPage: undefined }, grant.prefixesWithRights(prefix));
   };
   return {
     async list(grant) {
       if (grant.folders.length === 0) throw missingRight(grant, "list", "any folder");
       const all = (await allFolders(catalog, grant.clientId)).flatMap((folder) => publicationOf(folder) ?? []);
-      return await filterPaced(
-        grant.pacer,
-        all,
-        (publication) => !grant.isWhollyDenied(publication.folder) && access(grant, publication) !== undefined,
-      );
+      return await filterPaced(grant.pacer, all, (publication) => access(grant, publication) !== undefined);
     },
     showsWrites(grant, folder) {
       const publication = publicationOf(readFolder(catalog, grant.clientId, folder));

@@ -47,16 +47,10 @@ interface Place {
 /** The summarized folder, and then the configured prefixes in it. Each follows those that contain it. */
 type Places = readonly [Place, ...Place[]];
 
-/** Whether the folder's rules apply to some name that the key covers, and that is not denied to it. */
-export function seesRulesOf(grant: Grant, folder: string): boolean {
-  return grant.folders.some((own) =>
-    own.startsWith(folder) ? !grant.isWhollyDenied(own) : folder.startsWith(own) && !grant.isWhollyDenied(folder),
-  );
-}
-
 /** @throws {DepositoError} `forbidden` */
 export async function summarizeRules(options: FolderOptions, grant: Grant, folder: string) {
-  if (!seesRulesOf(grant, folder)) throw refusalOf(grant, "list", folder, "not see the rules of this folder");
+  const own = grant.prefixesWithRights(folder);
+  if (own.length === 0) throw refusalOf(grant, "list", folder, "not see the rules of this folder");
   const { catalog } = options.replication;
   const { clientId } = grant;
   const placeOf = (prefix: string): Place => ({
@@ -67,7 +61,7 @@ export async function summarizeRules(options: FolderOptions, grant: Grant, folde
   const inside = (await allFolders(catalog, clientId))
     .map(({ prefix }) => prefix)
     .filter((prefix) => prefix !== folder && prefix.startsWith(folder));
-  const visible = await filterPaced(grant.pacer, inside, (prefix) => seesRulesOf(grant, prefix));
+  const visible = await filterPaced(grant.pacer, inside, (prefix) => grant.hasRightIn(prefix));
   const places: Places = [placeOf(folder), ...visible.map(placeOf)];
   const limits = historyLimitsOf(places[0].rules);
   return {
@@ -83,7 +77,7 @@ export async function summarizeRules(options: FolderOptions, grant: Grant, folde
     uploadAge: limitOf(places, ({ rules }) => rules.endUploadsMs),
     idleUploads: limitOf(places, ({ idleUploadsMs }) => idleUploadsMs),
     replicas: replicasOfNewFile(options, places[0].rules),
-    isPartial: visible.length < inside.length || !grant.folders.some((own) => folder.startsWith(own)),
+    isPartial: visible.length < inside.length || !own.includes(folder),
   };
 }
 

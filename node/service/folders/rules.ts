@@ -59,7 +59,7 @@ import { moveRules, type RulesAccess, type RulesMoveRequest, type RulesMoveResul
 import { confirmationBy, confirmOptOut, hasUnconfirmedOptOut } from "./opt-outs.ts";
 import type { FolderOptions } from "./options.ts";
 import { planRules, type RulesPlan } from "./rules-plan.ts";
-import { seesRulesOf, summarizeRules } from "./rules-summary.ts";
+import { summarizeRules } from "./rules-summary.ts";
 import { restorableMsOf, withSeparateTrash, withTrash } from "./trash.ts";
 
 export interface RulesContext extends SettingContext {
@@ -90,7 +90,7 @@ export function ruleOperations(options: FolderOptions) {
   };
   const visibleTo = async (grant: Grant): Promise<readonly FolderRules[]> =>
     filterPaced(grant.pacer, rulesIn(await allFolders(options.replication.catalog, grant.clientId)), ({ folder }) =>
-      seesRulesOf(grant, folder),
+      grant.hasRightIn(folder),
     );
   return {
     /**

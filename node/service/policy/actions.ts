@@ -111,6 +111,20 @@ export function isListing(action: S3Action | undefined): boolean {
   return action === "s3:ListBucket" || action === "s3:ListBucketVersions";
 }
 
+/**
+ * The actions that reach files or the settings that govern them, each with a right that it answers for. Reading a
+ * bucket's policy counts, so that an auditor sees what is public. Other actions on a bucket, such as `GetBucketLocation`,
+ * do not: a policy for one subfolder usually allows some of them on the whole bucket.
+ */
+export const rightsOnFiles: readonly { readonly action: S3Action; readonly right: Action }[] = s3Actions.flatMap(
+  (action) => {
+    const { on, answersFor } = factsOf(action);
+    if (action.startsWith("s3:GetBucketPolicy")) return { action, right: "configure" };
+    const counts = on === "object" || isListing(action) || answersFor.includes("configure");
+    return counts ? answersFor.map((right) => ({ action, right })) : [];
+  },
+);
+
 /** What a bucket policy can allow to everyone. */
 export const publicReads: readonly S3Action[] = ["s3:GetObject", "s3:ListBucket", "s3:GetBucketLocation"];
 export const publicWrites: readonly S3Action[] = [

@@ -12,7 +12,7 @@ import {
   prefixesOf,
   type Rights,
 } from "../../catalog/model/rights.ts";
-import { actionsOfRight, currentReadOf, factsOf, type S3Action, s3Actions } from "./actions.ts";
+import { actionsOfRight, currentReadOf, factsOf, rightsOnFiles, type S3Action, s3Actions } from "./actions.ts";
 import type { SessionClaimValues } from "./claims.ts";
 import { type Concerned, type Decision, decide, type Question, type RightName, type Statement } from "./decide.ts";
 
@@ -82,21 +82,23 @@ export class Principal {
   }
 
   /**
-   * Whether a `Deny` leaves no part of any right under the prefix, in any request. Reading the bucket's policy or its
-   * status counts as such a part, so that an auditor without access to files still sees what is public.
+   * The parts of `prefix` in which some right is left for some request, after every `Deny`. They may overlap. Empty if
+   * the caller has nothing to do with the files there.
    */
-  isWhollyDenied(prefix: string): boolean {
-    if (!this.hasDocuments) return false;
-    let isDenied = false;
-    for (const action of s3Actions)
-      for (const right of action.startsWith("s3:GetBucketPolicy")
-        ? (["configure"] as const)
-        : factsOf(action).answersFor) {
-        const { allows, statement } = this.decide(questionAboutAll(action, right, prefix));
-        if (allows !== "none") return false;
-        isDenied ||= statement?.effect === "Deny";
+  prefixesWithRights(prefix: string): readonly string[] {
+    const allowed = (action: S3Action | undefined, right: RightName) =>
+      this.prefixes(action, right).flatMap((own) =>
+        own.startsWith(prefix) ? own : prefix.startsWith(own) ? prefix : [],
+      );
+    if (!this.hasDocuments) return allowed(undefined, "any");
+    const found = new Set<string>();
+    for (const { action, right } of rightsOnFiles)
+      for (const name of allowed(action, right)) {
+        if (found.has(name) || this.decide(questionAboutAll(action, right, name)).allows === "none") continue;
+        if (name === prefix) return [prefix];
+        found.add(name);
       }
-    return isDenied;
+    return [...found];
   }
 
   /** The prefixes outside which the action is never allowed: in UTF-8 order, and none inside another. */

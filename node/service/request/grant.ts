@@ -401,9 +401,16 @@ export class Grant {
     return isHidden(name) ? this.may("get", name) : this.access.reach("any", name) === "all";
   }
 
-  /** Whether a `Deny` leaves a restricted key no right under the prefix. `folders` and `covers` ignore every `Deny`. */
-  isWhollyDenied(prefix: string): boolean {
-    return !this.hasFullAccess && this.#identity.principal.isWhollyDenied(prefix);
+  /**
+   * The parts of `prefix` whose settings the key may see. `folders` and `covers` are too wide for that: they ignore every
+   * `Deny`, and take any action on a bucket for one on all of its names.
+   */
+  prefixesWithRights(prefix: string): readonly string[] {
+    return this.hasFullAccess ? [prefix] : this.#identity.principal.prefixesWithRights(prefix);
+  }
+
+  hasRightIn(prefix: string): boolean {
+    return this.prefixesWithRights(prefix).length > 0;
   }
 
   /** Marks a restricted key's own uploads: their ids contain this tag. Empty with full access. */

@@ -15,7 +15,7 @@ export const names = [
 ] as const;
 export const folders = ["", "apricots/", "apricots/drawers/", "bilberry/", "cherries/"] as const;
 /** A right may also end inside a name. */
-export const prefixes = [...folders, "apricots/draw", "apricots/drawers/bassoon", "bil"] as const;
+export const prefixes = [...folders, "apricots/anchovy", "apricots/draw", "apricots/drawers/bassoon", "bil"] as const;
 
 export type Bucket = (typeof buckets)[number];
 export type Name = (typeof names)[number];

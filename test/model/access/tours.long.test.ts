@@ -72,6 +72,17 @@ for (const missing of ["get", "delete"] as const)
 test("Access: every action at the source gives nothing at the target", () =>
   assertPasses("the tour", tour([{ prefix: "apricots/drawers/bassoon", actions }], { replaces: true })));
 
+test("Access: a policy for a part of a bucket shows nothing of the folder beside it", async () => {
+  const beside = { name: "apricots/drawers/bassoon", folder: "apricots/drawers/" } as const;
+  const first: readonly Step[] = [
+    { operation: "setRule", ...beside },
+    { operation: "publish", ...beside },
+    { account: "setPolicy", policy: "first", rights: expressible([{ prefix: "apricots/anchovy", actions }]) },
+    { account: "attach", user: "ann", policy: "first" },
+  ];
+  await assertPasses("the tour", tour([], { name: "apricots/anchovy", to: "bilberry/flannel", first }));
+});
+
 test("Access: a person gets only what both the own token and the newest give, through any route", () => {
   const signIns: readonly AnyStep[] = [
     { account: "setPolicy", policy: "first", rights: expressible([{ prefix: "apricots/", actions, group: "staff" }]) },

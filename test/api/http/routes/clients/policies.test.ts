@@ -112,6 +112,39 @@ test("Policies: the lists of rules and of public folders name no folder of a den
   for (const folder of folders) await owner(`DELETE /v1/public-folders/${folder}`);
 });
 
+test("Policies: an action on a bucket does not reveal the rules and public folders beside a user's subfolder", async () => {
+  const folders = ["homes/alice/", "homes/secret/"];
+  for (const folder of folders) {
+    await owner("PATCH /v1/rules", { body: { folder, deleteAfterDays: 30 } });
+    await owner(`PUT /v1/public-folders/${folder}`, { body: { name: `home-${folder.split("/")[1]}` } });
+  }
+  const published = ["alice", "secret"].map((name) => statement("Allow", "s3:GetObject", `homes/${name}/*`, everyone));
+  await owner("PUT /homes?policy", { body: documentOf(...published) });
+  const home = documentOf(
+    statement("Allow", "s3:GetBucketLocation", "*"),
+    statement("Allow", "s3:ListBucketMultipartUploads", "homes"),
+    statement("Allow", "s3:ListBucket", "homes", { Condition: { StringLike: { "s3:prefix": "alice/*" } } }),
+    statement("Allow", "s3:*Object", "homes/alice/*"),
+  );
+  const rights = [{ prefix: "homes/alice/", actions: presetActions.read }];
+  for (const policy of [{ document: home }, { folders: { rights, denied: [] } }]) {
+    await give(policy);
+    for (const path of ["rules", "rule-summary?folder=homes/", "public-folders"]) {
+      const [all, seen] = [await owner(`GET /v1/${path}`), await user(`GET /v1/${path}`)];
+      assert.match(all.text, /secret/, path);
+      assert.match(seen.text, /homes\/alice/, path);
+      assert.doesNotMatch(seen.text, /secret/, path);
+    }
+    assert.match((await user("GET /v1/public-folders")).text, /"patterns":\["alice\/\*"\]/);
+    assert.equal((await read("rule-summary?folder=homes/", user)).isPartial, true);
+    assert.equal((await user("GET /v1/rule-summary?folder=homes/secret/")).status, 403);
+  }
+  await give({ folders: { rights, denied: ["homes/alice/"] } });
+  for (const path of ["rules", "public-folders"]) assert.deepEqual((await read(path, user)).folders, [], path);
+  await owner("DELETE /homes?policy");
+  for (const folder of folders) await owner(`DELETE /v1/public-folders/${folder}`);
+});
+
 test("Policies: folders and documents are never converted inexactly", async () => {
   for (const right of [
     { prefix: "a*/", actions },
