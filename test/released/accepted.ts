@@ -345,7 +345,7 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
   },
   {
     from: ["0.6.0", "0.7.0", "0.8.0"],
-    reason: "A policy for one subfolder revealed the names and rules of the folders beside it.",
+    reason: "A policy for one subfolder revealed the folders beside it, their rules, and the bucket's policy.",
     changelog: "A user with a policy sees rules and public folders only where",
     matches: [],
   },

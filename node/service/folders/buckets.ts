@@ -197,7 +197,7 @@ function subscriptionsOf({ replication }: FolderOptions, { clientId }: Grant, bu
 
 /** Filters name folders. But clients add a subscription by writing back what they read, so a writer must see all. */
 export function seesSubscriptions(grant: Grant, bucket: string): boolean {
-  return grant.covers(bucket) || grant.may("bucket", bucket);
+  return grant.coversRequest(bucket) || grant.may("bucket", bucket);
 }
 
 /** @throws {DepositoError} `forbidden` */

@@ -7,7 +7,7 @@ import { allFolders, foldersIn } from "../../catalog/folders/read-folders.ts";
 import type { CatalogView } from "../../catalog/model/types.ts";
 import { readClient } from "../../catalog/tables/read-rows.ts";
 import { deniesReads, narrowsReads, publicPartOf } from "../policy/bucket-policy.ts";
-import { Patterns } from "../policy/patterns.ts";
+import { literalStart, Patterns } from "../policy/patterns.ts";
 import { readPolicyOver } from "../policy/read-principal.ts";
 import type { Grant } from "../request/grant.ts";
 import { missingRight } from "../request/missing-right.ts";
@@ -42,16 +42,25 @@ export function reportOf(view: CatalogView, clientId: ClientId, folder: Folder):
   return { ...access, writes: isFollowed ? publicPartOf(policy).writes : [], hasExceptions };
 }
 
-/** Keeps the patterns and listed prefixes that reach under one of `prefixes`; undefined if nothing there can be public. */
-export function accessWithin(access: PublicReport, prefixes: readonly string[]): PublicReport | undefined {
+/**
+ * Keeps the patterns and listed prefixes that reach under one of `prefixes`, and in which `viewer` has a right. Undefined
+ * if nothing there can be public.
+ */
+export function accessWithin(
+  access: PublicReport,
+  prefixes: readonly string[],
+  viewer?: Grant,
+): PublicReport | undefined {
   const { folder } = access;
+  const isShown = (start: string) => viewer?.hasRightIn(folder + start) !== false;
+  if (!isShown("")) return undefined;
   const inner = prefixes.filter((prefix) => overlap(prefix, folder)).map((prefix) => prefix.slice(folder.length));
   const reaches = (pattern: string) => {
     const set = new Patterns([pattern]);
-    return inner.some((prefix) => set.coverage(prefix) !== "none");
+    return inner.some((prefix) => set.coverage(prefix) !== "none") && isShown(literalStart(pattern));
   };
   const [reads, writes] = [access.reads.filter(reaches), access.writes.filter(reaches)];
-  const lists = access.lists.filter((listed) => inner.some((prefix) => overlap(prefix, listed)));
+  const lists = access.lists.filter((listed) => inner.some((prefix) => overlap(prefix, listed)) && isShown(listed));
   const hasAcls = inner.length > 0 && access.aclEpoch !== undefined;
   return reads.length + lists.length + writes.length > 0 || hasAcls ? { ...access, reads, lists, writes } : undefined;
 }
@@ -70,7 +79,7 @@ export async function exposuresOf(
   prefix: string,
   isAborted: () => boolean = () => false,
 ): Promise<readonly Exposure[]> {
-  if (!grant.covers(prefix) || !grant.hasRightIn(prefix)) throw missingRight(grant, "list", prefix);
+  if (!grant.coversRequest(prefix) || !grant.hasRightIn(prefix)) throw missingRight(grant, "list", prefix);
   const { catalog } = options.replication;
   const { clientId } = grant;
   const bucket = bucketOf(prefix);

@@ -77,7 +77,11 @@ export function publicationOperations(options: FolderOptions, barrier: SharedBar
     const { clientId } = grant;
     const whole = reportOf(catalog, clientId, { ...readFolder(catalog, clientId, prefix), prefix, publication });
     if (whole === undefined || grant.may("configure", prefix)) return whole;
-    return accessWithin({ ...whole, indexPage: undefined, errorPage: undefined }, grant.prefixesWithRights(prefix));
+    return accessWithin(
+      { ...whole, indexPage: undefined, errorPage: undefined },
+      grant.narrowPrefix(prefix, "any"),
+      grant,
+    );
   };
   return {
     async list(grant) {

@@ -49,8 +49,7 @@ type Places = readonly [Place, ...Place[]];
 
 /** @throws {DepositoError} `forbidden` */
 export async function summarizeRules(options: FolderOptions, grant: Grant, folder: string) {
-  const own = grant.prefixesWithRights(folder);
-  if (own.length === 0) throw refusalOf(grant, "list", folder, "not see the rules of this folder");
+  if (!grant.hasRightIn(folder)) throw refusalOf(grant, "list", folder, "not see the rules of this folder");
   const { catalog } = options.replication;
   const { clientId } = grant;
   const placeOf = (prefix: string): Place => ({
@@ -77,7 +76,7 @@ export async function summarizeRules(options: FolderOptions, grant: Grant, folde
     uploadAge: limitOf(places, ({ rules }) => rules.endUploadsMs),
     idleUploads: limitOf(places, ({ idleUploadsMs }) => idleUploadsMs),
     replicas: replicasOfNewFile(options, places[0].rules),
-    isPartial: visible.length < inside.length || !own.includes(folder),
+    isPartial: visible.length < inside.length || !grant.folders.some((own) => folder.startsWith(own)),
   };
 }
 

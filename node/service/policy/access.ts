@@ -92,6 +92,11 @@ export class Access {
     this.#declared = actions;
   }
 
+  /** The first action that the request has declared. */
+  get declaredAction(): S3Action | undefined {
+    return this.#declared[0];
+  }
+
   /** Adds facts for the conditions of policies to test. */
   describe(facts: RequestFacts): void {
     this.#sources = { ...this.#sources, ...facts };

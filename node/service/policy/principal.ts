@@ -50,7 +50,7 @@ export interface PersonParts {
 }
 
 /** Asks about every name under a prefix, in any request. */
-export function questionAboutAll(action: S3Action, right: Action, name: string): Question {
+export function questionAboutAll(action: S3Action | undefined, right: RightName, name: string): Question {
   const factOf = (key: string) => (key === "s3:prefix" || key === "s3:delimiter" ? undefined : "unknown");
   return { action, right, name, isPrefix: true, factOf };
 }
@@ -81,24 +81,16 @@ export class Principal {
     return sets.flatMap(({ denies }) => denies).find((deny) => deny.applies(question) !== "none");
   }
 
-  /**
-   * The parts of `prefix` in which some right is left for some request, after every `Deny`. They may overlap. Empty if
-   * the caller has nothing to do with the files there.
-   */
-  prefixesWithRights(prefix: string): readonly string[] {
-    const allowed = (action: S3Action | undefined, right: RightName) =>
-      this.prefixes(action, right).flatMap((own) =>
-        own.startsWith(prefix) ? own : prefix.startsWith(own) ? prefix : [],
-      );
-    if (!this.hasDocuments) return allowed(undefined, "any");
-    const found = new Set<string>();
-    for (const { action, right } of rightsOnFiles)
-      for (const name of allowed(action, right)) {
-        if (found.has(name) || this.decide(questionAboutAll(action, right, name)).allows === "none") continue;
-        if (name === prefix) return [prefix];
-        found.add(name);
-      }
-    return [...found];
+  /** Whether some right is left on some name under the prefix, for some request, after every `Deny`. */
+  hasRightIn(prefix: string): boolean {
+    const isLeft = (action: S3Action | undefined, right: RightName) =>
+      this.prefixes(action, right).some((own) => {
+        const name = own.startsWith(prefix) ? own : prefix;
+        return name.startsWith(own) && this.decide(questionAboutAll(action, right, name)).allows !== "none";
+      });
+    return this.hasDocuments
+      ? rightsOnFiles.some(({ action, right }) => isLeft(action, right))
+      : isLeft(undefined, "any");
   }
 
   /** The prefixes outside which the action is never allowed: in UTF-8 order, and none inside another. */

@@ -402,15 +402,16 @@ export class Grant {
   }
 
   /**
-   * The parts of `prefix` whose settings the key may see. `folders` and `covers` are too wide for that: they ignore every
+   * Whether the key may know of a folder and its rules. `folders` and `covers` are too wide for that: they ignore every
    * `Deny`, and take any action on a bucket for one on all of its names.
    */
-  prefixesWithRights(prefix: string): readonly string[] {
-    return this.hasFullAccess ? [prefix] : this.#identity.principal.prefixesWithRights(prefix);
+  hasRightIn(prefix: string): boolean {
+    return this.hasFullAccess || this.#identity.principal.hasRightIn(prefix);
   }
 
-  hasRightIn(prefix: string): boolean {
-    return this.prefixesWithRights(prefix).length > 0;
+  /** Whether the request's own action is allowed on the folder itself. A right on a subfolder only gets it admitted. */
+  coversRequest(folder: string): boolean {
+    return this.access.reach("any", folder, { action: this.access.declaredAction, isPrefix: false }) !== "none";
   }
 
   /** Marks a restricted key's own uploads: their ids contain this tag. Empty with full access. */

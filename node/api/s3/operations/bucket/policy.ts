@@ -20,7 +20,7 @@ export async function getBucketPolicy(options: S3Options, exchange: S3Exchange):
   const { bucket } = exchange;
   const row = options.service.buckets.row(exchange.grant, prefixOf(bucket));
   // Such a policy may name other users and folders.
-  if (row?.policy !== undefined && !exchange.grant.covers(prefixOf(bucket))) requirePublish(exchange);
+  if (row?.policy !== undefined && !exchange.grant.coversRequest(prefixOf(bucket))) requirePublish(exchange);
   const body = policyOfBucket(bucket, row);
   if (body === undefined)
     throw new S3Error("NoSuchBucketPolicy", "The bucket policy does not exist", { BucketName: bucket });

@@ -27,7 +27,7 @@ export function bucketSettingsOf(
 export async function readSettings(options: S3Options, exchange: S3Exchange): Promise<BucketSettings> {
   await requireBucket(options, exchange);
   const settings = bucketSettingsOf(options, exchange);
-  return exchange.grant.covers(prefixOf(exchange.bucket))
+  return exchange.grant.coversRequest(prefixOf(exchange.bucket))
     ? settings
     : { ...settings, tags: undefined, cors: undefined };
 }
@@ -46,7 +46,7 @@ export async function changeSettings(options: S3Options, exchange: S3Exchange, c
 /** Builds a setting's DELETE operation. If the key can see that it is not set, nothing changes and no right is needed. */
 export function deleteSetting(name: keyof BucketSettings): Operation {
   return async (options, exchange) => {
-    const isHidden = (name === "tags" || name === "cors") && !exchange.grant.covers(prefixOf(exchange.bucket));
+    const isHidden = (name === "tags" || name === "cors") && !exchange.grant.coversRequest(prefixOf(exchange.bucket));
     if ((await readSettings(options, exchange))[name] !== undefined || isHidden)
       await changeSettings(options, exchange, { [name]: null });
     sendEmpty(exchange, 204);

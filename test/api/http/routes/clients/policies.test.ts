@@ -7,7 +7,7 @@ import { openWithUser } from "../../../s3/support/users.ts";
 
 useCheapKeyDerivation();
 
-const { owner, user } = await openWithUser();
+const { owner, user, allow } = await openWithUser();
 const read = async (path: string, send = owner) => JSON.parse((await send(`GET /v1/${path}`)).text);
 const preview = async (body: object): Promise<PolicyPreview> =>
   JSON.parse((await owner("POST /v1/policy-preview", { body })).text);
@@ -120,7 +120,10 @@ test("Policies: an action on a bucket does not reveal the rules and public folde
   }
   const published = ["alice", "secret"].map((name) => statement("Allow", "s3:GetObject", `homes/${name}/*`, everyone));
   await owner("PUT /homes?policy", { body: documentOf(...published) });
+  // As in Amazon's example of home folders, the user may also list the bucket's top level.
+  const topLevel = { StringEquals: { "s3:prefix": "", "s3:delimiter": "/" } };
   const home = documentOf(
+    statement("Allow", "s3:ListBucket", "homes", { Condition: topLevel }),
     statement("Allow", "s3:GetBucketLocation", "*"),
     statement("Allow", "s3:ListBucketMultipartUploads", "homes"),
     statement("Allow", "s3:ListBucket", "homes", { Condition: { StringLike: { "s3:prefix": "alice/*" } } }),
@@ -143,6 +146,32 @@ test("Policies: an action on a bucket does not reveal the rules and public folde
   for (const path of ["rules", "public-folders"]) assert.deepEqual((await read(path, user)).folders, [], path);
   await owner("DELETE /homes?policy");
   for (const folder of folders) await owner(`DELETE /v1/public-folders/${folder}`);
+});
+
+test("Policies: a right on a subfolder and another action on its bucket do not add up to the bucket's settings", async () => {
+  await owner("PUT /desks");
+  const Condition = { StringLike: { "aws:Referer": "secret" } };
+  await owner("PUT /desks?policy", {
+    body: documentOf(statement("Allow", "s3:GetObject", "desks/secret/*", { ...everyone, Condition })),
+  });
+  await owner("PUT /desks?tagging", {
+    body: "<Tagging><TagSet><Tag><Key>secret</Key><Value>a</Value></Tag></TagSet></Tagging>",
+  });
+  await allow({ "desks/alice/": presetActions.read });
+  const paths = [
+    "/desks?policy",
+    "/desks?tagging",
+    "/desks?policyStatus&x-deposito-prefix=",
+    "/v1/bucket-subscriptions/desks",
+  ];
+  const statuses = async () =>
+    (await Promise.all(paths.map((path) => user(`GET ${path}`)))).map(({ status }) => status);
+  await give({ folders: { rights: [{ prefix: "desks/shared/", actions: presetActions.read }], denied: [] } });
+  assert.deepEqual(await statuses(), [403, 404, 403, 403]);
+  await give({ document: documentOf(statement("Allow", "s3:GetBucket*", "desks")) });
+  assert.deepEqual(await statuses(), [200, 200, 200, 200]);
+  await allow({});
+  await owner("DELETE /desks?policy");
 });
 
 test("Policies: folders and documents are never converted inexactly", async () => {
