@@ -22,6 +22,7 @@ import type { S3Versions } from "../../catalog/tables/rules.ts";
 import { isDueForAbort } from "../../maintenance/leader/upload-expiry.ts";
 import { encryptionFor } from "../deposit/choose-encryption.ts";
 import { uploadsTo } from "../multipart/find-uploads.ts";
+import type { S3Action } from "../policy/actions.ts";
 import { isConfined } from "../policy/bucket-policy.ts";
 import { readPolicyOver } from "../policy/read-principal.ts";
 import type { Grant } from "../request/grant.ts";
@@ -195,9 +196,17 @@ function subscriptionsOf({ replication }: FolderOptions, { clientId }: Grant, bu
   return readFolder(replication.catalog, clientId, bucket)?.settings?.subscriptions ?? [];
 }
 
-/** Filters name folders. But clients add a subscription by writing back what they read, so a writer must see all. */
-export function seesSubscriptions(grant: Grant, bucket: string): boolean {
-  return grant.coversRequest(bucket) || grant.may("bucket", bucket);
+/** The settings that a key on a subfolder does not see, with the actions that change them. */
+const hiddenSettings: Readonly<Partial<Record<keyof BucketSettings, S3Action>>> = {
+  tags: "s3:PutBucketTagging",
+  cors: "s3:PutBucketCors",
+  subscriptions: "s3:PutBucketNotification",
+};
+
+/** Clients change a setting by writing back what they read, so whoever may write it sees it too. */
+export function seesSetting(grant: Grant, bucket: string, setting: keyof BucketSettings): boolean {
+  const action = hiddenSettings[setting];
+  return action === undefined || grant.coversRequest(bucket) || grant.mayAlso("bucket", bucket, { action });
 }
 
 /** @throws {DepositoError} `forbidden` */

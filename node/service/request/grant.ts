@@ -411,7 +411,9 @@ export class Grant {
 
   /** Whether the request's own action is allowed on the folder itself. A right on a subfolder only gets it admitted. */
   coversRequest(folder: string): boolean {
-    return this.access.reach("any", folder, { action: this.access.declaredAction, isPrefix: false }) !== "none";
+    if (this.hasFullAccess) return true;
+    const details = { action: this.access.declaredAction, isPrefix: false };
+    return this.covers(folder) && this.access.reach("any", folder, details) !== "none";
   }
 
   /** Marks a restricted key's own uploads: their ids contain this tag. Empty with full access. */

@@ -29,7 +29,7 @@ import type { FolderRules } from "../../../../catalog/tables/rules.ts";
 import { checkSubscriptions, parseSubscription } from "../../../../s3-format/bucket/notification.ts";
 import { S3Error } from "../../../../s3-format/errors.ts";
 import { parseLifecycleRules } from "../../../../s3-format/lifecycle/parse-rules.ts";
-import { seesSubscriptions, setVersioningStatus } from "../../../../service/folders/buckets.ts";
+import { seesSetting, setVersioningStatus } from "../../../../service/folders/buckets.ts";
 import { findConfiguration, type S3Rule } from "../../../../service/folders/lifecycle/configuration.ts";
 import { dayMs, toS3Rules, withConfiguration } from "../../../../service/folders/lifecycle/folder-rules.ts";
 import { withoutReported } from "../../../../service/folders/lifecycle/own-rules.ts";
@@ -285,7 +285,8 @@ function subscriptionRoutes(options: ApiOptions): readonly Route[] {
       action: "s3:GetBucketNotification",
       summary: "List which of a bucket's events go to which webhooks",
       requireRight({ grant, folder }) {
-        if (!seesSubscriptions(grant, folder)) throw refusalOf(grant, "bucket", folder, "not see these subscriptions");
+        if (!seesSetting(grant, folder, "subscriptions"))
+          throw refusalOf(grant, "bucket", folder, "not see these subscriptions");
       },
     }).json(200, "The subscriptions", bucketSubscriptions, read),
     configRoute(options, {

@@ -7,7 +7,7 @@ import {
   notificationDocument,
   parseSubscription,
 } from "../../../../s3-format/bucket/notification.ts";
-import { seesSubscriptions } from "../../../../service/folders/buckets.ts";
+import { seesSetting } from "../../../../service/folders/buckets.ts";
 import { prefixOf } from "../../../../service/folders/object-names.ts";
 import { requireChangeBucket } from "../../auth/rights.ts";
 import { requireBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
@@ -19,7 +19,7 @@ import { bucketSettingsOf, changeSettings } from "./settings.ts";
 export async function getNotification(options: S3Options, exchange: S3Exchange): Promise<void> {
   await requireBucket(options, exchange);
   const [{ grant }, bucket] = [exchange, prefixOf(exchange.bucket)];
-  const { subscriptions = [] } = seesSubscriptions(grant, bucket) ? bucketSettingsOf(options, exchange) : {};
+  const { subscriptions = [] } = seesSetting(grant, bucket, "subscriptions") ? bucketSettingsOf(options, exchange) : {};
   const QueueConfiguration = subscriptions.map(({ id, webhook, events, prefix, suffix }) => {
     const FilterRule = Object.entries({ prefix, suffix }).flatMap(([Name, Value]) => (Value ? { Name, Value } : []));
     const Filter = FilterRule.length === 0 ? undefined : { S3Key: { FilterRule } };

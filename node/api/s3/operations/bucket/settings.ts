@@ -5,6 +5,7 @@
 import { allFilesBucket } from "../../../../../client/base/bucket-names.ts";
 import type { BucketChange, BucketSettings } from "../../../../catalog/folders/folder.ts";
 import { S3Error } from "../../../../s3-format/errors.ts";
+import { seesSetting } from "../../../../service/folders/buckets.ts";
 import { prefixOf } from "../../../../service/folders/object-names.ts";
 import type { Operation } from "../../exchange.ts";
 import { requireBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
@@ -27,9 +28,9 @@ export function bucketSettingsOf(
 export async function readSettings(options: S3Options, exchange: S3Exchange): Promise<BucketSettings> {
   await requireBucket(options, exchange);
   const settings = bucketSettingsOf(options, exchange);
-  return exchange.grant.coversRequest(prefixOf(exchange.bucket))
-    ? settings
-    : { ...settings, tags: undefined, cors: undefined };
+  const shown = <Name extends keyof BucketSettings>(name: Name) =>
+    seesSetting(exchange.grant, prefixOf(exchange.bucket), name) ? settings[name] : undefined;
+  return { ...settings, tags: shown("tags"), cors: shown("cors") };
 }
 
 /** @throws {S3Error} as `requireRealBucket`; {DepositoError} `forbidden` */
@@ -46,7 +47,7 @@ export async function changeSettings(options: S3Options, exchange: S3Exchange, c
 /** Builds a setting's DELETE operation. If the key can see that it is not set, nothing changes and no right is needed. */
 export function deleteSetting(name: keyof BucketSettings): Operation {
   return async (options, exchange) => {
-    const isHidden = (name === "tags" || name === "cors") && !exchange.grant.coversRequest(prefixOf(exchange.bucket));
+    const isHidden = !seesSetting(exchange.grant, prefixOf(exchange.bucket), name);
     if ((await readSettings(options, exchange))[name] !== undefined || isHidden)
       await changeSettings(options, exchange, { [name]: null });
     sendEmpty(exchange, 204);

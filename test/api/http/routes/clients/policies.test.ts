@@ -170,7 +170,18 @@ test("Policies: a right on a subfolder and another action on its bucket do not a
   assert.deepEqual(await statuses(), [403, 404, 403, 403]);
   await give({ document: documentOf(statement("Allow", "s3:GetBucket*", "desks")) });
   assert.deepEqual(await statuses(), [200, 200, 200, 200]);
+  // A program that reads a setting and writes it back must not take it for absent.
+  await give({
+    document: documentOf(
+      statement("Allow", "s3:PutBucketTagging", "desks"),
+      statement("Allow", "s3:PutBucketNotification", "desks"),
+    ),
+  });
+  assert.deepEqual(await statuses(), [403, 200, 403, 200]);
   await allow({});
+  const unlessTagged = { ...everyone, Condition: { StringNotEquals: { "s3:ExistingObjectTag/ok": "yes" } } };
+  await owner("PUT /desks?policy", { body: documentOf(statement("Deny", "s3:*", "desks/*", unlessTagged)) });
+  assert.match((await owner("GET /desks?tagging")).text, /secret/);
   await owner("DELETE /desks?policy");
 });
 
