@@ -214,7 +214,8 @@ test("Console: the owner manages users, who see only what they may use", async (
     const signedOut = ana.page.getByRole("alert").getByText("You were signed out");
     await owner.choose("Actions for ana", "Disable");
     await signedOut.waitFor();
-    await row("ana").getByText("disabled").waitFor();
+    // The row may also show the last failure of her page: "this user is disabled".
+    await row("ana").getByText("disabled", { exact: true }).waitFor();
     await owner.choose("Actions for ana", "Enable");
     await row("ana").getByText("active").waitFor();
     await ana.signInAsClient({ clientId: "ana", secret: password });
