@@ -59,6 +59,15 @@ test("Records: a file has the same JSON in a list as in a single record", () => 
   );
 });
 
+test("Records: a list is valid JSON if a file's only attribute shows no field", () => {
+  const [sample] = fc.sample(anyFile, { seed: 1, numRuns: 1 });
+  assert.ok(sample);
+  const file = { ...sample, attributes: { isHeld: false } };
+  const listed = listedFile(file.clientId, { key: fileKey(file.clientId, file.name), value: encodeFile(file) });
+  const source = { healthView: healthViewOf(nodesOf([], [])), clusterKeys: testKeys };
+  assert.equal(JSON.parse(serializeRecordList([listed], source, { next: null }).toString()).records[0].name, file.name);
+});
+
 test("DocumentWriter: integers and times have the same format as elsewhere", () => {
   const anyMs = fc.oneof(fc.nat(), fc.integer({ min: 0, max: 8.64e15 }));
   fc.assert(

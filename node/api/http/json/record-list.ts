@@ -74,8 +74,10 @@ function writeFile(
   writer.text(file.rawContentType);
   writer.raw(prefixes.replicas);
   writer.integer(file.replicas);
-  if (file.hasRecordAttributes && mayRead(file.name))
-    writer.raw(json(`,${JSON.stringify({ ...attributesJson(file), ...lockJson(file) }).slice(1, -1)}`));
+  if (file.hasRecordAttributes && mayRead(file.name)) {
+    const fields = JSON.stringify({ ...attributesJson(file), ...lockJson(file) }).slice(1, -1);
+    if (fields !== "") writer.raw(json(`,${fields}`));
+  }
   if (seal !== undefined) writer.raw(json(`,"encryption":"${encryptionNames[seal.kind]}"`));
   if (staysMasked(keys, seal)) writer.raw(masked);
   writer.raw(prefixes.version);
