@@ -59,3 +59,8 @@ test("Simulator: a distant node catches up although the scrub of a remote keeps 
   const { violation } = await runSeed(11_937_592, { durationMs: 4000 });
   assert.equal(violation, undefined);
 });
+
+test("Simulator: the membership settles although the scrub of a remote keeps an entry pending", async () => {
+  const { violation } = await runSeed(946_202_882);
+  assert.equal(violation, undefined);
+});

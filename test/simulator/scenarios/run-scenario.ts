@@ -6,11 +6,13 @@
 import { DepositoError } from "../../../node/base/errors.ts";
 import type { NodeId } from "../../../node/base/ids.ts";
 import { hasFeature } from "../../../node/catalog/model/level.ts";
-import type { FileRecord } from "../../../node/catalog/model/types.ts";
+import type { FileRecord, MemberRecord } from "../../../node/catalog/model/types.ts";
 import { isStaying } from "../../../node/catalog/placement/members.ts";
 import { digestHex } from "../../../node/catalog/tables/digest.ts";
+import type { CatalogMeta } from "../../../node/catalog/tables/meta.ts";
 import { readReplica } from "../../../node/catalog/tables/read-rows.ts";
 import type { Replication } from "../../../node/consensus/types.ts";
+import type { LogPosition, RaftStatus } from "../../../node/raft/types.ts";
 import { layoutOf } from "../../../node/storage/disk/layout.ts";
 import type { FileOperation, FileResult } from "../../linearizability/file-model.ts";
 import { assertCheck } from "../checkers/violation.ts";
@@ -155,11 +157,7 @@ async function healAndVerify(world: World, workload: Workload): Promise<void> {
   // A partition may have silently broken the connection to every holder, and a node detects these one at a time.
   world.clientTimeoutMs = 60_000;
   await verifyLostNodesStayOut(world);
-  await waitUntil(world, "membership is settled", settleTimeoutMs, () => {
-    pruneRepairedNodes(world);
-    return settledMembers(world) !== undefined;
-  });
-  const members = settledMembers(world) ?? [];
+  const members = await awaitSettledMembers(world);
   await waitUntil(
     world,
     "every node is ready",
@@ -263,11 +261,36 @@ async function verifyUpgradeWithoutLostNodes(world: World, [coordinator]: readon
 }
 
 /**
- * The members in the newest catalog, excluding lost nodes; undefined while the membership is changing. A removed node
- * keeps serving until its replicas exist on other nodes, and then exits.
+ * Waits until the membership no longer changes, and returns the members that are not lost. A removed node keeps serving
+ * until its replicas exist on other nodes, and then exits.
  */
-function settledMembers(world: World): readonly NodeId[] | undefined {
-  if (world.membershipChangesInFlight > 0) return undefined;
+async function awaitSettledMembers(world: World): Promise<readonly NodeId[]> {
+  // A change whose response was lost may still apply, until a leader has committed an entry of its term and the log
+  // that it had then. Do not wait for later entries: over slow links, a remote's scrub always has one pending.
+  let logEnd: LogPosition | undefined;
+  let members: readonly NodeId[] | undefined;
+  await waitUntil(world, "membership is settled", settleTimeoutMs, () => {
+    pruneRepairedNodes(world);
+    if (world.membershipChangesInFlight > 0) return false;
+    const view = newestView(world);
+    if (view?.raft.leader === undefined || view.meta.applied.term !== view.raft.term) return false;
+    if (logEnd?.term !== view.raft.term) logEnd = view.raft.last;
+    if (view.meta.applied.index < logEnd.index) return false;
+    logEnd = undefined;
+    members = settledMembers(world, view);
+    return members !== undefined;
+  });
+  return members ?? [];
+}
+
+interface NodeView {
+  readonly meta: CatalogMeta;
+  readonly members: readonly MemberRecord[];
+  readonly raft: RaftStatus;
+}
+
+/** The view of the node with the longest log. */
+function newestView(world: World): NodeView | undefined {
   const views = world.nodes.flatMap(({ id }) => {
     const meta = world.checks.metaOf(id);
     const replication: Partial<Pick<Replication, "members" | "raft">> =
@@ -276,17 +299,17 @@ function settledMembers(world: World): readonly NodeId[] | undefined {
     const raft = replication.raft?.();
     return meta === undefined || members === undefined || raft === undefined ? [] : [{ meta, members, raft }];
   });
-  const newest = views.toSorted((one, other) => other.raft.last.index - one.raft.last.index)[0];
-  // A change whose response was lost may still apply, until a leader has committed an entry of its term and its whole
-  // log.
-  if (newest?.raft.leader === undefined || newest.meta.applied.term !== newest.raft.term) return undefined;
-  if (newest.meta.applied.index !== newest.raft.last.index) return undefined;
-  const { voters, outgoing, learners, learnersNext } = newest.meta.configuration;
-  const roleOf = (node: NodeId) => newest.members.find(({ id }) => id === node)?.role;
+  return views.toSorted((one, other) => other.raft.last.index - one.raft.last.index)[0];
+}
+
+/** The members that are not lost; undefined while the membership is changing. */
+function settledMembers(world: World, { meta, members }: NodeView): readonly NodeId[] | undefined {
+  const { voters, outgoing, learners, learnersNext } = meta.configuration;
+  const roleOf = (node: NodeId) => members.find(({ id }) => id === node)?.role;
   const isSettled =
     voters.every((id) => roleOf(id) === "voter") &&
     learners.every((id) => roleOf(id) === "storage") &&
-    newest.members.every((member) => isStaying(member) || world.node(member.id).isLost);
+    members.every((member) => isStaying(member) || world.node(member.id).isLost);
   if (!isSettled || outgoing.length + learnersNext.length > 0) return undefined;
   return [...voters, ...learners].filter((id) => !world.node(id).isLost);
 }
