@@ -306,12 +306,13 @@ function newestView(world: World): NodeView | undefined {
 function settledMembers(world: World, { meta, members }: NodeView): readonly NodeId[] | undefined {
   const { voters, outgoing, learners, learnersNext } = meta.configuration;
   const roleOf = (node: NodeId) => members.find(({ id }) => id === node)?.role;
+  const ids = [...voters, ...learners];
   const isSettled =
     voters.every((id) => roleOf(id) === "voter") &&
     learners.every((id) => roleOf(id) === "storage") &&
-    members.every((member) => isStaying(member) || world.node(member.id).isLost);
+    members.every((member) => (isStaying(member) && ids.includes(member.id)) || world.node(member.id).isLost);
   if (!isSettled || outgoing.length + learnersNext.length > 0) return undefined;
-  return [...voters, ...learners].filter((id) => !world.node(id).isLost);
+  return ids.filter((id) => !world.node(id).isLost);
 }
 
 /**
