@@ -64,3 +64,8 @@ test("Simulator: the membership settles although the scrub of a remote keeps an 
   const { violation } = await runSeed(946_202_882);
   assert.equal(violation, undefined);
 });
+
+test("Simulator: the trash of a crowded disk stays although the log's spare grows", async () => {
+  const { violation } = await runSeed(421_405_390, { durationMs: 4000 });
+  assert.equal(violation, undefined);
+});
