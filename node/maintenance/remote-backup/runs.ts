@@ -24,7 +24,7 @@ import type { Row } from "../../catalog/tables/read-rows.ts";
 import { openSpan, openStream, sealStream } from "../../remote/format/sealed-stream.ts";
 import { dataKey } from "../../remote/layout.ts";
 import type { ByteSpan, RemoteStore } from "../../remote/types.ts";
-import { uploadStream } from "../../remote/upload-stream.ts";
+import { type UploadTarget, uploadStream } from "../../remote/upload-stream.ts";
 import { type BackupObject, isBackupDamage } from "./backup-object.ts";
 
 interface StoredCopy {
@@ -61,7 +61,7 @@ export function copiesOf(id: string): readonly [ObjectId, ObjectId] {
 
 /** Writes both copies. @throws the errors of `RemoteStore` and of `pages` */
 export async function writeRun(
-  { store, keys, id }: BackupObject,
+  { store, keys, id }: BackupObject<UploadTarget>,
   pages: RowPages,
   random: Pick<RandomSource, "secret">,
   signal: AbortSignal,

@@ -52,3 +52,20 @@ test("Backup reserve: it has room for both copies of a new base, also of files w
   await far.untilUploaded();
   assert.ok(bytesUnder("reserve/") > runBytes, `${bytesUnder("reserve/")} bytes for ${runBytes}`);
 });
+
+test("Backup reserve: after making room, a backup gives no object other bytes, since the first may arrive late", async (t) => {
+  const far = await startWithRemote(t, { nodes: 1, defaultReplicas: 1, settings: { backupEveryMs: 1e9 } });
+  await far.service.remotes.backUp("offsite", signal);
+  const put = far.store.put.bind(far.store);
+  const sent: { key: string; bytes: Buffer }[] = [];
+  t.mock.method(far.store, "put", async (...args: Parameters<typeof put>) => {
+    const [key, bytes] = args;
+    if (!key.startsWith("data/")) return await put(...args);
+    // The run's first copy fits, and its second does not.
+    if (sent.push({ key, bytes: Buffer.from(bytes) }) === 2) throw new DepositoError("remote-full", "no room");
+    return await put(...args);
+  });
+  await far.service.remotes.backUp("offsite", signal);
+  assert.ok(sent.length > 2);
+  for (const { key, bytes } of sent) assert.ok(far.store.objects.get(key)?.equals(bytes), key);
+});
