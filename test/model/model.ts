@@ -179,6 +179,7 @@ export class Model extends Store {
       }
       case "uploadPart": {
         const upload = this.#unfinished(step.name, by);
+        this.#requirePossibleCount(upload);
         // The same bytes again store nothing.
         const isRepeat = upload.size === step.size;
         [upload.size, upload.etag] = [step.size, response?.etag];
@@ -411,6 +412,11 @@ export class Model extends Store {
     return upload;
   }
 
+  /** The folder may have lost its remote since the upload began. */
+  #requirePossibleCount({ name, content }: MultipartUpload): void {
+    refuseIf(Number(content.requestedReplicas) > this.maxReplicas(name), "too many replicas");
+  }
+
   /** The bucket must have room for an object of this name that is made of all the parts in the bucket. */
   #requireRoomForParts(name: Name, by: Actor): void {
     const uploads = this.unfinishedUploads().filter((upload) => bucketOf(upload.name) === bucketOf(name));
@@ -429,7 +435,7 @@ export class Model extends Store {
     const { size, content } = upload;
     if (size === undefined) throw new Refusal("no such part");
     this.uploadsActiveAt.set(upload.id, this.now);
-    refuseIf(Number(content.requestedReplicas) > this.maxReplicas(name), "too many replicas");
+    this.#requirePossibleCount(upload);
     upload.outcome = "completed";
     const isPublic = (content.isPublic && this.takesPublicAcls(name)) || undefined;
     // A default that was turned on during the upload applies too.

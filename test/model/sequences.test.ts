@@ -85,6 +85,21 @@ test("Model: under a lowered quota, a stored part may be repeated but not replac
     }
 });
 
+test("Model: an upload takes no further part once its folder's rule no longer allows its count", async () => {
+  const outcomes: Outcomes = new Map();
+  const part = { operation: "uploadPart", name: "alpha/d/b", size: 4000 } as const;
+  const steps = [
+    { operation: "rule", folder: "alpha/", rules: { remote: "far" } },
+    { operation: "createUpload", name: "alpha/d/b", replicas: 4 },
+    part,
+    { operation: "rule", folder: "alpha/d/", rules: { remote: "none" } },
+    part,
+    { ...part, size: 3500 },
+  ] as const;
+  assert.equal(await run(() => startNodes({ hasRemote: true }), steps, { outcomes }), undefined);
+  assert.deepEqual([outcomes.get("uploadPart: ok"), outcomes.get("uploadPart: too many replicas")], [1, 2]);
+});
+
 test("Model: the same bytes again make another S3 version only if they are streamed", async () => {
   for (const size of [4000, 67_000]) {
     const put = { operation: "put", name: "alpha/a", size } as const;
