@@ -4,11 +4,9 @@ import { ByteReader, type Chunks } from "../base/byte-reader.ts";
 import { hasCode } from "../base/errors.ts";
 import { type ListedUpload, type RemoteStore, type UploadedPart, uploadLimits } from "./types.ts";
 
-export type UploadTarget = Pick<RemoteStore, "put" | "beginUpload" | "putPart" | "completeUpload">;
-
 /** Writes the same bytes under each key, holding one part in memory. Returns their size. @throws the errors of `RemoteStore` */
 export async function uploadStream(
-  store: UploadTarget,
+  store: RemoteStore,
   keys: readonly string[],
   chunks: Chunks,
   signal: AbortSignal,

@@ -21,7 +21,7 @@ import type { Keyring } from "../../remote/format/keyring.ts";
 import { openStream, sealStream } from "../../remote/format/sealed-stream.ts";
 import { backupsPrefix, listObjects } from "../../remote/layout.ts";
 import type { ObjectPage, RemoteStore } from "../../remote/types.ts";
-import { type UploadTarget, uploadStream } from "../../remote/upload-stream.ts";
+import { uploadStream } from "../../remote/upload-stream.ts";
 
 const sealingKeys = z.array(z.base64());
 const coverSchema = z.object({
@@ -61,8 +61,8 @@ const coverSchema = z.object({
 export type BackupCover = z.infer<typeof coverSchema>;
 
 /** One backup's object, and what is needed to reach it. */
-export interface BackupObject<Store = RemoteStore> {
-  readonly store: Store;
+export interface BackupObject {
+  readonly store: RemoteStore;
   readonly keys: Keyring;
   readonly id: string;
 }
@@ -103,7 +103,7 @@ export async function listBackupObjects(store: RemoteStore, signal: AbortSignal)
 
 /** Holds one part in memory. Returns the object's size. @throws the errors of `RemoteStore` and of `file`. */
 export async function writeBackupObject(
-  { store, keys, id }: BackupObject<UploadTarget>,
+  { store, keys, id }: BackupObject,
   content: { readonly cover: BackupCover; readonly file: AsyncIterable<Uint8Array> },
   random: Pick<RandomSource, "secret">,
   signal: AbortSignal,

@@ -113,25 +113,32 @@ export class Chain {
     return new ContentsCounter(this.#remoteCount, this.#lostKeyIds).include(this.counts);
   }
 
-  /** Yields the rows of the next run. @throws {DepositoError} `node-busy` if too many keys have changed by now */
-  async *rows(view: CatalogReader, { earlier }: NextRun, pacer: Pacer): AsyncGenerator<readonly Row[], void> {
+  /**
+   * Returns a function that yields the rows of the next run, the same ones each time.
+   * @throws {DepositoError} `node-busy` if too many keys have changed by now
+   */
+  rows(view: CatalogReader, { earlier }: NextRun, pacer: Pacer): () => AsyncGenerator<readonly Row[], void> {
     const since = earlier.at(-1)?.lastIndex;
-    if (since === undefined) {
-      for await (const rows of rangePages({ catalog: view }, allRowsRange, basePageRows)) {
-        this.#baseRows += rows.length;
-        yield rows;
-      }
-      return;
-    }
+    if (since === undefined) return () => this.#allRows(view);
     if (this.#changed === undefined)
       throw new DepositoError("node-busy", "too much has changed while the backup began: try again");
     const texts: string[] = [];
     this.#changed.forEach((index, text) => index > since && texts.push(text));
     texts.sort();
-    for (let start = 0; start < texts.length; start += pageRows) {
-      await pacer.next();
-      const keys = texts.slice(start, start + pageRows).map((text) => Buffer.from(text, "latin1"));
-      yield keys.map((key) => runRow({ key, value: view.get(key) }));
+    return async function* () {
+      for (let start = 0; start < texts.length; start += pageRows) {
+        await pacer.next();
+        const keys = texts.slice(start, start + pageRows).map((text) => Buffer.from(text, "latin1"));
+        yield keys.map((key) => runRow({ key, value: view.get(key) }));
+      }
+    };
+  }
+
+  async *#allRows(view: CatalogReader): AsyncGenerator<readonly Row[], void> {
+    this.#baseRows = 0;
+    for await (const rows of rangePages({ catalog: view }, allRowsRange, basePageRows)) {
+      this.#baseRows += rows.length;
+      yield rows;
     }
   }
 

@@ -21,10 +21,10 @@ import type { RandomSource } from "../../base/random-source.ts";
 import type { ObjectId } from "../../catalog/model/remote-types.ts";
 import { asBuffer, type KeyRange } from "../../catalog/tables/key-space.ts";
 import type { Row } from "../../catalog/tables/read-rows.ts";
-import { openSpan, openStream, sealStream } from "../../remote/format/sealed-stream.ts";
+import { openSpan, openStream, streamSealer } from "../../remote/format/sealed-stream.ts";
 import { dataKey } from "../../remote/layout.ts";
 import type { ByteSpan, RemoteStore } from "../../remote/types.ts";
-import { type UploadTarget, uploadStream } from "../../remote/upload-stream.ts";
+import { uploadStream } from "../../remote/upload-stream.ts";
 import { type BackupObject, isBackupDamage } from "./backup-object.ts";
 
 interface StoredCopy {
@@ -59,18 +59,21 @@ export function copiesOf(id: string): readonly [ObjectId, ObjectId] {
   return [withDigit(even), withDigit(even + 1)];
 }
 
-/** Writes both copies. @throws the errors of `RemoteStore` and of `pages` */
-export async function writeRun(
-  { store, keys, id }: BackupObject<UploadTarget>,
-  pages: RowPages,
+/**
+ * Returns a function that writes both copies, and throws the errors of `RemoteStore` and of `pages`. Each call sends the
+ * same bytes, because a request of an earlier call may still arrive.
+ */
+export function runWriter(
+  { store, keys, id }: BackupObject,
+  pages: () => RowPages,
   random: Pick<RandomSource, "secret">,
   signal: AbortSignal,
-): Promise<Run> {
-  const index = { offset: 0, length: 0 };
+): () => Promise<Run> {
+  const seal = streamSealer(keys, dataKey(id), random);
   const compress = (rows: readonly Row[]) => deflateRawSync(encodeRows(rows), { level: effort });
-  async function* compressed(): AsyncGenerator<Uint8Array> {
+  async function* compressed(index: { offset: number; length: number }): AsyncGenerator<Uint8Array> {
     const ends: Row[] = [];
-    for await (const rows of inBatches(pages, pageBytes)) {
+    for await (const rows of inBatches(pages(), pageBytes)) {
       const page = compress(rows);
       const value = Buffer.alloc(offsetBytes);
       value.writeUIntBE((index.offset += page.length), 0, offsetBytes);
@@ -82,8 +85,11 @@ export async function writeRun(
     index.length = last.length;
     yield last;
   }
-  const sealed = sealStream(keys, dataKey(id), compressed(), random);
-  return { id, sizeBytes: await uploadStream(store, copiesOf(id).map(dataKey), sealed, signal), index };
+  return async () => {
+    const index = { offset: 0, length: 0 };
+    const sealed = seal(compressed(index));
+    return { id, sizeBytes: await uploadStream(store, copiesOf(id).map(dataKey), sealed, signal), index };
+  };
 }
 
 /** Reads the rows of a run. Where one of the copies is damaged or gone, it reads the other. */

@@ -16,7 +16,6 @@ import { dataKey } from "../../remote/layout.ts";
 import { sequenceOf } from "../../remote/marks.ts";
 import type { OpenRemote } from "../../remote/open-remote.ts";
 import { freeReserve } from "../../remote/reserve-objects.ts";
-import type { UploadTarget } from "../../remote/upload-stream.ts";
 import type { CatalogSnapshot } from "../../storage/types.ts";
 import type { MaintenanceOptions } from "../options.ts";
 import { openOwned, requireRemote } from "../remote/ownership.ts";
@@ -34,7 +33,7 @@ import type { ContentsCounter } from "./count-contents.ts";
 import { abortUploads, expireBackups } from "./expire.ts";
 import { openRemoteBackup } from "./open-backup.ts";
 import { supersededBackups } from "./retention.ts";
-import { copiesOf, type Run, RunReader, verifyCopy, writeRun } from "./runs.ts";
+import { copiesOf, type Run, RunReader, runWriter, verifyCopy } from "./runs.ts";
 
 export interface BackupOptions
   extends Pick<MaintenanceOptions, "replication" | "remotes" | "clock" | "random" | "logger"> {
@@ -89,8 +88,8 @@ export async function saveRun(
   const header = headerOf(view, new Date(job.at));
   const copies = copiesOf(id);
   const pacer = new Pacer(clock);
-  const store = makingRoom(job, copies.map(dataKey));
-  const run = await writeRun({ store, keys: remote.keys, id }, chain.rows(view, next, pacer), random, signal);
+  const write = runWriter({ ...objectOf(job), id }, chain.rows(view, next, pacer), random, signal);
+  const run = await makingRoom(job, copies.map(dataKey), write);
   if (next.earlier.length > 0) await verifyCopy(remote, copies[0], signal);
   else
     await verifyRows(header, new RunReader(remote, run, signal, [copies[0]]).rowsIn(allRowsRange), (rows) => {
@@ -112,7 +111,7 @@ export async function saveCover(
   const rows = [{ key: levelKey, value: view.get(levelKey) }, ...late]
     .map(runRow)
     .sort((a, b) => Buffer.compare(a.key, b.key));
-  const sizeBytes = await saveObject(job, cover, writeRows(headerOf(view, new Date(job.at)), [rows]));
+  const sizeBytes = await saveObject(job, cover, () => writeRows(headerOf(view, new Date(job.at)), [rows]));
   const found = await openRemoteBackup(objectOf(job), job.signal);
   if (isPoint(found.cover) !== isPoint(cover))
     throw new DepositoError("remote-damaged", `the remote still returns the earlier form of backup ${job.id}`);
@@ -121,14 +120,17 @@ export async function saveCover(
 
 /** Writes all rows into the backup's own object, which the releases below level 9 can read. Returns its size. */
 export async function saveWhole(job: BackupJob, view: CatalogReader, counts: ContentsCounter): Promise<number> {
-  const sizeBytes = await saveObject(job, await coverOf(job, view), writeBackup(view, new Date(job.at)));
+  const sizeBytes = await saveObject(job, await coverOf(job, view), () => writeBackup(view, new Date(job.at)));
   await readBackupObject(objectOf(job), job.signal, (_, file) => readBackup(file, async (rows) => counts.add(rows)));
   return sizeBytes;
 }
 
-function saveObject(job: BackupJob, cover: BackupCover, file: AsyncIterable<Uint8Array>): Promise<number> {
-  const store = makingRoom(job, [backupKey(job.id)]);
-  return writeBackupObject({ ...objectOf(job), store }, { cover, file }, job.random, job.signal);
+function saveObject(job: BackupJob, cover: BackupCover, file: () => AsyncIterable<Uint8Array>): Promise<number> {
+  return makingRoom(job, [backupKey(job.id)], () => {
+    // Nothing would ever delete the object of a backup that has expired.
+    listedBackup(job);
+    return writeBackupObject(objectOf(job), { cover, file: file() }, job.random, job.signal);
+  });
 }
 
 /** @throws {DepositoError} `node-busy` if the backup has expired */
@@ -142,37 +144,23 @@ function objectOf({ remote: { store, keys }, id }: BackupJob): BackupObject {
   return { store, keys, id };
 }
 
-/**
- * Returns a store that makes room on a full remote: first the reserve, then the backups that only their count keeps,
- * but never the newest. It repeats only the refused request. To begin again would seal other bytes under the same name,
- * which a late request of the first attempt could replace.
- */
-function makingRoom(job: BackupJob, keys: readonly string[]): UploadTarget {
+/** Makes room on a full remote: first the reserve, then the backups that only their count keeps, but never the newest. */
+async function makingRoom<Result>(
+  job: BackupJob,
+  keys: readonly string[],
+  write: () => Promise<Result>,
+): Promise<Result> {
   const { remote, remoteId, clock, signal } = job;
-  const { store } = remote;
   const oldestSpare = (record: RemoteRecord) =>
     supersededBackups({ ...record, settings: { ...record.settings, keepBackups: 1 } }, clock.wallMs()).slice(0, 1);
-  let failures = 0;
-  async function send<Result>(request: () => Promise<Result>): Promise<Result> {
-    for (;;)
-      try {
-        // Nothing would ever delete the object of a backup that has expired.
-        listedBackup(job);
-        return await request();
-      } catch (error) {
-        if (!hasCode(error, "remote-full")) throw error;
-        await openOwned(job, remoteId, signal);
-        if (failures++ === 0) await freeReserve(store, signal);
-        else if ((await expireBackups(job, remoteId, oldestSpare, signal)).length === 0) {
-          for (const key of keys) await abortUploads(store, key, signal);
-          throw error;
-        }
-      }
-  }
-  return {
-    put: (...args) => send(() => store.put(...args)),
-    beginUpload: (...args) => send(() => store.beginUpload(...args)),
-    putPart: (...args) => send(() => store.putPart(...args)),
-    completeUpload: (...args) => send(() => store.completeUpload(...args)),
-  };
+  for (let failures = 0; ; failures++)
+    try {
+      return await write();
+    } catch (error) {
+      if (!hasCode(error, "remote-full")) throw error;
+      await openOwned(job, remoteId, signal);
+      for (const key of keys) await abortUploads(remote.store, key, signal);
+      if (failures === 0) await freeReserve(remote.store, signal);
+      else if ((await expireBackups(job, remoteId, oldestSpare, signal)).length === 0) throw error;
+    }
 }

@@ -25,16 +25,35 @@ export async function* sealStream(
   chunks: Chunks,
   random: Pick<RandomSource, "secret">,
 ): AsyncGenerator<Uint8Array> {
+  yield* streamSealer(keys, name, random)(chunks);
+}
+
+/**
+ * Returns a `sealStream` that yields the same bytes each time, for a write that may be repeated. It throws
+ * `digest-mismatch` before it would yield a second block under the same key and nonce.
+ */
+export function streamSealer(
+  keys: Keyring,
+  name: string,
+  random: Pick<RandomSource, "secret">,
+): (chunks: Chunks) => AsyncGenerator<Uint8Array> {
   const master = newestKey(keys);
   const header = Buffer.concat([Buffer.of(format, master.number >> 8, master.number & 0xff), random.secret(saltBytes)]);
   const key = deriveKey(master.key, header, `stream ${name}`);
-  await using reader = new ByteReader(chunks);
-  yield header;
-  for (let number = 0, isLast = false; !isLast; number++) {
-    const plain = await reader.take(blockBytes);
-    isLast = plain.length < blockBytes;
-    yield* sealBlock(key, number, isLast, plain);
-  }
+  const tags: string[] = [];
+  return async function* (chunks) {
+    await using reader = new ByteReader(chunks);
+    yield header;
+    for (let number = 0, isLast = false; !isLast; number++) {
+      const plain = await reader.take(blockBytes);
+      isLast = plain.length < blockBytes;
+      const block = sealBlock(key, number, isLast, plain);
+      const tag = block[1].toString("latin1");
+      if ((tags[number] ??= tag) !== tag)
+        throw new DepositoError("digest-mismatch", `the content of ${name} has changed since the first attempt`);
+      yield* block;
+    }
+  };
 }
 
 /**

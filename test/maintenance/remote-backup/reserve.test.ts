@@ -62,8 +62,9 @@ test("Backup reserve: after making room, a backup gives no object other bytes, s
     const [key, bytes] = args;
     if (!key.startsWith("data/")) return await put(...args);
     // The run's first copy fits, and its second does not.
-    if (sent.push({ key, bytes: Buffer.from(bytes) }) === 2) throw new DepositoError("remote-full", "no room");
-    return await put(...args);
+    if (sent.push({ key, bytes: Buffer.from(bytes) }) !== 2) return await put(...args);
+    await far.put("near/meanwhile", 1);
+    throw new DepositoError("remote-full", "no room");
   });
   await far.service.remotes.backUp("offsite", signal);
   assert.ok(sent.length > 2);

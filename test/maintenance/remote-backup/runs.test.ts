@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { hash, randomBytes, randomUUID } from "node:crypto";
 import { test } from "node:test";
-import { copiesOf, RunReader, writeRun } from "../../../node/maintenance/remote-backup/runs.ts";
+import { copiesOf, RunReader, runWriter } from "../../../node/maintenance/remote-backup/runs.ts";
 import { MemoryRemote } from "../../remote/support/memory-remote.ts";
 
 const { signal } = new AbortController();
@@ -15,7 +15,7 @@ test("Runs: a range yields exactly its rows, and downloads only their pages", as
   const pages = Array.from({ length: 200 }, (_, at) => rows.slice(100 * at, 100 * at + 100));
   const store = new MemoryRemote();
   const object = { store, keys: [{ number: 1, key: randomBytes(32) }] as const, id: copiesOf(randomUUID())[0] };
-  const run = await writeRun(object, pages, { secret: randomBytes }, signal);
+  const run = await runWriter(object, () => pages, { secret: randomBytes }, signal)();
   const get = store.get.bind(store);
   let readBytes = 0;
   store.get = (key, range, stop) => {

@@ -6,7 +6,7 @@ import { hasCode } from "../../../node/base/errors.ts";
 import { systemRandom } from "../../../node/base/random-source.ts";
 import { blockBytes, sealedBlockBytes } from "../../../node/remote/format/blocks.ts";
 import { newKeyring, rotateKeyring } from "../../../node/remote/format/keyring.ts";
-import { openStream, sealStream } from "../../../node/remote/format/sealed-stream.ts";
+import { openStream, sealStream, streamSealer } from "../../../node/remote/format/sealed-stream.ts";
 import { bytesOf, countingBytes, inChunks, noiseBytes, readUntilError, sizesNearBlocks } from "../support/bytes.ts";
 
 const keys = [{ number: 258, key: countingBytes(32) }];
@@ -76,4 +76,20 @@ test("Sealed stream: after a rotation old streams still open, and the old key op
     ...damaged,
     message: /needs key number 2/,
   });
+});
+
+test("Sealed stream: a sealer repeats its bytes, and yields no other block under the same nonce", async () => {
+  const sealer = streamSealer(keys, name, systemRandom);
+  const plain = Buffer.alloc(2 * blockBytes + 1, 1);
+  const first = await bytesOf(sealer([plain]));
+  assert.deepEqual(await bytesOf(sealer(inChunks(plain, 1000))), first);
+  for (const other of [Buffer.from(plain).fill(2, blockBytes), plain.subarray(1), Buffer.concat([plain, plain])]) {
+    const yielded: Uint8Array[] = [];
+    const read = async () => {
+      for await (const chunk of sealer([other])) yielded.push(chunk);
+    };
+    await assert.rejects(read, { code: "digest-mismatch" });
+    const start = Buffer.concat(yielded);
+    assert.deepEqual(start, first.subarray(0, start.length));
+  }
 });
