@@ -69,3 +69,8 @@ test("Simulator: the trash of a crowded disk stays although the log's spare grow
   const { violation } = await runSeed(421_405_390, { durationMs: 4000 });
   assert.equal(violation, undefined);
 });
+
+test("Simulator: a late upload may stay for a backup that began before it arrived", async () => {
+  const { violation } = await runSeed(556_285_723);
+  assert.equal(violation, undefined);
+});

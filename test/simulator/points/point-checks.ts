@@ -1,10 +1,10 @@
 /** Compares the points in the bucket and in the catalog with the model, and with what the history promises. */
 
 import { isDeepStrictEqual } from "node:util";
-import type { RemoteBackup, RemoteRecord } from "../../../node/catalog/model/remote-types.ts";
+import type { ObjectId, RemoteBackup, RemoteRecord } from "../../../node/catalog/model/remote-types.ts";
 import { readCountedBackup, scopeOf } from "../../../node/catalog/remotes/backup-contents.ts";
-import { isFinished, isPoint } from "../../../node/catalog/remotes/backups.ts";
-import { readRemotes } from "../../../node/catalog/remotes/read-remotes.ts";
+import { isFinished, isPoint, isRun } from "../../../node/catalog/remotes/backups.ts";
+import { readObject, readRemotes } from "../../../node/catalog/remotes/read-remotes.ts";
 import type { Replication } from "../../../node/consensus/types.ts";
 import {
   type BackupCover,
@@ -12,7 +12,7 @@ import {
   readBackupObject,
 } from "../../../node/maintenance/remote-backup/backup-object.ts";
 import { copiesOf } from "../../../node/maintenance/remote-backup/runs.ts";
-import { backupsPrefix, dataKey } from "../../../node/remote/layout.ts";
+import { backupsPrefix, dataKey, dataPrefix } from "../../../node/remote/layout.ts";
 import type { TestCatalog } from "../../catalog/support/fixture.ts";
 import { allFiles } from "../../catalog/support/invariant-checker.ts";
 import { allObjects } from "../../catalog/support/remote-invariants.ts";
@@ -49,6 +49,8 @@ export class PointChecks {
   readonly #store: BackedUpStore;
   /** Every point that the catalog has listed at some time. */
   readonly #made = new Map<string, RemoteBackup>();
+  /** The log entry at which each backup began, whatever became of it. */
+  readonly #beginIndexes = new Set<number>();
   readonly #findings = new Map<string, Findings>();
   #seenCovers = new WeakSet<Buffer>();
 
@@ -90,6 +92,7 @@ export class PointChecks {
         this.#findings.set(id, { neededKeys: keysNeededBy(id, cover, catalog) });
       }
     }
+    for (const { index } of this.#record.backups) this.#beginIndexes.add(index);
     this.#verifyListed();
     this.#verifyCounts();
     for (const { id, at } of this.#promised(0))
@@ -117,11 +120,28 @@ export class PointChecks {
       ...(oldest !== undefined && clock.nowMs - oldest.at <= historyMs ? [oldest] : []),
     ].filter(({ id }) => objects.has(backupKey(id)));
     const needed = new Set(wanted.flatMap(({ id }) => this.#findings.get(id)?.neededKeys ?? []));
-    return [
-      ...backups.map(({ id }) => backupKey(id)),
-      ...objects.keys(),
-      ...uploads.values().map(({ key }) => key),
-    ].filter((key) => isCollectable(key) && !needed.has(key) && world.checks.remotes.filesIn(key).length === 0);
+    return [...backups.map(({ id }) => backupKey(id)), ...objects.keys(), ...uploads.values().map(({ key }) => key)]
+      .filter((key) => isCollectable(key) && !needed.has(key) && world.checks.remotes.filesIn(key).length === 0)
+      .filter((key) => !key.startsWith(dataPrefix) || !this.#isLateUploadFor(wanted, key));
+  }
+
+  /** A late upload counts as stored from the begin of its own backup, so it stays for those that began in between. */
+  #isLateUploadFor(backups: readonly RemoteBackup[], key: string): boolean {
+    const catalog = this.#leaderCatalog();
+    const object = catalog && readObject(catalog, this.#record.id, key.slice(dataPrefix.length) as ObjectId);
+    if (object === undefined || isRun(object)) return false;
+    const { storedAtIndex = 0, deadAtIndex = 0 } = object;
+    return (
+      this.#beginIndexes.has(storedAtIndex) && backups.some(({ index }) => storedAtIndex < index && index < deadAtIndex)
+    );
+  }
+
+  #leaderCatalog(): Replication["catalog"] | undefined {
+    const { world } = this.#store;
+    const leader = leaderOf(world);
+    const { catalog }: Partial<Pick<Replication, "catalog" | "raft">> =
+      (leader && world.hosts.apis.get(leader.id)?.options.replication) ?? {};
+    return catalog;
   }
 
   /** The newest point before each full hour of the last day and each midnight of the period, and `extra` earlier ones. */
@@ -188,9 +208,7 @@ export class PointChecks {
 
   #verifyCounts(): void {
     const { world } = this.#store;
-    const leader = leaderOf(world);
-    const { catalog }: Partial<Pick<Replication, "catalog" | "raft">> =
-      (leader && world.hosts.apis.get(leader.id)?.options.replication) ?? {};
+    const catalog = this.#leaderCatalog();
     const [record] = catalog === undefined ? [] : readRemotes(catalog);
     const counted = catalog && record && readCountedBackup(catalog, record);
     if (typeof counted !== "object" || !isPoint(counted.backup)) return;
