@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DepositoError } from "../../../node/base/errors.ts";
+import { uploadLimits } from "../../../node/remote/types.ts";
+import { MemoryRemote } from "../../remote/support/memory-remote.ts";
 import { someBytes } from "../../support/in-process-cluster.ts";
 import { signal, startWithRemote } from "../remote/support/remote-cluster.ts";
 
@@ -69,4 +71,21 @@ test("Backup reserve: after making room, a backup gives no object other bytes, s
   await far.service.remotes.backUp("offsite", signal);
   assert.ok(sent.length > 2);
   for (const { key, bytes } of sent) assert.ok(far.store.objects.get(key)?.equals(bytes), key);
+});
+
+test("Backup reserve: a run begins again if the remote drops the upload whose completion it refuses, as Garage does", async (t) => {
+  t.mock.property(uploadLimits as { minPartBytes: number }, "minPartBytes", 256);
+  const store = new MemoryRemote();
+  const far = await startWithRemote(t, { store, nodes: 1, defaultReplicas: 1, settings: { backupEveryMs: 1e9 } });
+  await far.service.remotes.backUp("offsite", signal);
+  const complete = t.mock.method(store, "completeUpload");
+  complete.mock.mockImplementationOnce(async (_key, uploadId) => {
+    store.uploads.delete(uploadId);
+    throw new DepositoError("remote-full", "the quota is reached");
+  });
+  await far.service.remotes.backUp("offsite", signal);
+  const [refused] = complete.mock.calls;
+  assert.match(refused?.arguments[0] ?? "", /^data\//);
+  assert.ok(store.objects.has(refused?.arguments[0] ?? ""));
+  assert.equal(store.uploads.size, 0);
 });
