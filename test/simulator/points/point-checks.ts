@@ -120,9 +120,11 @@ export class PointChecks {
       ...(oldest !== undefined && clock.nowMs - oldest.at <= historyMs ? [oldest] : []),
     ].filter(({ id }) => objects.has(backupKey(id)));
     const needed = new Set(wanted.flatMap(({ id }) => this.#findings.get(id)?.neededKeys ?? []));
-    return [...backups.map(({ id }) => backupKey(id)), ...objects.keys(), ...uploads.values().map(({ key }) => key)]
-      .filter((key) => isCollectable(key) && !needed.has(key) && world.checks.remotes.filesIn(key).length === 0)
-      .filter((key) => !key.startsWith(dataPrefix) || !this.#isLateUploadFor(wanted, key));
+    return [
+      ...backups.map(({ id }) => backupKey(id)),
+      ...objects.keys().filter((key) => !key.startsWith(dataPrefix) || !this.#isLateUploadFor(wanted, key)),
+      ...uploads.values().map(({ key }) => key),
+    ].filter((key) => isCollectable(key) && !needed.has(key) && world.checks.remotes.filesIn(key).length === 0);
   }
 
   /** A late upload counts as stored from the begin of its own backup, so it stays for those that began in between. */
