@@ -1,4 +1,4 @@
-/** Uploads bytes whose number is not known in advance. */
+/** Uploads bytes whose number is not known in advance, and removes what unfinished uploads have left. */
 
 import { ByteReader, type Chunks } from "../base/byte-reader.ts";
 import { hasCode } from "../base/errors.ts";
@@ -31,4 +31,23 @@ export async function uploadStream(
       if (!hasCode(error, "remote-not-found")) throw error;
     });
   return sizeBytes;
+}
+
+/** A key that was accepted before `remote add` tried this request may lack the right. Its uploads then stay. */
+export async function listUploads(
+  store: RemoteStore,
+  prefix: string,
+  signal: AbortSignal,
+): Promise<readonly ListedUpload[]> {
+  try {
+    return await store.listUploads(prefix, signal);
+  } catch (error) {
+    if (hasCode(error, "remote-refused")) return [];
+    throw error;
+  }
+}
+
+export async function abortUploads(store: RemoteStore, prefix: string, signal: AbortSignal): Promise<void> {
+  for (const { key, uploadId } of await listUploads(store, prefix, signal))
+    await store.abortUpload(key, uploadId, signal);
 }

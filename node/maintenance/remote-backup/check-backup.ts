@@ -139,7 +139,7 @@ export async function checkRun(context: RemoteContext, object: RemoteObject): Pr
     } else {
       logger.warn({ objectId }, "one of the two copies of a backup's rows is damaged or gone");
       const owned = await unlessForeign(context.openForDeleting());
-      if (owned !== undefined) await repairCopy(owned, objectId, { id, sizeBytes }, signal);
+      if (owned !== undefined) await readTwice(() => repairCopy(owned, objectId, { id, sizeBytes }, signal));
     }
   }
   await reportCheck(context, object, [], []);

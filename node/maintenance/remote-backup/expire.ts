@@ -9,9 +9,9 @@ import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import type { RemoteBackup, RemoteId, RemoteRecord } from "../../catalog/model/remote-types.ts";
 import { isFinished } from "../../catalog/remotes/backups.ts";
 import type { RemoteStore } from "../../remote/types.ts";
+import { abortUploads } from "../../remote/upload-stream.ts";
 import type { MaintenanceOptions } from "../options.ts";
 import { openOwned, requireRemote, sharedUpTo } from "../remote/ownership.ts";
-import { listUploads } from "../remote/unknown.ts";
 import { backupKey } from "./backup-object.ts";
 
 type Options = Pick<MaintenanceOptions, "replication" | "remotes">;
@@ -60,9 +60,4 @@ export async function deleteBackups(
     backups.map(({ id }) => backupKey(id)),
     signal,
   );
-}
-
-export async function abortUploads(store: RemoteStore, prefix: string, signal: AbortSignal): Promise<void> {
-  for (const { key, uploadId } of await listUploads(store, prefix, signal))
-    await store.abortUpload(key, uploadId, signal);
 }

@@ -16,15 +16,16 @@ import { rowsWithin } from "../../backup/merge.ts";
 import { decodeRows } from "../../backup/read.ts";
 import { encodeRows, inBatches } from "../../backup/write.ts";
 import { ByteReader } from "../../base/byte-reader.ts";
+import { asExpectedError } from "../../base/errors.ts";
 import { partitionPoint } from "../../base/partition-point.ts";
 import type { RandomSource } from "../../base/random-source.ts";
 import type { ObjectId } from "../../catalog/model/remote-types.ts";
 import { asBuffer, type KeyRange } from "../../catalog/tables/key-space.ts";
 import type { Row } from "../../catalog/tables/read-rows.ts";
-import { openSpan, openStream, streamSealer } from "../../remote/format/sealed-stream.ts";
+import { checkedStream, openSpan, openStream, streamSealer } from "../../remote/format/sealed-stream.ts";
 import { dataKey } from "../../remote/layout.ts";
 import type { ByteSpan, RemoteStore } from "../../remote/types.ts";
-import { uploadStream } from "../../remote/upload-stream.ts";
+import { abortUploads, uploadStream } from "../../remote/upload-stream.ts";
 import { type BackupObject, isBackupDamage } from "./backup-object.ts";
 
 interface StoredCopy {
@@ -181,13 +182,27 @@ export async function verifyCopy({ store, keys }: Source, copy: ObjectId, signal
   return sizeBytes;
 }
 
-/** Writes `copy` again from the other copy, which must be intact. @throws {DepositoError} the errors of `RemoteStore` */
+/**
+ * Writes `copy` again from the other copy. It sends only authentic bytes, so a request that arrives late, after another
+ * repair, does no harm.
+ * @throws {DepositoError} the errors of `RemoteStore`
+ */
 export async function repairCopy(
   source: Source,
   copy: ObjectId,
   intact: StoredCopy,
   signal: AbortSignal,
 ): Promise<void> {
-  await uploadStream(source.store, [dataKey(copy)], readRanges(source.store, intact, signal), signal);
+  const { store, keys } = source;
+  const key = dataKey(copy);
+  const bytes = checkedStream(keys, dataKey(copiesOf(copy)[0]), readRanges(store, intact, signal));
+  // An earlier repair may have been cut off.
+  await abortUploads(store, key, signal);
+  try {
+    await uploadStream(store, [key], bytes, signal);
+  } catch (error) {
+    if (!signal.aborted) await abortUploads(store, key, signal).catch(asExpectedError);
+    throw error;
+  }
   await verifyCopy(source, copy, signal);
 }

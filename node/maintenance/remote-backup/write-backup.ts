@@ -16,6 +16,7 @@ import { dataKey } from "../../remote/layout.ts";
 import { sequenceOf } from "../../remote/marks.ts";
 import type { OpenRemote } from "../../remote/open-remote.ts";
 import { freeReserve } from "../../remote/reserve-objects.ts";
+import { abortUploads } from "../../remote/upload-stream.ts";
 import type { CatalogSnapshot } from "../../storage/types.ts";
 import type { MaintenanceOptions } from "../options.ts";
 import { openOwned, requireRemote } from "../remote/ownership.ts";
@@ -30,7 +31,7 @@ import {
 } from "./backup-object.ts";
 import type { Chain, NextRun } from "./chain.ts";
 import type { ContentsCounter } from "./count-contents.ts";
-import { abortUploads, expireBackups } from "./expire.ts";
+import { expireBackups } from "./expire.ts";
 import { openRemoteBackup } from "./open-backup.ts";
 import { supersededBackups } from "./retention.ts";
 import { copiesOf, type Run, RunReader, runWriter, verifyCopy } from "./runs.ts";

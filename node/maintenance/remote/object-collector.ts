@@ -12,13 +12,15 @@
  */
 
 import type { ObjectId, RemoteObject } from "../../catalog/model/remote-types.ts";
-import { isNeededByBackup } from "../../catalog/remotes/backups.ts";
+import { isNeededByBackup, isRun } from "../../catalog/remotes/backups.ts";
 import { readObject, readRemote } from "../../catalog/remotes/read-remotes.ts";
 import { dataKey } from "../../remote/layout.ts";
+import { uploadLimits } from "../../remote/types.ts";
+import { listUploads } from "../../remote/upload-stream.ts";
 import { maxSuspects } from "../confirm-unused.ts";
 import type { RemoteContext } from "./context.ts";
 import { sharedUpTo } from "./ownership.ts";
-import { currentHolds, type Hold, isHeld, listUploads, storedHolds } from "./unknown.ts";
+import { currentHolds, type Hold, isHeld, storedHolds } from "./unknown.ts";
 
 interface Pass {
   /** The pass deletes the objects that died at or before this log index. Abandoned uploads are deleted regardless. */
@@ -177,8 +179,7 @@ export class ObjectCollector {
     const { store } = await (isEmptying ? context.openForEmptying() : context.openForDeleting());
     const holds = [...(await currentHolds(context)), ...this.#holdsOfCopies()];
     const objects = retired.filter((object) => !isHeld(holds, object));
-    for (const { objectId, blobId, uploadId } of objects) {
-      if (blobId === undefined) continue;
+    for (const { objectId, uploadId } of objects.filter(mayHaveParts)) {
       // If the response that started a multipart upload was lost, the row lacks that upload's id, so the remote is
       // asked too. Each key is listed by itself, because some stores do not list uploads by prefix.
       const key = dataKey(objectId);
@@ -192,4 +193,9 @@ export class ObjectCollector {
     );
     return objects;
   }
+}
+
+/** Whether the object was never finished, or is a run whose repair may have been cut off. */
+function mayHaveParts(object: RemoteObject): boolean {
+  return object.blobId !== undefined || (isRun(object) && object.sizeBytes >= uploadLimits.minPartBytes);
 }

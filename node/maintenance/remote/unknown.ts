@@ -6,12 +6,13 @@
  * lacks it after a read barrier, and the remote still lists it after that.
  */
 
-import { DepositoError, hasCode } from "../../base/errors.ts";
+import { DepositoError } from "../../base/errors.ts";
 import { parseBlobId } from "../../base/ids.ts";
 import type { ObjectId, RemoteObject } from "../../catalog/model/remote-types.ts";
 import { readRemotes } from "../../catalog/remotes/read-remotes.ts";
 import { dataPrefix } from "../../remote/layout.ts";
 import type { ListedUpload, ObjectPage, RemoteStore } from "../../remote/types.ts";
+import { listUploads } from "../../remote/upload-stream.ts";
 import { listBackupObjects, type StoredBackup } from "../remote-backup/backup-object.ts";
 import { RemoteContext } from "./context.ts";
 
@@ -89,20 +90,6 @@ export async function currentHolds({ options, signal }: RemoteContext): Promise<
 
 export function isHeld(holds: readonly Hold[], { storedAtIndex }: Pick<RemoteObject, "storedAtIndex">): boolean {
   return holds.some(({ upTo }) => (storedAtIndex ?? 0) <= upTo);
-}
-
-/** A key that was accepted before `remote add` tried this request may lack the right. Its uploads then stay. */
-export async function listUploads(
-  store: RemoteStore,
-  prefix: string,
-  signal: AbortSignal,
-): Promise<readonly ListedUpload[]> {
-  try {
-    return await store.listUploads(prefix, signal);
-  } catch (error) {
-    if (hasCode(error, "remote-refused")) return [];
-    throw error;
-  }
 }
 
 function lacksRow(context: RemoteContext, key: string): boolean {

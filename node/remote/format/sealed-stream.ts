@@ -67,6 +67,21 @@ export async function* openStream(
   chunks: Chunks,
   firstBlock = 0,
 ): AsyncGenerator<Uint8Array> {
+  for await (const { plain } of openBlocks(keys, name, chunks, firstBlock)) if (plain.length > 0) yield plain;
+}
+
+/** Yields a whole sealed stream unchanged, and no byte before it is authenticated. @throws as `openStream` */
+export async function* checkedStream(keys: Keyring, name: string, chunks: Chunks): AsyncGenerator<Uint8Array> {
+  for await (const { sealed } of openBlocks(keys, name, chunks, 0)) yield* sealed;
+}
+
+/** `sealed` is valid until the next block. The first has the header too, since that block's key depends on it. */
+async function* openBlocks(
+  keys: Keyring,
+  name: string,
+  chunks: Chunks,
+  firstBlock: number,
+): AsyncGenerator<{ readonly plain: Uint8Array; readonly sealed: readonly Uint8Array[] }> {
   const damaged = (why: string) => new DepositoError("remote-damaged", `the remote's object ${name} ${why}`);
   await using reader = new ByteReader(chunks);
   const header = Buffer.from(await reader.take(headerBytes));
@@ -80,7 +95,7 @@ export async function* openStream(
     isLast = sealed.length < sealedBlockBytes;
     const plain = openBlock(key, number, isLast, sealed);
     if (plain === undefined) throw damaged(`failed authentication at block ${number}`);
-    if (plain.length > 0) yield plain;
+    yield { plain, sealed: number === firstBlock ? [header, sealed] : [sealed] };
   }
 }
 

@@ -1,6 +1,7 @@
 /** What happens between a partial backup and its point, and to the runs that points share. */
 
 import assert from "node:assert/strict";
+import { randomUUID } from "node:crypto";
 import { type TestContext, test } from "node:test";
 import { DepositoError } from "../../../node/base/errors.ts";
 import { isFinished, isPoint } from "../../../node/catalog/remotes/backups.ts";
@@ -158,6 +159,20 @@ test("Runs: while both copies of a base are gone, its point is withdrawn but sta
   for (const key of keys) far.store.objects.set(key, before.get(key) ?? assert.fail());
   await far.verify();
   assert.deepEqual([await far.restore(id), far.backups().every(isFinished)], [{ "far/a": 10 }, true]);
+});
+
+test("Runs: the parts of a repair that was cut off go with their run", async (t) => {
+  const { cluster, replication, store, id: remoteId, totals } = await start(t);
+  const note = (fields: object) => replication.propose({ type: "note-backup", remoteId, ...fields });
+  const created = copiesOf(randomUUID());
+  await note({ begin: { id: "old", at: 0 }, plan: { reused: [], created, isAwaited: false } });
+  await note({ run: { lastIndex: replication.applied, objectIds: created, sizeBytes: 6_000_000 } });
+  await store.beginUpload(`data/${created[0]}`, signal);
+
+  await note({ expire: ["old"] });
+
+  await cluster.until(() => totals().objects === 0, "the run is deleted");
+  assert.equal(store.uploads.size, 0);
 });
 
 test("History: the loss of an object that only an earlier point needs marks that point", async (t) => {

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { hash, randomBytes, randomUUID } from "node:crypto";
 import { test } from "node:test";
-import { copiesOf, RunReader, runWriter } from "../../../node/maintenance/remote-backup/runs.ts";
+import { copiesOf, RunReader, repairCopy, runWriter } from "../../../node/maintenance/remote-backup/runs.ts";
+import { uploadLimits } from "../../../node/remote/types.ts";
 import { MemoryRemote } from "../../remote/support/memory-remote.ts";
 
 const { signal } = new AbortController();
@@ -45,4 +46,46 @@ test("Runs: a range yields exactly its rows, and downloads only their pages", as
       `${readBytes} bytes for ${from} to ${before}`,
     );
   }
+});
+
+/** A run of about this size, whose first copy is gone. */
+async function runWithOneCopy(sizeBytes: number) {
+  const rows = Array.from({ length: sizeBytes / 100_000 }, (_, at) => ({
+    key: keyOf(at),
+    value: randomBytes(100_000),
+  }));
+  const store = new MemoryRemote();
+  const [lost, kept] = copiesOf(randomUUID());
+  const object = { store, keys: [{ number: 1, key: randomBytes(32) }] as const, id: lost };
+  const run = await runWriter(object, () => [rows], { secret: randomBytes }, signal)();
+  store.objects.delete(`data/${lost}`);
+  return {
+    store,
+    copies: () => [lost, kept].map((id) => store.objects.get(`data/${id}`)),
+    repair: () => repairCopy(object, lost, { id: kept, sizeBytes: run.sizeBytes }, signal),
+  };
+}
+
+for (const sizeBytes of [200_000, 11_000_000])
+  test(`Runs: the repair of ${sizeBytes} bytes stores nothing from a wrong download, and leaves no parts`, async () => {
+    const { store, copies, repair } = await runWithOneCopy(sizeBytes);
+    const isLarge = sizeBytes > uploadLimits.minPartBytes;
+    store.beforeCall = () => void store.faults.set("wrong", Number(!isLarge || store.uploads.size > 0));
+
+    await assert.rejects(repair(), { code: "remote-damaged" });
+
+    assert.deepEqual([copies()[0]?.length, store.uploads.size], [undefined, 0]);
+  });
+
+test("Runs: a repair removes the parts of one that was cut off", async () => {
+  const { store, copies, repair } = await runWithOneCopy(6_000_000);
+  store.beforeCall = ({ method }) => void (method === "completeUpload" && store.faults.set("down", 1));
+  await assert.rejects(repair(), { code: "remote-unreachable" });
+  store.beforeCall = undefined;
+  store.faults.clear();
+
+  await repair();
+
+  const [repaired, intact = assert.fail()] = copies();
+  assert.deepEqual([repaired?.equals(intact), store.uploads.size], [true, 0]);
 });
