@@ -4,7 +4,7 @@
  * command, `=` those of a configuration), the catalog's digest, and the hash of the meta row. Both were computed from
  * the rows as that release wrote them.
  *
- * Some logs of levels 6 to 8 begin at an earlier level (`foundedAt`), and are raised on the way.
+ * Some logs of levels 6 to 9 begin at an earlier level (`foundedAt`), and are raised on the way.
  */
 import assert from "node:assert/strict";
 import { createHash, hash } from "node:crypto";
@@ -81,6 +81,7 @@ for (const [level, count, contents] of [
   [6, 25, "encryption, events, groups, lifecycle filters and people"],
   [7, 25, "administrators, edited keys, dated sign-ins and full backlogs"],
   [8, 25, "backups, makers of keys, promotions through groups and corrected clocks"],
+  [9, 25, "recovery points, opt-outs, standbys and targets of notifications"],
 ] as const)
   test(`Level: a log of level ${level}, with ${contents}, produces an identical catalog`, () => {
     const logs = logsOf(level);
@@ -93,7 +94,7 @@ for (const [level, count, contents] of [
     }
   });
 
-const lastReleasedLevel = 8;
+const lastReleasedLevel = 9;
 const needsNewLevel = "a released level never changes: raise `currentLevel`, and add this at the new level";
 
 test("Level: the logs of the last release have every command and every optional field of its level", () => {
@@ -115,5 +116,5 @@ test("Level: the logs of the last release have every command and every optional 
 test("Level: no feature joins or leaves a released level", () => {
   const levels: readonly number[] = Object.values(featureLevels);
   const counts = Array.from({ length: lastReleasedLevel }, (_, at) => levels.filter((each) => each === at + 1).length);
-  assert.deepEqual(counts, [0, 8, 22, 11, 15, 15, 10, 7], needsNewLevel);
+  assert.deepEqual(counts, [0, 8, 22, 11, 15, 15, 10, 7, 7], needsNewLevel);
 });

@@ -1,5 +1,6 @@
 /** Pins the small files of a node's data directory and of a server's directory. */
 import assert from "node:assert/strict";
+import { hash } from "node:crypto";
 import { mkdir, mkdtemp, readFile, rm, utimes, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -29,14 +30,16 @@ import { createStorageContext } from "../../node/storage/data-directory.ts";
 import { layoutOf } from "../../node/storage/disk/layout.ts";
 import type { StorageDisk } from "../../node/storage/disk/storage-disk.ts";
 import { openErasureFile } from "../../node/storage/erasure-file.ts";
+import { Incidents } from "../../node/storage/incidents.ts";
 import { encodeEntry, newLogBase } from "../../node/storage/log/entry-codec.ts";
 import * as hardState from "../../node/storage/log/hard-state-slot.ts";
 import { readSpareLog, SpareLog } from "../../node/storage/log/spare-log.ts";
 import { readMemberAddresses, writeMemberAddresses } from "../../node/storage/member-addresses-file.ts";
+import { openNotifiedFile } from "../../node/storage/notified-file.ts";
 import { Repairs } from "../../node/storage/repairs.ts";
 import { type Counts, openSavedCounts } from "../../node/storage/saved-counts.ts";
 import { openScrubProgressFile } from "../../node/storage/scrub-progress-file.ts";
-import { SetAside } from "../../node/storage/set-aside.ts";
+import { SetAside, setAsideAtNextStart } from "../../node/storage/set-aside.ts";
 import { systemDisk } from "../../node/storage/system/system-disk.ts";
 import type { UploadFile } from "../../node/storage/uploads/upload-file.ts";
 import type { UploadRecord } from "../../node/storage/uploads/upload-record.ts";
@@ -45,7 +48,16 @@ import { count, id, n1, n2 } from "../catalog/support/fixture.ts";
 import { testKey } from "../support/test-keys.ts";
 import { fixedRandom } from "./support/fixed-crypto.ts";
 import { Pins } from "./support/pins.ts";
-import { address, blobId, clusterId, incarnation, uploadInfo, uploadResults } from "./support/values.ts";
+import {
+  address,
+  blobId,
+  clusterId,
+  incarnation,
+  refusedDeposit,
+  targetState,
+  uploadInfo,
+  uploadResults,
+} from "./support/values.ts";
 
 const pins = new Pins("disk");
 
@@ -325,4 +337,69 @@ test("Pins: the spare of a server's file, and the name of the damaged file", asy
   assert.equal(bytesIfDamaged(path)?.toString(), "NAME=value\n");
   await repairFile(path);
   await pinFile("lock/damaged-secrets.env");
+});
+
+test("Pins: the hard state of a node whose standby has taken over", () => {
+  const before = hardState.decodeSlot(Buffer.from(pins.released("hard state 2"), "base64"))?.state ?? assert.fail();
+  const state: hardState.StoredHardState = { ...before, outdated: "succeeded" };
+  const stored = pins.bytes("hard state after a take-over", hardState.encodeSlot(5, state));
+  assert.deepEqual(hardState.decodeSlot(stored)?.state, state);
+});
+
+test("Pins: the time that the scrub has spent", async (t) => {
+  const { options, pinFile } = await newDirectory(t);
+  const store = await openScrubProgressFile(options);
+  store.elapsedMs = 3;
+  await store.save({ roundStartedAt: 2, cursor: blobId, previousRoundStartedAt: 1 });
+
+  await pinFile("scrub", "scrub with its time");
+  assert.equal((await openScrubProgressFile(options)).elapsedMs, 3);
+});
+
+test("Pins: the blobs that the replacement of a damaged catalog has set aside", async (t) => {
+  const { options, pinFile } = await newDirectory(t);
+  const blobs = { separateEarlierBlobs: async () => writeSequence(6), headerOf: () => assert.fail() };
+  const open = (nowMs: number) => SetAside.open({ ...options, incarnation, isRestored: false, nowMs, blobs });
+  await setAsideAtNextStart(options.disk, options.dataDir);
+  await pinFile("set-aside", "set-aside before a repair");
+  await open(1000);
+
+  await pinFile("set-aside", "set-aside after a repair");
+  const { upTo, repairedAtMs } = await open(2000);
+  assert.deepEqual([upTo, repairedAtMs], [6, 1000]);
+});
+
+test("Pins: the recent incidents", async (t) => {
+  const { options, pinFile } = await newDirectory(t);
+  const own = { ...options, clock: { wallMs: () => refusedDeposit.at } };
+  const incidents = await Incidents.open(own);
+  incidents.add("damagedReplicas", 1);
+  incidents.add("evictedVersions", 2);
+  incidents.addRefusal(refusedDeposit);
+  await incidents.saved();
+
+  await pinFile("lock/incidents");
+  assert.deepEqual((await Incidents.open(own)).recent(), incidents.recent());
+});
+
+test("Pins: what the targets of notifications were told", async (t) => {
+  const { options, pinFile } = await newDirectory(t);
+  await (await openNotifiedFile(options)).save([targetState]);
+
+  await pinFile("lock/notified");
+  assert.deepEqual((await openNotifiedFile(options)).saved, [targetState]);
+});
+
+test("Pins: the log's spare, with each of several pages twice", async (t) => {
+  const { options } = await newDirectory(t);
+  const context = createStorageContext({ ...options, path: options.dataDir });
+  const base = newLogBase({ index: logIndex(8), term: term(2) });
+  const data = Buffer.alloc(5000, "abc");
+  const entry = encodeEntry({ index: logIndex(9), term: term(3), kind: "command", data }, base);
+  const spare = new SpareLog(context);
+  await spare.renew(base, Readable.from([[entry.value]]));
+  spare.close();
+
+  pins.text("SHA-256 of a doubled spare", hash("sha256", await readFile(join(options.dataDir, "lock/spare-log"))));
+  assert.deepEqual((await readSpareLog(context, base)).content, { base, entries: [entry] });
 });

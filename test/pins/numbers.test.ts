@@ -17,6 +17,7 @@ import {
   type RemoteId,
   type RemoteReplica,
   remoteStates,
+  standbyStates,
 } from "../../node/catalog/model/remote-types.ts";
 import { actions, permissions } from "../../node/catalog/model/rights.ts";
 import { checksumAlgorithms, retentionModes, sealKinds, serverSealKinds } from "../../node/catalog/model/types.ts";
@@ -51,6 +52,7 @@ test("Pins: the numbers of the words in commands and rows", () => {
   pinNumbers("causes of marks", markCauses, ["change", "loss", "take-over"]);
   pinNumbers("states of objects", objectStates, ["uploading", "stored", "deleting"]);
   pinNumbers("states of remotes", remoteStates, ["active", "draining", "lost"]);
+  pinNumbers("states of standbys", standbyStates, ["following", "handing-over"]);
   pinNumbers("events", eventNames, [
     "ObjectCreated:Put",
     "ObjectCreated:Post",
@@ -101,4 +103,11 @@ test("Pins: the numbers of the words whose lists are private to their codecs", (
     { ...stored, state: "leaving", damaged: true },
   ];
   pins.text("replicas on a remote", hexOf(replicas.map(remoteReplicaField.write)));
+});
+
+test("Pins: the numbers of the changes to a standby", () => {
+  const changes = (["none", "following", "handing-over"] as const).map((standby) =>
+    commandFields({ type: "set-remote", remoteId: 9 as RemoteId, standby }),
+  );
+  pins.text("changes to a standby", hexOf(changes));
 });

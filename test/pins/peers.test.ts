@@ -29,7 +29,17 @@ import { ann, id, n1, n2, sha } from "../catalog/support/fixture.ts";
 import { blobInfoOf } from "../peers/support/nodes.ts";
 import { neverAborted, pair, readAll } from "../peers/support/pair.ts";
 import { Pins } from "./support/pins.ts";
-import { address, blobId, clusterId, incarnation, member, uploadInfo, uploadResults } from "./support/values.ts";
+import {
+  address,
+  blobId,
+  clusterId,
+  incarnation,
+  member,
+  refusedDeposit,
+  targetState,
+  uploadInfo,
+  uploadResults,
+} from "./support/values.ts";
 
 const pins = new Pins("peers");
 const [index, third] = [logIndex(9), term(3)];
@@ -415,4 +425,22 @@ test("Pins: the calls of a resumable upload with a session's limits", async (t) 
 
   assert.equal(create.mock.calls[0]?.arguments[3], sessionLimits);
   assert.equal(append.mock.calls[0]?.arguments[1].sessionLimits, sessionLimits);
+});
+
+test("Pins: the fields that level 9 added to a node's status", () => {
+  const tally = { count: 1, firstAt: 2, lastAt: 3 };
+  const promises = { incarnation, writes: 1, inSpare: { index, term: third } };
+  const status: NodeStatus = {
+    ...(decodeStatus(Buffer.from(pins.released("status as follower"), "base64")) ?? assert.fail()),
+    promises,
+    heardPromises: promises,
+    remotes: [{ id: 9, failure: "why", isPointStalled: true, diskName: "sdb" }],
+    notifications: { targets: [targetState], isUnreadable: true, pausedFor: "copy" },
+    catalogReplacedAtMs: 4,
+    kept: { blobs: 5, bytes: 6 },
+    inodesPercent: 7,
+    incidents: { damagedReplicas: tally, evictedVersions: tally, refusals: [refusedDeposit] },
+    diskName: "sda",
+  };
+  assert.deepEqual(decodeStatus(pins.bytes("status with incidents", encodeStatus(status))), status);
 });

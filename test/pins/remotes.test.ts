@@ -6,17 +6,23 @@ import { backupId } from "../../node/backup/format.ts";
 import { readBackup } from "../../node/backup/read.ts";
 import { writeBackup } from "../../node/backup/write.ts";
 import type { RemoteId } from "../../node/catalog/model/remote-types.ts";
+import { readRemote } from "../../node/catalog/remotes/read-remotes.ts";
+import { allRowsRange } from "../../node/catalog/tables/keys.ts";
 import { backupContentsKey } from "../../node/catalog/tables/remote-keys.ts";
 import {
   type BackupCover,
   readBackupObject,
   writeBackupObject,
 } from "../../node/maintenance/remote-backup/backup-object.ts";
+import { fingerprintOf } from "../../node/maintenance/remote-backup/fingerprint.ts";
+import { copiesOf, type Run, RunReader } from "../../node/maintenance/remote-backup/runs.ts";
 import { keyCheckOf, newestKey, newKeyring } from "../../node/remote/format/keyring.ts";
-import { backupsPrefix, dataKey, ownerKey, reservePrefix } from "../../node/remote/layout.ts";
+import { backupsPrefix, dataKey, newestPointKey, ownerKey, reservePrefix } from "../../node/remote/layout.ts";
 import { advanceMark, objectToCopy, readMarks } from "../../node/remote/marks.ts";
 import { claimOwner, type Owner, readOwner } from "../../node/remote/owner.ts";
-import { deposit, founding, nodes, TestCatalog } from "../catalog/support/fixture.ts";
+import { markerOf, noFolderKey } from "../../node/storage/system/folder-marker.ts";
+import { deposit, founding, id, nodes, TestCatalog } from "../catalog/support/fixture.ts";
+import { withRemote } from "../catalog/support/remote-fixture.ts";
 import { bytesOf } from "../remote/support/bytes.ts";
 import { MemoryRemote } from "../remote/support/memory-remote.ts";
 import { MemoryMarkLog } from "../remote/support/ownership.ts";
@@ -82,4 +88,51 @@ test("Pins: the names of a remote's objects", async () => {
 
 test("Pins: the key of a backup's counted contents", () => {
   pins.bytes("key of contents", backupContentsKey(9 as RemoteId));
+});
+
+test("Pins: the cover of a recovery point", async () => {
+  const store = new MemoryRemote();
+  const object = { store, keys, id: "id" };
+  const cover: BackupCover = {
+    clusterId,
+    remoteId: 9,
+    index: 20,
+    at: 1000,
+    sealingKeys: { clients: [], remotes: [] },
+    runs: [{ id: id(2), sizeBytes: 3, index: { offset: 1, length: 2 } }],
+    summary: { isPoint: true, hasGaps: true, files: 4, missingFiles: 5, keyNames: ["a-key"], keyFingerprints: ["ab"] },
+    remoteIds: [8, 9],
+  };
+  await writeBackupObject(object, { cover, file: Readable.from([]) }, fixedRandom, signal);
+
+  pins.bytes("object of a point", await bytesOf(store.get(`${backupsPrefix}id`, undefined, signal)));
+  assert.deepEqual(await readBackupObject(object, signal, async (read) => read), cover);
+});
+
+// It is only read, because deflated bytes depend on the version of zlib.
+test("Pins: a run of several pages, from each of its copies", async () => {
+  const rows = Array.from({ length: 6 }, (_, at) => ({ key: Buffer.of(1, at), value: Buffer.alloc(70_000, at) }));
+  const run: Run = JSON.parse(pins.released("entry of a run"));
+  for (const copy of pins.text("copies of a run", copiesOf(run.id).join(" ")).split(" ")) {
+    const store = new MemoryRemote();
+    store.objects.set(dataKey(copy), Buffer.from(pins.released("run"), "base64"));
+    const read = async (range: typeof allRowsRange) =>
+      (await Array.fromAsync(new RunReader({ store, keys }, run, signal).rowsIn(range)))
+        .flat()
+        .map(({ key, value }) => ({ key: Buffer.from(key), value: Buffer.from(value) }));
+
+    assert.deepEqual(await read(allRowsRange), rows);
+    assert.deepEqual(await read({ from: Buffer.of(1, 3), before: Buffer.of(1, 5) }), rows.slice(3, 5));
+  }
+});
+
+test("Pins: the fingerprint of a backup", () => {
+  const catalog = new TestCatalog({ ...founding(nodes(1)), level: 9 });
+  const record = readRemote(catalog, withRemote(catalog)) ?? assert.fail();
+  pins.text("fingerprint of a point", fingerprintOf(catalog, record));
+});
+
+test("Pins: the names of a standby's newest point and of a folder's marker", () => {
+  pins.text("name of the newest point", newestPointKey);
+  pins.text("marker of a folder", markerOf({ ...noFolderKey, secretAccessKey: "ab".repeat(16) }) ?? "");
 });

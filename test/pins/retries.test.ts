@@ -19,7 +19,7 @@ import { ann, bob, founding, nodes, TestCatalog } from "../catalog/support/fixtu
 import { fixedRandom } from "./support/fixed-crypto.ts";
 import { lifecycleXml } from "./support/lifecycle-xml.ts";
 import { Pins } from "./support/pins.ts";
-import { change, grant, idLookedUpBy, idOfContext, startIdServer } from "./support/request-ids.ts";
+import { change, grant, idLookedUpBy, idOfContext, startIdServer, useLevel } from "./support/request-ids.ts";
 import { preconditions, uploadInfo } from "./support/values.ts";
 
 const pins = new Pins("retries");
@@ -257,3 +257,18 @@ test("Pins: the ids of adding the backup, limiting versions and deleting earlier
     ["PUT /v1/bucket-versioning/bucket (newest)", '{"status":"enabled","keep":{"newest":3}}'],
     ["POST /v1/cleanups/versions", '{"prefix":"b/","skipSubfolders":true,"asOf":"5-1000","after":"b/c"}'],
   ]));
+
+test("Pins: the ids of changes to a history and a standby, and of a revert to a recovery point", (t) => {
+  useLevel(t, 9);
+  return pinAll([
+    ["POST /v1/cluster/remotes (history)", `{"name":"far",${remote},"backup":true,"historySeconds":86400}`],
+    ["POST /v1/cluster/remotes (standby)", `{"name":"far",${remote},"standby":true,"historySeconds":86400}`],
+    ["PATCH /v1/cluster/remotes/far (standby)", `{${remote},"historySeconds":86400,"standby":true}`],
+    ["PATCH /v1/cluster/remotes/far (hand-over)", `{${remote},"historySeconds":86400,"handOver":true}`],
+    [
+      "POST /v1/points/reverts",
+      `{"point":"${bob}","prefix":"b/","exact":true,"into":"d/","step":"restore","through":"b/z","after":"b/c",
+        "confirmed":{"destroyedNames":["b/d"],"publishedNames":["b/e"],"upTo":5}}`,
+    ],
+  ]);
+});

@@ -17,7 +17,13 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 
 /** The commits of the releases that today's build is compared with, oldest first. */
-export const releases = { "0.5.0": "a96e632a", "0.6.0": "76993308", "0.7.0": "5fe67eb0", "0.8.0": "b5163293" } as const;
+export const releases = {
+  "0.5.0": "a96e632a",
+  "0.6.0": "76993308",
+  "0.7.0": "5fe67eb0",
+  "0.8.0": "b5163293",
+  "0.9.0": "6e8a4d8e9",
+} as const;
 export type Release = keyof typeof releases;
 export const lastRelease = Object.keys(releases).at(-1) as Release;
 

@@ -6,6 +6,7 @@
 import { once } from "node:events";
 import { createServer, request as httpRequest, type IncomingMessage } from "node:http";
 import { text } from "node:stream/consumers";
+import type { TestContext } from "node:test";
 import express from "express";
 import { EventLoopThrottle } from "../../../node/api/admission/event-loop-throttle.ts";
 import type { Exchange } from "../../../node/api/exchange.ts";
@@ -17,6 +18,7 @@ import { routeRequest } from "../../../node/api/s3/router.ts";
 import { systemClock } from "../../../node/base/clock.ts";
 import type { CommandId } from "../../../node/base/ids.ts";
 import type { CatalogView } from "../../../node/catalog/model/types.ts";
+import { levelKey } from "../../../node/catalog/tables/keys.ts";
 import { BackupMemory } from "../../../node/maintenance/remote-backup/backup-memory.ts";
 import * as members from "../../../node/service/cluster/members.ts";
 import { setStoreSettings } from "../../../node/service/cluster/store-settings.ts";
@@ -44,6 +46,13 @@ const { record } = stored.deposited(deposit("abc", 1, nodes(1), { name: "bucket/
 const catalog = { get: (key: Uint8Array) => stored.get(key), commands: { find: lookUp } } as unknown as CatalogView;
 stored.apply(addRemote("far"));
 export const grant = grantOf(catalog, ann);
+
+/** Raises the store's level until the test ends, for requests that are refused at a lower one before they get an id. */
+export function useLevel(t: TestContext, level: number): void {
+  const before = { key: levelKey, value: stored.get(levelKey) };
+  stored.apply({ type: "raise-level", level });
+  t.after(() => stored.write([before]));
+}
 
 interface Context {
   readonly id?: CommandId;
@@ -102,6 +111,7 @@ const service = {
     remove: change,
     revert: change,
     revertFolder: change,
+    revertToPoint: change,
     purgeFolder: change,
     cleanUp: change,
     s3: { edit: change, versioning: () => undefined, find: async () => ({ type: "version", record }) },

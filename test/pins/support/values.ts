@@ -3,6 +3,8 @@ import type { BlobId, ClusterId, Incarnation } from "../../../node/base/ids.ts";
 import type { Preconditions } from "../../../node/catalog/commands/command-types.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
 import type { Address, FileAttributes, MemberInfo } from "../../../node/catalog/model/types.ts";
+import type { RefusedDeposit } from "../../../node/storage/incidents.ts";
+import type { TargetState } from "../../../node/storage/notified-file.ts";
 import type { UploadInfo, UploadResult } from "../../../node/storage/uploads/upload-record.ts";
 import { ann, bob, id, n1, sha } from "../../catalog/support/fixture.ts";
 
@@ -66,3 +68,28 @@ export const uploadResults: readonly UploadResult[] = [
   { type: "deposited", outcome: "unchanged", version: 5, sha256: sha("abc") },
   { type: "refused", code: "precondition-failed", detail: "why" },
 ];
+
+export const refusedDeposit: RefusedDeposit = {
+  clientId: ann,
+  bucket: "b/",
+  isRestricted: true,
+  replicas: 2,
+  sizeBytes: 3,
+  partsBytes: 4,
+  at: 1000,
+};
+
+export const targetState: TargetState = {
+  name: "json-abcdef",
+  version: 1,
+  turn: 2,
+  told: (["critical", "warning", "info"] as const).map((severity) => ({
+    key: "key",
+    code: "node-down",
+    subject: "n2",
+    severity,
+    atMs: 1000,
+    isOwed: true,
+  })),
+  failure: { count: 3, host: "target.test", message: "why" },
+};
