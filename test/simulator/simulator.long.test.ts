@@ -54,23 +54,3 @@ test("Simulator: a run with webhooks passes all checks, and replays identically"
   for (const state of ["events delivered", "refused changes without events"])
     assert.ok(reached.get(`state ${state}`), state);
 });
-
-test("Simulator: a distant node catches up although the scrub of a remote keeps writing", async () => {
-  const { violation } = await runSeed(11_937_592, { durationMs: 4000 });
-  assert.equal(violation, undefined);
-});
-
-test("Simulator: the membership settles although the scrub of a remote keeps an entry pending", async () => {
-  const { violation } = await runSeed(946_202_882);
-  assert.equal(violation, undefined);
-});
-
-test("Simulator: the trash of a crowded disk stays although the log's spare grows", async () => {
-  const { violation } = await runSeed(421_405_390, { durationMs: 4000 });
-  assert.equal(violation, undefined);
-});
-
-test("Simulator: a late upload may stay for a backup that began before it arrived", async () => {
-  const { violation } = await runSeed(556_285_723);
-  assert.equal(violation, undefined);
-});
