@@ -2,9 +2,8 @@
 
 import type { BlobId, NodeId } from "../../../node/base/ids.ts";
 import { decodeProposal } from "../../../node/catalog/commands/proposal-codec.ts";
-import type { ObjectId, RemoteBackup, RemoteObject, RemoteRecord } from "../../../node/catalog/model/remote-types.ts";
+import type { ObjectId, RemoteBackup, RemoteRecord } from "../../../node/catalog/model/remote-types.ts";
 import type { CatalogView, FileRecord, MemberRecord } from "../../../node/catalog/model/types.ts";
-import { isRun } from "../../../node/catalog/remotes/backups.ts";
 import { rulesOfVersion } from "../../../node/catalog/remotes/follow-rule.ts";
 import { readObject, readRemotes, uploadTarget } from "../../../node/catalog/remotes/read-remotes.ts";
 import { readFileByBlob, readMembers } from "../../../node/catalog/tables/read-rows.ts";
@@ -14,6 +13,7 @@ import { backupsPrefix, dataKey, dataPrefix } from "../../../node/remote/layout.
 import type { ByteSpan } from "../../../node/remote/types.ts";
 import type { Coverage } from "../coverage.ts";
 import type { SimulatedBucket } from "../remote/simulated-bucket.ts";
+import { ObjectSpans } from "./object-spans.ts";
 import { RemotePrivacy } from "./remote-privacy.ts";
 import { assertCheck, Violation } from "./violation.ts";
 
@@ -35,6 +35,7 @@ interface Surroundings {
 /** Follows files by their blobs, so that it covers moved files and noncurrent versions. */
 export class RemoteChecks {
   readonly privacy = new RemotePrivacy();
+  readonly spans = new ObjectSpans();
   /** The remotes and members in the newest catalog. */
   records: readonly RemoteRecord[] = [];
   members: readonly MemberRecord[] = [];
@@ -46,8 +47,6 @@ export class RemoteChecks {
   readonly #unsettled = new Set<BlobId>();
   /** The blob of each unfinished upload that the catalog knows, by its key. */
   readonly #uploads = new Map<string, BlobId>();
-  /** The rows of the objects that hold the rows of backups, by key. */
-  readonly #runs = new Map<string, RemoteObject>();
   #adopted: readonly BlobId[] = [];
   #copiedWith = new Set<string>();
   #checkedIndex = 0;
@@ -116,7 +115,6 @@ export class RemoteChecks {
     for (const bucket of this.#world.buckets)
       bucket.wasDrained ||= this.records.some((record) => record.bucket === bucket.name && record.state !== "active");
     this.#noteUploads(catalog);
-    this.#noteRuns(catalog);
     this.#unsettled.clear();
     for (const blobId of this.#adopted) {
       const record = readFileByBlob(catalog, blobId);
@@ -126,8 +124,12 @@ export class RemoteChecks {
     }
     this.#adopted = [];
     const blobIds = new Set(this.#files.keys());
-    for (const entry of committed.slice(this.#checkedIndex + 1, index + 1)) {
+    // The catalog shows only the end of a batch, so a file may have left its object at any entry up to there.
+    for (const { copy } of this.#files.values()) if (copy !== undefined) this.spans.noteUsed(copy.key, index - 1);
+    for (let at = this.#checkedIndex + 1; at <= index; at++) {
+      const entry = committed[at];
       const command = entry?.kind === "command" ? decodeProposal(entry.data).command : undefined;
+      if (command !== undefined) this.spans.onCommitted(command, at, index);
       const isNewBlob = command?.type === "deposit" || command?.type === "encrypt-blob";
       if (isNewBlob && command.blobId !== undefined) blobIds.add(command.blobId);
     }
@@ -173,24 +175,6 @@ export class RemoteChecks {
       () => `${key}, the newest backup, is deleted`,
     );
     if (this.#referenced.has(key)) this.#world.coverage.count("remote objects collected");
-  }
-
-  /** Whether a listed backup lies within the span of this run. `points/` checks runs against the backups themselves. */
-  isKeptRun(key: string): boolean {
-    const { remoteId, storedAtIndex = 0, deadAtIndex = 0 } = this.#runs.get(key) ?? {};
-    const { backups = [] } = this.records.find(({ id }) => id === remoteId) ?? {};
-    return backups.some(
-      ({ index, finishedAtIndex = Number.POSITIVE_INFINITY }) => index < deadAtIndex && storedAtIndex < finishedAtIndex,
-    );
-  }
-
-  #noteRuns(catalog: CatalogView): void {
-    for (const { id, bucket } of this.records)
-      for (const key of this.#world.buckets.find(({ name }) => name === bucket)?.memory.objects.keys() ?? []) {
-        if (!key.startsWith(dataPrefix) || this.#referenced.has(key)) continue;
-        const object = readObject(catalog, id, key.slice(dataPrefix.length) as ObjectId);
-        if (object !== undefined && isRun(object)) this.#runs.set(key, object);
-      }
   }
 
   #noteUploads(catalog: CatalogView): void {

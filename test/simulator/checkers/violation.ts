@@ -55,6 +55,7 @@ export type CheckName =
   | "NoDoubtfulVote"
   | "NoGaps"
   | "NoPlaintext"
+  | "NoSurplus"
   | "NothingLost"
   | "OneConfigurationAtATime"
   | "OneOwner"

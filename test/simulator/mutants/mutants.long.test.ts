@@ -17,10 +17,13 @@ for (const name of [
   "a small blob is acknowledged without a sync",
   "health: the forecast ignores keys",
   "remote: the inventory after a fork deletes unknown objects",
+  "remote: a dead object of blobs is never collected",
   "spares: the old spare goes before the new one is written",
   "spares: a repair gives up the spare before it is complete",
   "points: a point is written before its last blob",
   "points: thinning goes by a point's own age, although it stands for later hours",
+  "points: every object of blobs stays for the backups",
+  "points: the span of a late upload reaches back to the oldest backup",
 ])
   test(`Mutants: the simulator detects that ${name.replace(/^\w+: /, "")}`, async () => {
     const mutant = mutants.find((each) => each.name === name);

@@ -1,6 +1,7 @@
-/** Planted bugs in the order in which recovery points are written, and in their thinning. */
+/** Planted bugs in the order in which recovery points are written, in their thinning, and in collection. */
 
 import type { Mutant } from "./mutant.ts";
+import { blobLeak } from "./remotes.ts";
 
 export const pointMutants: readonly Mutant[] = [
   {
@@ -20,5 +21,25 @@ export const pointMutants: readonly Mutant[] = [
     restoresPoints: true,
     foundBy: ["PointsKept"],
     edits: [{ file: "maintenance/remote-backup/retention.ts", from: "Math.max(own, later) >=", to: "own >=" }],
+  },
+  {
+    name: "points: every object of blobs stays for the backups",
+    restoresPoints: true,
+    durationMs: 4000,
+    foundBy: ["NoSurplus"],
+    edits: blobLeak,
+  },
+  {
+    name: "points: the span of a late upload reaches back to the oldest backup",
+    restoresPoints: true,
+    durationMs: 4000,
+    foundBy: ["NoSurplus"],
+    edits: [
+      {
+        file: "catalog/apply/decide-backups.ts",
+        from: "widenSpans(draft, late.objects, awaited.index);",
+        to: "for (const to of [awaited.index, kept[0].index]) widenSpans(draft, late.objects, to);",
+      },
+    ],
   },
 ];

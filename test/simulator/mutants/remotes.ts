@@ -4,6 +4,14 @@ import type { Mutant } from "./mutant.ts";
 
 const remoteDefaults = { remotes: true, upgrades: false, restores: false, durationMs: 4000 } as const;
 
+export const blobLeak: Mutant["edits"] = [
+  {
+    file: "catalog/remotes/backups.ts",
+    from: "if (deadAtIndex === undefined) return false;",
+    to: "if (deadAtIndex === undefined) return false; if (!isRun(object)) return true;",
+  },
+];
+
 export const remoteMutants: readonly Mutant[] = [
   {
     name: "remote: an object is finished without being read back",
@@ -103,5 +111,11 @@ export const remoteMutants: readonly Mutant[] = [
     fork: "take-over",
     foundBy: ["BackupsComplete"],
     edits: [{ file: "maintenance/remote/unknown.ts", from: "(storedAtIndex ?? 0) <= upTo", to: "false" }],
+  },
+  {
+    name: "remote: a dead object of blobs is never collected",
+    ...remoteDefaults,
+    foundBy: ["NoSurplus"],
+    edits: blobLeak,
   },
 ];

@@ -1,10 +1,10 @@
 /** Compares the points in the bucket and in the catalog with the model, and with what the history promises. */
 
 import { isDeepStrictEqual } from "node:util";
-import type { ObjectId, RemoteBackup, RemoteRecord } from "../../../node/catalog/model/remote-types.ts";
+import type { RemoteBackup, RemoteRecord } from "../../../node/catalog/model/remote-types.ts";
 import { readCountedBackup, scopeOf } from "../../../node/catalog/remotes/backup-contents.ts";
-import { isFinished, isPoint, isRun } from "../../../node/catalog/remotes/backups.ts";
-import { readObject, readRemotes } from "../../../node/catalog/remotes/read-remotes.ts";
+import { isFinished, isPoint } from "../../../node/catalog/remotes/backups.ts";
+import { readRemotes } from "../../../node/catalog/remotes/read-remotes.ts";
 import type { Replication } from "../../../node/consensus/types.ts";
 import {
   type BackupCover,
@@ -12,10 +12,9 @@ import {
   readBackupObject,
 } from "../../../node/maintenance/remote-backup/backup-object.ts";
 import { copiesOf } from "../../../node/maintenance/remote-backup/runs.ts";
-import { backupsPrefix, dataKey, dataPrefix } from "../../../node/remote/layout.ts";
+import { backupsPrefix, dataKey } from "../../../node/remote/layout.ts";
 import type { TestCatalog } from "../../catalog/support/fixture.ts";
 import { allFiles } from "../../catalog/support/invariant-checker.ts";
-import { allObjects } from "../../catalog/support/remote-invariants.ts";
 import { assertCheck } from "../checkers/violation.ts";
 import { leaderOf } from "../faults/processes.ts";
 import { isCollectable, type SimulatedBucket } from "../remote/simulated-bucket.ts";
@@ -38,6 +37,9 @@ export interface BackedUpStore {
 interface Findings {
   /** The number of files in the store, and in each client and bucket. A partial backup is not counted. */
   readonly counts?: ReadonlyMap<string, number>;
+  /** The last log entry in its snapshot. */
+  readonly index: number;
+  /** Its cover, its runs, and the objects that its files point into. */
   readonly neededKeys: readonly string[];
 }
 
@@ -49,8 +51,6 @@ export class PointChecks {
   readonly #store: BackedUpStore;
   /** Every point that the catalog has listed at some time. */
   readonly #made = new Map<string, RemoteBackup>();
-  /** The log entry at which each backup began, whatever became of it. */
-  readonly #beginIndexes = new Set<number>();
   readonly #findings = new Map<string, Findings>();
   #seenCovers = new WeakSet<Buffer>();
 
@@ -89,10 +89,9 @@ export class PointChecks {
       if (isPoint(cover)) this.#compare(id, cover, await restorePoint(store, secrets, id));
       else {
         const { catalog } = await restoreCatalog(store, secrets, id);
-        this.#findings.set(id, { neededKeys: keysNeededBy(id, cover, catalog) });
+        this.#findings.set(id, { index: cover.index, neededKeys: keysNeededBy(id, cover, catalog) });
       }
     }
-    for (const { index } of this.#record.backups) this.#beginIndexes.add(index);
     this.#verifyListed();
     this.#verifyCounts();
     for (const { id, at } of this.#promised(0))
@@ -119,23 +118,16 @@ export class PointChecks {
       ...this.listed.slice(-settings.keepBackups),
       ...(oldest !== undefined && clock.nowMs - oldest.at <= historyMs ? [oldest] : []),
     ].filter(({ id }) => objects.has(backupKey(id)));
+    const { remotes } = world.checks;
     const needed = new Set(wanted.flatMap(({ id }) => this.#findings.get(id)?.neededKeys ?? []));
+    // A span also covers a late upload, and an object that died between a backup's begin and its snapshot.
+    const isInSpan = (key: string) =>
+      wanted.some(({ id }) => remotes.spans.keepsBlobs(key, id, this.#findings.get(id)?.index ?? 0));
     return [
       ...backups.map(({ id }) => backupKey(id)),
-      ...objects.keys().filter((key) => !key.startsWith(dataPrefix) || !this.#isLateUploadFor(wanted, key)),
+      ...objects.keys().filter((key) => !isInSpan(key)),
       ...uploads.values().map(({ key }) => key),
-    ].filter((key) => isCollectable(key) && !needed.has(key) && world.checks.remotes.filesIn(key).length === 0);
-  }
-
-  /** A late upload counts as stored from the begin of its own backup, so it stays for those that began in between. */
-  #isLateUploadFor(backups: readonly RemoteBackup[], key: string): boolean {
-    const catalog = this.#leaderCatalog();
-    const object = catalog && readObject(catalog, this.#record.id, key.slice(dataPrefix.length) as ObjectId);
-    if (object === undefined || isRun(object)) return false;
-    const { storedAtIndex = 0, deadAtIndex = 0 } = object;
-    return (
-      this.#beginIndexes.has(storedAtIndex) && backups.some(({ index }) => storedAtIndex < index && index < deadAtIndex)
-    );
+    ].filter((key) => isCollectable(key) && !needed.has(key) && remotes.filesIn(key).length === 0);
   }
 
   #leaderCatalog(): Replication["catalog"] | undefined {
@@ -184,7 +176,7 @@ export class PointChecks {
     for (const { clientId, name } of allFiles(catalog))
       for (const scope of [scopeOf(), scopeOf(clientId), scopeOf(clientId, name.slice(0, name.indexOf("/") + 1))])
         counts.set(scope, (counts.get(scope) ?? 0) + 1);
-    this.#findings.set(id, { counts, neededKeys: keysNeededBy(id, cover, catalog) });
+    this.#findings.set(id, { counts, index: cover.index, neededKeys: keysNeededBy(id, cover, catalog) });
     world.coverage.count(secrets.encryptionKeys.length > 0 ? "encrypted points restored" : "plain points restored");
     if (runs.length > 1) world.coverage.count("points restored from several runs");
   }
@@ -225,10 +217,7 @@ export class PointChecks {
   }
 }
 
-function keysNeededBy(id: string, { index, runs = [] }: BackupCover, catalog: TestCatalog): readonly string[] {
-  // An object that dies between a backup's begin and its snapshot stays too.
-  const begin = readRemotes(catalog)[0]?.backups.find((each) => each.id === id)?.index ?? index;
-  const objects = allObjects(catalog).filter(({ liveBlobs, deadAtIndex = 0 }) => liveBlobs > 0 || deadAtIndex > begin);
-  const objectIds = [...objects.map(({ objectId }) => objectId), ...runs.flatMap((run) => copiesOf(run.id))];
-  return [backupKey(id), ...objectIds.map(dataKey)];
+function keysNeededBy(id: string, { runs = [] }: BackupCover, catalog: TestCatalog): readonly string[] {
+  const ofFiles = allFiles(catalog).flatMap(({ remote }) => remote?.location?.objectId ?? []);
+  return [backupKey(id), ...[...ofFiles, ...runs.flatMap((run) => copiesOf(run.id))].map(dataKey)];
 }

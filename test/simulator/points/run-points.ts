@@ -115,6 +115,7 @@ async function awaitThinning(run: Run): Promise<void> {
       await pruneRemote(world, random.pick(world.nodes).id, bucket.name);
     return points.surplus().length === 0;
   };
-  await waitUntil(world, "what no point needs is gone", settleTimeoutMs, isThinned, () => points.surplus().join());
+  const state = () => points.surplus().join();
+  await waitUntil(world, "what no point needs is gone", settleTimeoutMs, isThinned, state, "NoSurplus");
   await points.verifyAll();
 }

@@ -198,7 +198,7 @@ async function awaitNoGarbage(world: World, coordinator: () => NodeId): Promise<
         await pruneRemote(world, coordinator(), bucket.name);
     return garbage().length === 0;
   };
-  await waitUntil(world, "no garbage on the remotes", settleTimeoutMs, isClean, () => garbage().join());
+  await waitUntil(world, "no garbage on the remotes", settleTimeoutMs, isClean, () => garbage().join(), "NoSurplus");
 }
 
 /** The objects and unfinished uploads that neither a file nor a retained backup refers to. */
@@ -212,7 +212,7 @@ function garbageIn(world: World, { memory }: SimulatedBucket): readonly string[]
     : [];
   const isNeeded = (key: string) =>
     backups.includes(key) ||
-    remotes.isKeptRun(key) ||
+    remotes.spans.keepsRun(key, remotes.records) ||
     remotes.filesIn(key).length > 0 ||
     frozen.some((backup) => remotes.mayList(backup, key));
   return keys.filter((key) => isCollectable(key) && !isNeeded(key) && !remotes.awaitsLostBytes(key));

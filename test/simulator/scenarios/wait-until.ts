@@ -1,7 +1,7 @@
-/** Polls and retries in virtual time during the final checks. A timeout is a liveness violation. */
+/** Polls and retries in virtual time during the final checks. By default, a timeout is a liveness violation. */
 
 import { hasCode } from "../../../node/base/errors.ts";
-import { assertCheck } from "../checkers/violation.ts";
+import { assertCheck, type CheckName } from "../checkers/violation.ts";
 import type { CallResult } from "../clients/call-node.ts";
 import type { World } from "../world.ts";
 
@@ -30,12 +30,13 @@ export async function waitUntil(
   timeoutMs: number,
   condition: () => boolean | Promise<boolean>,
   describeState: () => string = () => "",
+  check: CheckName = "Liveness",
 ): Promise<void> {
   const deadlineMs = world.timeline.nowMs + timeoutMs;
   while (!(await evaluate(condition))) {
     restartExitedNodes(world);
     assertCheck(
-      "Liveness",
+      check,
       world.timeline.nowMs < deadlineMs,
       () => `${what}: not within ${timeoutMs} ms. ${describeState()}`,
     );
