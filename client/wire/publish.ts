@@ -60,7 +60,12 @@ export const publicFolder = z
 export type PublicFolderJson = z.infer<typeof publicFolder>;
 
 /** The response to `GET /v1/public-folders`. */
-export const publicFolders = z.object({ folders: z.array(publicFolder) }).meta({ id: "PublicFolders" });
+export const publicFolders = z
+  .object({
+    folders: z.array(publicFolder),
+    isPartial: z.boolean().optional().meta({ description: "True if the key's rights may hide some public folders" }),
+  })
+  .meta({ id: "PublicFolders" });
 export type PublicFolders = z.infer<typeof publicFolders>;
 
 /** The body of `PUT /v1/public-folders/{name}`. */

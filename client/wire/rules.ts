@@ -129,6 +129,10 @@ export const allRules = z
     defaultEncryption: serverEncryption.optional().meta({
       description: "Present if the store encrypts all new files, whatever the rules say",
     }),
+    isPartial: z
+      .boolean()
+      .optional()
+      .meta({ description: "True if the key's rights may hide the rules of some folders" }),
     canChange: z.boolean().optional().meta({
       description: "False for a restricted key, which may only read rules. Omitted by older nodes",
     }),

@@ -31,6 +31,7 @@ import { missingRight } from "../request/missing-right.ts";
 import { refusalOf, requireConfigure, requireDeposit } from "../request/permissions.ts";
 import { proposeSetting, type SettingContext } from "../request/propose-once.ts";
 import type { SharedBarrier } from "../request/shared-barrier.ts";
+import { guardSubscriptions } from "./closed-folders.ts";
 import { deleteBucket } from "./delete-bucket.ts";
 import { createMarkedBucket, prepareVersioning, setInMarker, tryLegacyWrite } from "./legacy-buckets.ts";
 import { checkFolderLimit } from "./limits.ts";
@@ -248,6 +249,11 @@ async function setBucket(
 ): Promise<void> {
   const { replication, clock } = options;
   requireSettingRights(replication.catalog, grant, bucket, change);
+  if (change.subscriptions !== undefined)
+    await guardSubscriptions(grant, bucket, [
+      ...subscriptionsOf(options, grant, bucket),
+      ...(change.subscriptions ?? []),
+    ]);
   await checkNewBucket(options, grant, bucket);
   requireSettingFeatures(replication.catalog, change);
   if (await tryLegacyWrite(options, () => setInMarker(options, grant, bucket, change, context))) return;

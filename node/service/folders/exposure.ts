@@ -65,6 +65,20 @@ export function accessWithin(
   return reads.length + lists.length + writes.length > 0 || hasAcls ? { ...access, reads, lists, writes } : undefined;
 }
 
+/** For a key that may change the publication: all of it, except what lies in a closed folder. */
+export function withoutClosed(access: PublicReport, grant: Grant): PublicReport | undefined {
+  const isShown = (pattern: string) => !grant.isClosed(access.folder + literalStart(pattern));
+  if (!isShown("")) return undefined;
+  const { reads, lists, writes, errorPage } = access;
+  return {
+    ...access,
+    reads: reads.filter(isShown),
+    lists: lists.filter(isShown),
+    writes: writes.filter(isShown),
+    errorPage: errorPage !== undefined && isShown(errorPage) ? errorPage : undefined,
+  };
+}
+
 function overlap(one: string, other: string): boolean {
   return one.startsWith(other) || other.startsWith(one);
 }

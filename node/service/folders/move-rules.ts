@@ -65,6 +65,8 @@ type RowsMoved =
 /** The client's rules, as far as the key may see and change them. */
 export interface RulesAccess {
   read(): Promise<readonly FolderRules[]>;
+  /** Whether `read` omits rules under the prefix because their folder is closed to the key. */
+  hasClosedRules(prefix: string): Promise<boolean>;
   /** Changes one bucket's rules atomically, and accepts that files in it expire earlier. */
   replace(bucket: string, change: (rules: readonly FolderRules[]) => readonly FolderRules[]): Promise<void>;
 }
@@ -99,6 +101,8 @@ async function moveRows(
   const all = await access.read();
   const source = all.filter(({ folder }) => folder.startsWith(from));
   if (source.length === 0) return { outcome: "none" };
+  if (grant.isClosed(to) || (await access.hasClosedRules(from)) || (await access.hasClosedRules(to)))
+    return { outcome: "stayed", reason: "restricted-key" };
   // The rules of a bucket are replaced as a whole.
   const encrypts = source.some(({ encryption }) => encryption !== undefined);
   const mayChange = (folder: string) =>

@@ -34,7 +34,7 @@ import type { SharedBarrier } from "../request/shared-barrier.ts";
 import { HistoryReader } from "../versions/history-reader.ts";
 import { historySourceOf } from "../versions/options.ts";
 import { type PolicyChange, policyChange } from "./bucket-policies.ts";
-import { accessWithin, type Exposure, exposuresOf, type PublicReport, reportOf } from "./exposure.ts";
+import { accessWithin, type Exposure, exposuresOf, type PublicReport, reportOf, withoutClosed } from "./exposure.ts";
 import { isLegacyLevel, withBlocks } from "./legacy-buckets.ts";
 import { checkFolderLimit } from "./limits.ts";
 import type { FolderOptions } from "./options.ts";
@@ -76,7 +76,8 @@ export function publicationOperations(options: FolderOptions, barrier: SharedBar
   const access: PublicationOperations["access"] = (grant, { folder: prefix, ...publication }) => {
     const { clientId } = grant;
     const whole = reportOf(catalog, clientId, { ...readFolder(catalog, clientId, prefix), prefix, publication });
-    if (whole === undefined || grant.may("configure", prefix)) return whole;
+    if (whole === undefined) return undefined;
+    if (grant.may("configure", prefix)) return withoutClosed(whole, grant);
     return accessWithin(
       { ...whole, indexPage: undefined, errorPage: undefined },
       grant.narrowPrefix(prefix, "any"),

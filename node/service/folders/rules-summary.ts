@@ -76,7 +76,7 @@ export async function summarizeRules(options: FolderOptions, grant: Grant, folde
     uploadAge: limitOf(places, ({ rules }) => rules.endUploadsMs),
     idleUploads: limitOf(places, ({ idleUploadsMs }) => idleUploadsMs),
     replicas: replicasOfNewFile(options, places[0].rules),
-    isPartial: visible.length < inside.length || !grant.folders.some((own) => folder.startsWith(own)),
+    isPartial: visible.length < inside.length || !grant.knowsAllIn(folder),
   };
 }
 

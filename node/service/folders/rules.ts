@@ -52,6 +52,7 @@ import { proposeOnce, proposeSetting, type SettingContext } from "../request/pro
 import { HistoryReader } from "../versions/history-reader.ts";
 import { historySourceOf } from "../versions/options.ts";
 import type { NamedFile } from "../versions/s3-find.ts";
+import { guardLifecycle, throwWithoutClosed } from "./closed-folders.ts";
 import { encryptionAction, requireCanEncrypt } from "./encryption.ts";
 import { ensureBucketMarker, isLegacyLevel, tryLegacyWrite, withBucketRules } from "./legacy-buckets.ts";
 import { checkFolderLimit, checkRulesSize } from "./limits.ts";
@@ -89,18 +90,19 @@ export function ruleOperations(options: FolderOptions) {
     return { total: maxReplicaCount(members, remote), onNodes: maxReplicaCount(members, undefined) };
   };
   const visibleTo = async (grant: Grant): Promise<readonly FolderRules[]> =>
-    filterPaced(grant.pacer, rulesIn(await allFolders(options.replication.catalog, grant.clientId)), ({ folder }) =>
-      grant.hasRightIn(folder),
-    );
+    filterPaced(grant.pacer, await allRules(options, grant), ({ folder }) => grant.hasRightIn(folder));
   return {
     /**
-     * Lists the rules that the key may change, in folder order; with `bucket`, only that bucket's.
+     * Lists the rules that the key may change, in folder order. With `bucket`, lists all rules of that bucket, also
+     * those of closed folders, which the caller must not show.
      * @throws {DepositoError} `forbidden`
      */
     async list(grant: Grant, bucket?: string): Promise<readonly FolderRules[]> {
       requireConfigure(grant, bucket, rulesAction);
       if (bucket !== undefined) return bucketRules(options, grant, bucket);
-      return (await allRules(options, grant)).filter(({ folder }) => grant.may("configure", folder));
+      return (await allRules(options, grant)).filter(
+        ({ folder }) => grant.may("configure", folder) && !grant.isClosed(folder),
+      );
     },
     /** Lists, in folder order, the rules that apply to some name that the key covers. */
     visibleTo,
@@ -171,6 +173,12 @@ export function ruleOperations(options: FolderOptions) {
       const context = { isAborted: request.isAborted, acceptsEarlierExpiry: true, copiesOptOut } as const;
       const access: RulesAccess = {
         read: () => visibleTo(grant),
+        async hasClosedRules(prefix) {
+          const inside = bucketRules(options, grant, bucketOf(prefix)).filter(({ folder }) =>
+            folder.startsWith(prefix),
+          );
+          return (await filterPaced(grant.pacer, inside, ({ folder }) => grant.isClosed(folder))).length > 0;
+        },
         replace: (bucket, change) => replaceRules(options, grant, bucket, change, context),
       };
       return moveRules(options, grant, access, request);
@@ -313,7 +321,7 @@ async function buildRulesCommand(
     { index, before: [...outer, ...before], after: [...outer, ...after], kept: readKeptPeriods(catalog, clientId) },
     request,
   );
-  if ("type" in kept) throw refusalError(kept);
+  if ("type" in kept) return await throwWithoutClosed(grant, before, refusalError(kept));
   const canKeep = isGuarded(options);
   if (!canKeep) await requireNothingToKeep(options, grant, kept, { before, after });
   const rules = canKeep ? after : after.map(({ own: _, ...inForce }) => inForce);
@@ -444,6 +452,7 @@ async function planReplacement(
   const { clientId } = grant;
   requireConfigure(grant, bucket, rulesAction);
   if (!grant.may("list", bucket)) throw missingRight(grant, "list", bucket);
+  if (context.isLifecycle) await guardLifecycleChange(options, grant, bucket, change);
   const { kept } = await buildRulesCommand(options, grant, bucket, change, requestOfReplacement(context));
   const rules = await allRules(options, grant);
   const before = { rules, kept: readKeptPeriods(options.replication.catalog, clientId) };
@@ -460,6 +469,23 @@ async function planReplacement(
   return { ...plan, expiresEarlier: false };
 }
 
+/** The new configuration counts too: it would delete files in the closed folder, and could not be read back. */
+async function guardLifecycleChange(
+  options: FolderOptions,
+  grant: Grant,
+  bucket: string,
+  change: BucketRulesChange,
+): Promise<void> {
+  if (grant.knowsAllIn(bucket)) return;
+  const rows = bucketRules(options, grant, bucket);
+  await guardLifecycle(grant, bucket, rows);
+  try {
+    await guardLifecycle(grant, bucket, change(rows));
+  } catch (error) {
+    await throwWithoutClosed(grant, rows, error);
+  }
+}
+
 /** Implements `RuleOperations.replace`. */
 export async function replaceRules(
   options: FolderOptions,
@@ -470,8 +496,9 @@ export async function replaceRules(
 ): Promise<void> {
   requireConfigure(grant, bucket, rulesAction);
   await checkNewBucket(options, grant, bucket);
-  await requireRoom(options, grant, bucket, change, context);
   const { isLifecycle, acceptsEarlierExpiry } = context;
+  if (isLifecycle) await guardLifecycleChange(options, grant, bucket, change);
+  await requireRoom(options, grant, bucket, change, context);
   for (;;) {
     const built = await buildRulesCommand(options, grant, bucket, change, requestOfReplacement(context));
     const flags = { isLifecycle, acceptsEarlierExpiry, ...(!context.copiesOptOut && confirmationBy(options, grant)) };
@@ -486,6 +513,7 @@ export async function replaceRules(
       command.type === "set-bucket-rules" && command.seen !== rulesDigest(bucketRules(options, grant, bucket));
     if (!(isForLevel3 ? outcome.code === "precondition-failed" || !isLegacyLevel(options) : isStale))
       throw refusalError(outcome);
+    if (isLifecycle) await guardLifecycleChange(options, grant, bucket, change);
   }
 }
 

@@ -22,7 +22,7 @@ import type { FileAttributes } from "../../catalog/model/types.ts";
 import { actionsOfRight, factsOf, type S3Action, versionActionOf } from "./actions.ts";
 import type { Decision, Exception, Question, RightName, Statement } from "./decide.ts";
 import { type FactSources, factOf, type RequestFacts } from "./facts.ts";
-import type { Principal } from "./principal.ts";
+import { type Principal, questionAboutAll } from "./principal.ts";
 
 /** What a caller can add to a question beyond a right and a name. */
 export interface Details {
@@ -213,6 +213,26 @@ export class Access {
       return found;
     };
     return this.relyOn(() => find() === undefined) ? undefined : find();
+  }
+
+  /**
+   * Whether the prefix lies in a subfolder in which a `Deny` forbids reading, and nothing can be written, deleted or
+   * listed either. Such a `Deny` does not match the bucket, so it leaves the caller's actions on the bucket in force.
+   * Those must not count as rights in the subfolder. That includes listing, if the `Deny` names it.
+   */
+  isClosed(prefix: string): boolean {
+    const inside = this.#question("s3:GetObject", "get", prefix, { isPrefix: true });
+    const around = { ...inside, name: bucketOf(prefix) };
+    const denies = this.#principal
+      .denies(inside)
+      .filter((deny) => deny.applies(inside) === "all" && deny.applies(around) !== "all");
+    if (denies.length === 0) return false;
+    const isLeft = (right: Action) => {
+      const [action] = actionsOfRight[right];
+      if (denies.some((deny) => deny.concerns(action, right))) return false;
+      return this.#principal.decide(questionAboutAll(action, right, prefix)).allows !== "none";
+    };
+    return !(["list", "add", "delete"] as const).some(isLeft);
   }
 
   /** See `PrincipalParts.isOutdated`. After the answer false, the request ends if its session becomes outdated. */

@@ -77,8 +77,12 @@ export class Principal {
 
   /** The first `Deny` that may apply, whatever is allowed. */
   denial(question: Question): Statement | undefined {
-    const sets = this.#concerning(question.action, question.right);
-    return sets.flatMap(({ denies }) => denies).find((deny) => deny.applies(question) !== "none");
+    return this.denies(question).find((deny) => deny.applies(question) !== "none");
+  }
+
+  /** Every `Deny` of the question's action, on any name. */
+  denies({ action, right }: Question): readonly Statement[] {
+    return this.#concerning(action, right).flatMap(({ denies }) => denies);
   }
 
   /** Whether some right is left on some name under the prefix, for some request, after every `Deny`. */

@@ -406,7 +406,27 @@ export class Grant {
    * `Deny`, and take any action on a bucket for one on all of its names.
    */
   hasRightIn(prefix: string): boolean {
-    return this.hasFullAccess || this.#identity.principal.hasRightIn(prefix);
+    return this.hasFullAccess || (!this.isClosed(prefix) && this.#identity.principal.hasRightIn(prefix));
+  }
+
+  /**
+   * Whether a `Deny` keeps the key out of a subfolder that holds the prefix (`Access.isClosed`). The key may then neither
+   * see nor change a setting that names the prefix, whatever it may do with the bucket.
+   */
+  isClosed(prefix: string): boolean {
+    return this.hasDocuments && !this.hasFullAccess && this.access.isClosed(prefix);
+  }
+
+  /** Whether the key's folders include the prefix, and no part of it can be closed. Rights alone decide. */
+  knowsAllIn(prefix: string): boolean {
+    if (this.hasFullAccess) return true;
+    const denial = this.access.peek(() => this.access.denial("s3:GetObject", prefix, { isPrefix: true }));
+    return denial === undefined && this.folders.some((own) => prefix.startsWith(own));
+  }
+
+  /** Whether the lists of rules and of public folders are complete for this key. */
+  get knowsAllFolders(): boolean {
+    return this.hasFullAccess || (this.coversAll && this.knowsAllIn(""));
   }
 
   /** Whether the request's own action is allowed on the folder itself. A right on a subfolder only gets it admitted. */

@@ -41,6 +41,12 @@ export function missingRight(
   return new DepositoError("forbidden", `${mayNot(grant, action, name)}: ${advice}`);
 }
 
+export function closedFolder(grant: Grant, action: Action, folder: string): DepositoError {
+  const denial = grant.access.denial("s3:GetObject", folder, { isPrefix: true });
+  const source = denial === undefined ? "a policy" : shownSource(grant, denial, folder);
+  return new DepositoError("forbidden", `${mayNot(grant, action, folder)}: ${source} denies it`);
+}
+
 /** `subject` is what the message calls `name`. */
 export function forbiddenAction(
   grant: Grant,

@@ -21,7 +21,7 @@ import type { DepositResult } from "../types.ts";
 import type { DepositLimits, DepositRequest, EditRequest } from "./file-requests.ts";
 import type { Grant } from "./grant.ts";
 import { checkNewBucket, risksDeniedBucket } from "./implied-actions.ts";
-import { lackOf, missingRight } from "./missing-right.ts";
+import { closedFolder, lackOf, missingRight } from "./missing-right.ts";
 import { fileNotFound } from "./read-record.ts";
 import type { ReadConsistency } from "./run-change.ts";
 
@@ -294,11 +294,17 @@ function requireContentTypeChange(catalog: CatalogView, { grant, name, metadata:
  * @throws {DepositoError} `forbidden`
  */
 export function requireConfigure(grant: Grant, folder: string | undefined, attempt: string, action?: S3Action): void {
+  if (folder !== undefined) requireOpen(grant, "configure", folder);
   if (
     folder === undefined ? grant.mayAnywhere("configure") : grant.may("configure", folder, { action, isPrefix: true })
   )
     return;
   throw refusalOf(grant, "configure", folder ?? "any folder", `not ${attempt}: ask an administrator`);
+}
+
+/** Refuses an action on a bucket that is aimed at a closed folder in it. @throws {DepositoError} `forbidden` */
+export function requireOpen(grant: Grant, action: Action, folder: string): void {
+  if (grant.isClosed(folder)) throw closedFolder(grant, action, folder);
 }
 
 /**

@@ -129,6 +129,8 @@ export interface Abilities {
   may(action: Action, path: string): boolean;
   /** Whether the holder has the action for anything under the path. */
   mayWithin(action: Action, path: string): boolean;
+  /** Whether a `Deny` has left no action on the files of a subfolder. Rights on the bucket's settings do not open it. */
+  isClosed?(path: string): boolean;
   /** Whether a policy's document has a say, and not only rights on folders. */
   readonly hasDocument?: boolean;
   /** Whether a policy has a say, even a built-in one. Only a policy covers other keys' uploads. */
@@ -296,6 +298,10 @@ export class Accounts {
     const ends = limits.flat().map(({ prefix }) => prefix);
     const mayWithin = (action: Action, path: string) =>
       [path, ...ends].some((each) => each.startsWith(path) && has(action, each, false));
+    const readDenials = limits.flat().filter((right) => right.isDenied && right.actions.includes("get"));
+    const isClosed = (path: string) =>
+      readDenials.some(({ prefix }) => /\/./.test(prefix) && path.startsWith(prefix)) &&
+      !(["list", "add", "delete"] as const).some((action) => mayWithin(action, path));
     const written = [...customPolicies.flatMap((name) => this.#policies.get(name) ?? []), ...ofBucket];
     const hasDocument =
       narrowing !== undefined ||
@@ -304,7 +310,14 @@ export class Accounts {
       (parentOf(holder) !== undefined && this.#accounts.get(holder)?.rights !== undefined);
     const builtIn: Rights = Object.values(builtInPolicies).flat();
     const hasPolicy = hasDocument || limits.flat().some((right) => builtIn.includes(right));
-    return { may, mayWithin, hasDocument, hasPolicy, locksUploads: this.#accounts.get(holder)?.locksUploads === true };
+    return {
+      may,
+      mayWithin,
+      isClosed,
+      hasDocument,
+      hasPolicy,
+      locksUploads: this.#accounts.get(holder)?.locksUploads === true,
+    };
   }
 
   /** Applies a step, and returns `ok`, `idle` if the manual leaves open whether it is an error, or why it is refused. */

@@ -2,7 +2,7 @@
  * Two checks that know nothing of routes. They look only at a key's rights, at what it receives, and at the owner's view
  * before and after its step:
  *
- * - It receives no bytes, metadata or tags without `get`, and no name for which it has no action.
+ * - It receives no bytes, metadata or tags without `get`, no name for which it has no action, and none that is closed.
  * - The view changes only where it has the matching action, and gains no content that it could not read.
  */
 import { Violation } from "../findings.ts";
@@ -44,7 +44,8 @@ export class Whereabouts {
 
 /** `known` is a text with the markers that the key may have. @throws {Violation} */
 export function checkReceived(what: string, received: string, abilities: Abilities, known: string): void {
-  const isVisible = (path: string) => actions.some((action) => abilities.mayWithin(action, path));
+  const isVisible = (path: string) =>
+    !abilities.isClosed?.(path) && actions.some((action) => abilities.mayWithin(action, path));
   const [path] = pathsIn(received).filter((each) => !isVisible(each) && !pathsIn(known).includes(each));
   if (path !== undefined) throw new Violation(`${what} reveals a name`, `${path} in ${received}`);
   const [marker] = contentIn(received).filter((each) => !known.includes(each));

@@ -96,7 +96,8 @@ const on =
 
 export const onName = on(({ name }) => name);
 export const onTarget = on(({ to }) => to);
-export const onFolder = on(({ folder }) => folder);
+const isOpen: Rule = ({ isClosed }, { folder }) => verdictOf(isClosed?.(folder) !== true);
+export const onFolder = (...needed: Action[]): Rule => all(on(({ folder }) => folder)(...needed), isOpen);
 /**
  * A key takes a public name that is not made from the folder's path only if it has the bucket of that name. It may keep
  * the name that the folder has.

@@ -83,6 +83,26 @@ test("Access: a policy for a part of a bucket shows nothing of the folder beside
   await assertPasses("the tour", tour([], { name: "apricots/anchovy", to: "bilberry/flannel", first }));
 });
 
+for (const given of [allBut("configure"), actions])
+  test(`Access: a denied subfolder stays hidden from a user who may ${given.includes("configure") ? "configure" : "write to"} its bucket`, () => {
+    const denied = { name: "apricots/drawers/bassoon", folder: "apricots/drawers/" } as const;
+    const first: readonly Step[] = [
+      { operation: "setRule", ...denied },
+      { operation: "publish", ...denied },
+      {
+        account: "setPolicy",
+        policy: "first",
+        rights: expressible([{ prefix: denied.folder, actions, isDenied: true }]),
+      },
+      { account: "attach", user: "ann", policy: "first" },
+    ];
+    const where = { name: "apricots/anchovy", to: "bilberry/flannel", first } as const;
+    const inside = ["setRule", "publish", "unpublish"].map(
+      (operation) => ({ operation, by: "ann", ...denied }) as const,
+    );
+    return assertPasses("the tour", [...tour([{ prefix: "apricots/", actions: given }], where), ...inside]);
+  });
+
 test("Access: a person gets only what both the own token and the newest give, through any route", () => {
   const signIns: readonly AnyStep[] = [
     { account: "setPolicy", policy: "first", rights: expressible([{ prefix: "apricots/", actions, group: "staff" }]) },

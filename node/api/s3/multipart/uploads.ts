@@ -22,7 +22,7 @@ import {
   type UploadSummary,
   writeUpload,
 } from "../../../service/multipart/upload-store.ts";
-import { requireAttributes, requireDeposit } from "../../../service/request/permissions.ts";
+import { requireAttributes, requireDeposit, requireOpen } from "../../../service/request/permissions.ts";
 import { requireWholeFolders } from "../../../service/request/scan-scope.ts";
 import { admitAction } from "../auth/admit-action.ts";
 import { declaredType } from "../body/declared-checksum.ts";
@@ -133,6 +133,7 @@ export async function listUploads(options: S3Options, exchange: S3Exchange): Pro
   const folder = prefixOf(bucket);
   const resolved = resolvePrefix(options, exchange, prefix);
   if (bucket === allFilesBucket) requireWholeFolders(exchange.grant, "add", resolved);
+  requireOpen(exchange.grant, "list", folder + resolved);
   exchange.grant.includeOthersUploads(folder, { isPrefix: true });
   const slashes = prefix.slice(0, prefix.length - resolved.length);
   const keyOf = ({ target }: UploadEntry) => encode(slashes + target.slice(folder.length));

@@ -54,6 +54,13 @@ export function expiresMarkers({ Expiration }: S3Rule): boolean {
   return String(Expiration?.ExpiredObjectDeleteMarker).trim() === "true";
 }
 
+/** The prefix of the keys that the rule names, in any of its three places. */
+export function prefixOfRule(rule: S3Rule): string {
+  const filter = rule.Filter as Elements | undefined;
+  const prefix = rule.Prefix || filter?.Prefix || (filter?.And as Elements | undefined)?.Prefix;
+  return typeof prefix === "string" ? prefix : "";
+}
+
 /** Returns the configuration of the bucket with the file name prefix `bucket`, or undefined if it has none. */
 export function findConfiguration(
   folderRules: readonly FolderRules[],

@@ -30,6 +30,7 @@ import { checkSubscriptions, parseSubscription } from "../../../../s3-format/buc
 import { S3Error } from "../../../../s3-format/errors.ts";
 import { parseLifecycleRules } from "../../../../s3-format/lifecycle/parse-rules.ts";
 import { seesSetting, setVersioningStatus } from "../../../../service/folders/buckets.ts";
+import { guardLifecycle, guardSubscriptions } from "../../../../service/folders/closed-folders.ts";
 import { findConfiguration, type S3Rule } from "../../../../service/folders/lifecycle/configuration.ts";
 import { dayMs, toS3Rules, withConfiguration } from "../../../../service/folders/lifecycle/folder-rules.ts";
 import { withoutReported } from "../../../../service/folders/lifecycle/own-rules.ts";
@@ -197,7 +198,9 @@ function lifecycleRoutes(options: ApiOptions): readonly Route[] {
   const requireRight = ({ grant, folder }: BucketCall) =>
     requireConfigure(grant, folder, "see or change lifecycle rules");
   const read = async ({ grant, folder }: BucketCall): Promise<BucketLifecycle> => {
-    const stored = toS3Rules(await service.rules.list(grant, folder), folder, service.remotes.names());
+    const rows = await service.rules.list(grant, folder);
+    await guardLifecycle(grant, folder, rows);
+    const stored = toS3Rules(rows, folder, service.remotes.names());
     return { rules: stored.map(lifecycleRuleJson), revision: revisionOf(stored) };
   };
   const result = jsonResponse(
@@ -269,8 +272,9 @@ function withLifecycle(
 function subscriptionRoutes(options: ApiOptions): readonly Route[] {
   const { buckets } = options.service;
   const path = "/v1/bucket-subscriptions/{name}";
-  const read = ({ grant, folder }: BucketCall): BucketSubscriptions => {
+  const read = async ({ grant, folder }: BucketCall): Promise<BucketSubscriptions> => {
     const { subscriptions = [] } = buckets.settings(grant, folder);
+    await guardSubscriptions(grant, folder, subscriptions);
     return {
       subscriptions: subscriptions.map((each) => ({ ...each, events: [...each.events] })),
       revision: subscriptionsDigest(subscriptions),

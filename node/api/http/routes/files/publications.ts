@@ -60,6 +60,7 @@ export function publicationRoutes(options: ApiOptions): readonly Route[] {
           const publications = await service.publications.list(grant);
           return {
             folders: await Promise.all(publications.map((publication) => jsonOf(exchange, grant, publication))),
+            ...(!grant.knowsAllFolders && { isPartial: true }),
           };
         },
       ),

@@ -87,6 +87,7 @@ export function rulesRoutes({ service, config }: ApiOptions): readonly Route[] {
             defaultReplicas: service.rules.defaultReplicas(),
             defaultEncryption: encryptionJson(service.rules.defaultEncryption()),
             canChange: grant.mayAnywhere("configure", { action: "s3:PutLifecycleConfiguration" }),
+            ...(!grant.knowsAllFolders && { isPartial: true }),
           };
         },
       ),

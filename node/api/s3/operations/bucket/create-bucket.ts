@@ -13,7 +13,7 @@ import { parsePublicName } from "../../../../catalog/tables/publications.ts";
 import { invalidBucketName, S3Error } from "../../../../s3-format/errors.ts";
 import { parseTagSet, type Tags, tagSet } from "../../../../s3-format/tagging.ts";
 import { documentShape, text, unsupported } from "../../../../s3-format/xml/shape.ts";
-import { requireBucketCreate } from "../../../../service/folders/buckets.ts";
+import { requireBucketCreate, seesSetting } from "../../../../service/folders/buckets.ts";
 import { prefixOf } from "../../../../service/folders/object-names.ts";
 import type { NewBucket } from "../../../../service/folders/options.ts";
 import { hasBody } from "../../../transfer/unused-body.ts";
@@ -60,6 +60,13 @@ export async function createBucket(options: S3Options, exchange: S3Exchange): Pr
   const isNew = isRetry || (await isMissing(options, exchange));
   const settings = await readRequest(options, exchange, isNew ? name : undefined);
   if (isNew) await buckets.create(grant, prefixOf(bucket), newBucket(name, settings), context);
+  // The comparison would confirm a guess at tags that the key may not read.
+  else if (settings.tags !== undefined && !seesSetting(grant, prefixOf(bucket), "tags"))
+    throw new S3Error(
+      "BucketAlreadyOwnedByYou",
+      "The bucket exists, and was not changed. This key may not see its tags.",
+      { BucketName: bucket },
+    );
   // Compare even after creating: a concurrent request may have created the bucket first.
   const neededOperation = isRetry ? undefined : differingSetting(options, exchange, settings);
   if (neededOperation !== undefined)

@@ -11,11 +11,13 @@ import type { FileRules, FolderRules } from "../../../../catalog/tables/rules.ts
 import { S3Error } from "../../../../s3-format/errors.ts";
 import { lifecycleDocument } from "../../../../s3-format/lifecycle/document.ts";
 import { parseLifecycleRules } from "../../../../s3-format/lifecycle/parse-rules.ts";
+import { refuseClosed } from "../../../../service/folders/closed-folders.ts";
 import {
   encodeConfiguration,
   findConfiguration,
   type LifecycleConfiguration,
   parseConfiguration,
+  prefixOfRule,
 } from "../../../../service/folders/lifecycle/configuration.ts";
 import { toS3Rules, withConfiguration } from "../../../../service/folders/lifecycle/folder-rules.ts";
 import { reportedRules, withoutReported } from "../../../../service/folders/lifecycle/own-rules.ts";
@@ -44,6 +46,8 @@ export async function getLifecycle(options: S3Options, exchange: S3Exchange): Pr
     ...toS3Rules(allRules, prefixOf(bucket), options.service.remotes.names()),
     ...own.map(({ s3Rule }) => s3Rule),
   ];
+  const prefixes = Rule.map((rule) => prefixOf(bucket) + prefixOfRule(rule));
+  await refuseClosed(grant, "the lifecycle configuration", prefixes);
   if (Rule.length === 0)
     throw new S3Error("NoSuchLifecycleConfiguration", "The lifecycle configuration does not exist", {
       BucketName: bucket,

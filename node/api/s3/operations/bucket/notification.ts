@@ -8,6 +8,7 @@ import {
   parseSubscription,
 } from "../../../../s3-format/bucket/notification.ts";
 import { seesSetting } from "../../../../service/folders/buckets.ts";
+import { guardSubscriptions } from "../../../../service/folders/closed-folders.ts";
 import { prefixOf } from "../../../../service/folders/object-names.ts";
 import { requireChangeBucket } from "../../auth/rights.ts";
 import { requireBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
@@ -20,6 +21,7 @@ export async function getNotification(options: S3Options, exchange: S3Exchange):
   await requireBucket(options, exchange);
   const [{ grant }, bucket] = [exchange, prefixOf(exchange.bucket)];
   const { subscriptions = [] } = seesSetting(grant, bucket, "subscriptions") ? bucketSettingsOf(options, exchange) : {};
+  await guardSubscriptions(grant, bucket, subscriptions);
   const QueueConfiguration = subscriptions.map(({ id, webhook, events, prefix, suffix }) => {
     const FilterRule = Object.entries({ prefix, suffix }).flatMap(([Name, Value]) => (Value ? { Name, Value } : []));
     const Filter = FilterRule.length === 0 ? undefined : { S3Key: { FilterRule } };

@@ -5,6 +5,7 @@ import type { PublicationSettings } from "../../../../catalog/tables/publication
 import { asPolicyErrors, parseBucketPolicy } from "../../../../s3-format/bucket/bucket-policy.ts";
 import { S3Error } from "../../../../s3-format/errors.ts";
 import { withoutByteOrderMark } from "../../../../s3-format/strict-json.ts";
+import { guardBucketPolicy } from "../../../../service/folders/closed-folders.ts";
 import { prefixOf } from "../../../../service/folders/object-names.ts";
 import { hasPolicy, policyOfBucket } from "../../../bucket-policy.ts";
 import { connectionStateOf } from "../../../request-context.ts";
@@ -24,6 +25,7 @@ export async function getBucketPolicy(options: S3Options, exchange: S3Exchange):
   const body = policyOfBucket(bucket, row);
   if (body === undefined)
     throw new S3Error("NoSuchBucketPolicy", "The bucket policy does not exist", { BucketName: bucket });
+  await guardBucketPolicy(exchange.grant, prefixOf(bucket), body);
   const headers = { "Content-Type": "application/json", ...requestIdHeader(exchange) };
   send(exchange, { status: 200, headers, body });
 }

@@ -5,6 +5,8 @@
 
 import { S3Error } from "../../../../s3-format/errors.ts";
 import { documentShape, group, text, unsupported } from "../../../../s3-format/xml/shape.ts";
+import { refuseClosed } from "../../../../service/folders/closed-folders.ts";
+import { prefixOf } from "../../../../service/folders/object-names.ts";
 import { requirePublish } from "../../auth/rights.ts";
 import { requireBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
 import { changePublicationIdempotently, publicationOf } from "../../public/bucket-publication.ts";
@@ -27,6 +29,8 @@ export async function getWebsite(options: S3Options, exchange: S3Exchange): Prom
     throw new S3Error("NoSuchWebsiteConfiguration", "The specified bucket does not have a website configuration", {
       BucketName: exchange.bucket,
     });
+  if (errorPage !== undefined)
+    await refuseClosed(exchange.grant, "the website configuration", [prefixOf(exchange.bucket) + errorPage]);
   sendXml(exchange, "WebsiteConfiguration", {
     IndexDocument: { Suffix: indexPage },
     ErrorDocument: errorPage === undefined ? undefined : { Key: errorPage },
