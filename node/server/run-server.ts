@@ -234,12 +234,13 @@ const newlyFoundedMs = 7 * 86_400_000;
 function nodeChecks(
   { settings, directory, lastStart }: OpenServer,
   nowMs: number,
-): Pick<NodeOptions, "formerAddress" | "contacts" | "succession" | "checkCatalog"> {
+): Pick<NodeOptions, "formerAddress" | "hasDerivedNodes" | "contacts" | "succession" | "checkCatalog"> {
   const token = parseToken(settings.join?.trim() ?? "");
   const { foundedAtMs, refusedInvitation, isSeparate } = directory.manifest;
   const isNewlyFounded = foundedAtMs !== undefined && nowMs - foundedAtMs < newlyFoundedMs;
   return {
     formerAddress: lastStart.formerPeer,
+    hasDerivedNodes: true,
     contacts: token && isMovedToken(token) ? token.addresses : undefined,
     succession: {
       isNewlyFounded,

@@ -72,6 +72,8 @@ export interface NodeOptions {
   readonly checkCatalog?: ((catalog: CatalogView) => Promise<void>) | undefined;
   /** The peer address of the previous start, if the directory may have been on another machine then. */
   readonly formerAddress?: Address | undefined;
+  /** `config.nodes` does not come from a cluster file, so it does not tell where the operator wants the peers. */
+  readonly hasDerivedNodes?: boolean;
   /** Peer addresses to which members have moved. */
   readonly contacts?: readonly Address[] | undefined;
   readonly succession?: SuccessionOptions | undefined;

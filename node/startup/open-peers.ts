@@ -5,6 +5,7 @@ import { DepositoError } from "../base/errors.ts";
 import { advertisedAddress, listenAddress } from "../config/port-settings.ts";
 import { MemberDirectory } from "../consensus/membership/member-directory.ts";
 import { InvitationKeys } from "../peers/invitations/token.ts";
+import type { PeerDirectory } from "../peers/peer-directory.ts";
 import type { PeerClient } from "../peers/types.ts";
 import type { DataDirectory } from "../storage/types.ts";
 import { findInquirer } from "./answer-inquiries.ts";
@@ -28,7 +29,19 @@ export function createMemberDirectory(
   });
 }
 
-export function openPeerClient(context: NodeContext, directory: MemberDirectory): PeerClient {
+/** A client whose handshakes announce no address, so that those whom it calls do not call this node back. */
+export function openSilentClient(context: NodeContext, members: MemberDirectory): PeerClient {
+  return openPeerClient(context, {
+    get self() {
+      return members.self;
+    },
+    peers: () => [],
+    isMember: () => false,
+    reportUnreachable: members.reportUnreachable,
+  });
+}
+
+export function openPeerClient(context: NodeContext, directory: PeerDirectory): PeerClient {
   const { config, environment, resources } = context;
   const { clock, network } = environment;
   const peers = network.peerClient({ directory, ...secretsOf(config), clock, maxSmallBatchBytes });

@@ -1,9 +1,11 @@
 /**
  * Remembers, across restarts, the members that the configuration does not list at their present address. Such members
- * joined or moved after this node's configuration was written, or this node joined them.
+ * joined or moved after this node's configuration was written, or this node joined them. This node's own address is
+ * remembered too, if it differs from the one in the roster.
  */
 
 import { formatAddress } from "../base/addresses.ts";
+import type { Address } from "../catalog/model/types.ts";
 import { advertisedAddress } from "../config/port-settings.ts";
 import type { MemberDirectory } from "../consensus/membership/member-directory.ts";
 import type { ReplicatedCatalog } from "../consensus/replicated-catalog.ts";
@@ -23,13 +25,23 @@ export class RememberedMembers {
     return new RememberedMembers(context, await readMemberAddresses(fileOf(context)));
   }
 
-  /** The addresses that are on disk. */
+  /** The other members' addresses that are on disk. */
   addresses(): readonly MemberAddress[] {
-    return this.#saved;
+    return this.#saved.filter(({ id }) => id !== this.#context.nodeId);
+  }
+
+  /** Where this node last took part in its cluster; undefined if that is its address in the roster. */
+  get own(): Address | undefined {
+    return this.#saved.find(({ id }) => id === this.#context.nodeId)?.peer;
   }
 
   /** Saves the members' addresses if they have changed. Calls must not overlap. @throws the disk's error */
-  async save(members: readonly MemberAddress[]): Promise<void> {
+  save(members: readonly MemberAddress[]): Promise<void> {
+    return this.saveMove(this.own, members);
+  }
+
+  /** Like `save`, and replaces `own` in the same write. */
+  async saveMove(own: Address | undefined, members: readonly MemberAddress[]): Promise<void> {
     const { config, nodeConfig } = this.#context;
     const isListed = (member: MemberAddress) =>
       config.nodes.some(
@@ -37,6 +49,7 @@ export class RememberedMembers {
       );
     const unlisted = members
       .filter((member) => member.id !== nodeConfig.id && !isListed(member))
+      .concat(own === undefined ? [] : [{ id: nodeConfig.id, peer: own }])
       .map(({ id, peer: { host, port } }) => ({ id, peer: { host, port } }));
     if (JSON.stringify(unlisted) === JSON.stringify(this.#saved)) return;
     await writeMemberAddresses(fileOf(this.#context), unlisted);

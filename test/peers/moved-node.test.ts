@@ -33,8 +33,8 @@ test("Moved node: an address announced to any member reaches the others, and sta
   informed.learnAddresses(n2, [located(n2, 101), located(n3, 9)]);
   assert.deepEqual(
     informed.announcedAddresses(),
-    [located(n1, 100), located(n3, 33)],
-    "its own address and those of moved nodes",
+    [located(n1, 100), located(n2, 101), located(n3, 33)],
+    "its own address and those of moved nodes, even if its configuration has them",
   );
   requester.learnAddresses(n2, informed.announcedAddresses());
   for (const port of [102, 3, 33, 102]) {

@@ -32,6 +32,7 @@ export class MemberDirectory implements PeerDirectory, AddressBook {
   readonly #failedAddresses = new Map<NodeId, readonly Address[]>();
   /** For each node, the address that it last announced, followed by the addresses that others reported for it. */
   readonly #advertisedAddresses = new Map<NodeId, readonly Address[]>();
+  #ignoredRoster: readonly Pick<MemberInfo, "id" | "peer">[] = [];
   readonly #moveListeners = new Set<() => void>();
 
   constructor(options: MemberDirectoryOptions) {
@@ -60,6 +61,16 @@ export class MemberDirectory implements PeerDirectory, AddressBook {
     );
   }
 
+  /** The member's configured address, unless that is the one in the roster. */
+  newAddressOf({ id, peer }: Pick<MemberInfo, "id" | "peer">): Address | undefined {
+    return this.#options.configured.find((each) => each.id === id && !isSameAddress(each.peer, peer))?.peer;
+  }
+
+  /** If this node is a copy, its original is at these addresses. They are called only if announced or remembered. */
+  ignoreRosterAddresses(members: readonly Pick<MemberInfo, "id" | "peer">[]): void {
+    this.#ignoredRoster = members;
+  }
+
   readonly reportUnreachable: PeerDirectory["reportUnreachable"] = (node, address) => {
     const missed = this.#failedAddresses.get(node) ?? [];
     if (!missed.some((candidate) => isSameAddress(candidate, address)))
@@ -67,19 +78,17 @@ export class MemberDirectory implements PeerDirectory, AddressBook {
   };
 
   /**
-   * The addresses to announce in a handshake: this node's own, and those that differ from the local configuration.
-   * There are usually few. If they do not all fit, the nodes learned of last are preferred.
+   * The addresses to announce in a handshake: this node's own, and those that differ from the local configuration or
+   * from the roster. There are usually few. If they do not all fit, the nodes learned of last are preferred.
    */
   announcedAddresses(): readonly NodeAddress[] {
-    const { configured } = this.#options;
+    const { configured, members } = this.#options;
     const { nodeId } = this.self;
+    const lists = [configured, members() ?? configured];
     const local = configured.filter(({ id }) => id === nodeId).map(({ id, peer }) => ({ id, address: peer }));
     const others = [...this.#advertisedAddresses]
       .flatMap(([id, [address]]) => (address === undefined ? [] : [{ id, address }]))
-      .filter(
-        ({ id, address }) =>
-          !configured.some((candidate) => candidate.id === id && isSameAddress(candidate.peer, address)),
-      );
+      .filter(({ id, address }) => !lists.every((list) => isListedAt(list, id, address)));
     const all = [...local, ...others.reverse()];
     let sizeBytes = 0;
     const overflowIndex = all.findIndex(
@@ -104,7 +113,7 @@ export class MemberDirectory implements PeerDirectory, AddressBook {
 
   /** The roster keeps the address at which a member joined, so only announcements tell where it is. */
   withLastKnownAddress({ id, peer }: Pick<MemberInfo, "id" | "peer">): Pick<MemberInfo, "id" | "peer"> {
-    // An address that equals the configured one is neither remembered nor passed on.
+    // An address that equals the configured one is not remembered.
     const configured = this.#options.configured.find((each) => each.id === id)?.peer;
     return { id, peer: this.#advertisedAddresses.get(id)?.[0] ?? this.#rememberedAddress(id) ?? configured ?? peer };
   }
@@ -139,10 +148,11 @@ export class MemberDirectory implements PeerDirectory, AddressBook {
    * on another machine.
    */
   #addressOf(node: NodeId, configured: Address | undefined, rosterAddress: Address): Address {
+    const joinedAt = isListedAt(this.#ignoredRoster, node, rosterAddress) ? undefined : rosterAddress;
     const candidates = [
-      this.#overLoopback(configured) ?? this.#overLoopback(rosterAddress),
+      this.#overLoopback(configured) ?? this.#overLoopback(joinedAt),
       configured,
-      rosterAddress,
+      joinedAt,
       ...(this.#advertisedAddresses.get(node) ?? []),
       this.#rememberedAddress(node),
     ].filter((candidate) => candidate !== undefined);
@@ -172,8 +182,12 @@ export class MemberDirectory implements PeerDirectory, AddressBook {
   }
 }
 
-function isSameAddress(one: Address, other: Address): boolean {
+export function isSameAddress(one: Address, other: Address): boolean {
   return one.host === other.host && one.port === other.port;
+}
+
+function isListedAt(list: MemberDirectoryOptions["configured"], node: NodeId, address: Address): boolean {
+  return list.some(({ id, peer }) => id === node && isSameAddress(peer, address));
 }
 
 /** The space that a handshake message has left for addresses. */
