@@ -93,7 +93,15 @@ export const englishRemotes = {
   othersLoseFiles: (name: string, others: string) =>
     `the existing recovery points on ${others} lose the files that lie on ${name}`,
   points: {
-    columns: ["id", "time", "kind", "files", "missing", "notes"],
+    columns: ["id", "time", "kind", "files", "missing", "kept as", "notes"],
+    reasons: {
+      recent: "recent",
+      "newest-point": "newest point",
+      first: "first",
+      hour: "hourly",
+      day: "daily",
+      read: "being read",
+    } as Readonly<Record<string, string>>,
     kinds: { point: "point", partial: "partial", legacy: "earlier release" },
     isDefault: "a restore takes this",
     hasDamage: "may have damaged files",
@@ -247,7 +255,15 @@ export const portugueseRemotes: typeof englishRemotes = {
   othersLoseFiles: (name, others) =>
     `os pontos de recuperação existentes em ${others} perdem os arquivos que estão em ${name}`,
   points: {
-    columns: ["id", "horário", "tipo", "arquivos", "ausentes", "notas"],
+    columns: ["id", "horário", "tipo", "arquivos", "ausentes", "mantido como", "notas"],
+    reasons: {
+      recent: "recente",
+      "newest-point": "último ponto",
+      first: "primeiro",
+      hour: "da hora",
+      day: "do dia",
+      read: "em leitura",
+    },
     kinds: { point: "ponto", partial: "parcial", legacy: "versão anterior" },
     isDefault: "a restauração usa este",
     hasDamage: "pode ter arquivos danificados",

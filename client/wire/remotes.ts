@@ -220,6 +220,10 @@ const listedBackup = z
     encryptionKeys: z.array(z.string()).optional().meta({
       description: "The names of the encryption keys, any of which opens the restored cluster. Omitted for `legacy`",
     }),
+    keptFor: z.array(z.string()).optional().meta({
+      description:
+        "Why it stays: `recent`, `newest-point`, `first`, `hour`, `day` or `read`. Later releases may add reasons. Empty if it is about to be deleted, and omitted by older nodes",
+    }),
     wouldExpire: onlyTrue.optional().meta({ description: "The settings in the query would delete it" }),
   })
   .meta({ id: "ListedBackup" });

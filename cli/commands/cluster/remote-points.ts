@@ -44,7 +44,8 @@ async function list(session: Session, name: string): Promise<void> {
   const { points: texts } = output.texts.remotes;
   const backups = await session.operator().remotes.backups(name, { signal });
   if (backups.length === 0) return output.note(texts.none(name));
-  const rows = backups.map(({ id, at, kind, files, missingFiles, isDefault, hasDamage, encryptionKeys = [] }) => {
+  const rows = backups.map((backup) => {
+    const { id, at, kind, files, missingFiles, isDefault, hasDamage, encryptionKeys = [], keptFor } = backup;
     const notes = [
       isDefault && texts.isDefault,
       hasDamage && texts.hasDamage,
@@ -56,6 +57,7 @@ async function list(session: Session, name: string): Promise<void> {
       texts.kinds[kind],
       files ?? "-",
       missingFiles ?? "-",
+      keptFor?.map((reason) => texts.reasons[reason] ?? reason).join(", ") || "-",
       notes.filter(Boolean).join("; "),
     ];
   });

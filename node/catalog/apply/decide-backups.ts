@@ -38,13 +38,21 @@ export function decideNoteBackup(draft: Draft, index: LogIndex, remote: RemoteRe
   if (overtakenBackups(kept).some(({ id }) => id === finish?.id)) return refuseOvertakenBackup();
   const awaited = kept.find(({ id, isAwaited }) => isAwaited && id === late?.backupId);
   if (late !== undefined && (awaited === undefined || !areStored(draft, late.objects))) return refuseExpiredBackup();
-  const backups = kept.map((backup) => changedBackup(backup, index, note));
+  const agedMs = (remote.agedMs ?? 0) + (note.agedByMs ?? 0);
+  const aged = hasFeature(draft.cluster.level, "historyEvidence") && { agedMs };
+  const backups = kept.map((backup) => changedBackup(backup, { index, agedMs }, note));
   if (begin !== undefined && !backups.some(({ id }) => id === begin.id)) {
     if (remote.state !== "active") return refuseInactiveRemote(remote.name);
     if (backups.length >= maxRemoteBackups) return refuseTooManyBackups(maxRemoteBackups);
     const reused = plan?.reused.map((objectId) => ({ remoteId: remote.id, objectId })) ?? [];
     if (!areStored(draft, reused)) return refuseExpiredBackup();
-    backups.push({ ...begin, index, sizeBytes: undefined, ...(plan?.isAwaited === true && { isAwaited: true }) });
+    backups.push({
+      ...begin,
+      ...aged,
+      index,
+      sizeBytes: undefined,
+      ...(plan?.isAwaited === true && { isAwaited: true }),
+    });
     widenSpans(draft, reused, index);
     for (const objectId of plan?.created ?? []) addRun(draft, index, { remoteId: remote.id, objectId }, begin.at);
   }
@@ -58,6 +66,7 @@ export function decideNoteBackup(draft: Draft, index: LogIndex, remote: RemoteRe
   // Damage calls for a new backup that builds on no earlier one.
   const changed = {
     ...remote,
+    ...aged,
     backups,
     ...(hasPoints && (note.damaged ?? lostObject) !== undefined && { damagedAt: index }),
   };
@@ -68,8 +77,12 @@ export function decideNoteBackup(draft: Draft, index: LogIndex, remote: RemoteRe
   return { type: "done" };
 }
 
-function changedBackup(backup: RemoteBackup, index: LogIndex, note: Note): RemoteBackup {
-  const { finish, summary, run, damaged, givenUp } = note;
+function changedBackup(
+  backup: RemoteBackup,
+  { index, agedMs }: { readonly index: LogIndex; readonly agedMs: number },
+  { finish, summary, run, damaged, givenUp, read }: Note,
+): RemoteBackup {
+  if (backup.id === read?.id) return { ...backup, lastRead: { at: read.at, agedMs } };
   if (backup.id === finish?.id) {
     if (summary === undefined) return { ...backup, ...finish, finishedAtIndex: index };
     const finishedAtIndex = run === undefined ? backup.finishedAtIndex : logIndex(Math.min(run.lastIndex + 1, index));

@@ -179,6 +179,10 @@ export type RemoteCommand =
       readonly expire?: readonly string[] | undefined;
       /** A backup that cannot be read. It counts as unfinished again, so the next one replaces it, except in a history. */
       readonly damaged?: string | undefined;
+      /** Adds to the remote's `agedMs`. */
+      readonly agedByMs?: number | undefined;
+      /** A backup that a client is reading. */
+      readonly read?: Pick<RemoteBackup, "id" | "at"> | undefined;
     } & OfRemote)
   /** Records a mark before it is written. Ignored unless the current mark is `after`. */
   | ({
@@ -206,6 +210,7 @@ const storesResponse = extra(1, verbatim(flagOf));
 const blobIds = repeated(blobId);
 const objectIds = repeated(objectId);
 const checkedBlobs = repeated(rowOf<CheckedBlob>({ blobId, objectId }));
+const backupAt = rowOf<Pick<RemoteBackup, "id" | "at">>({ id: remoteText, at });
 const settingsChange = new OptionalFields<RemoteSettingsChange>({
   maxBytesPerSecond: extra(1, integer),
   scrubRequestsPerDay: extra(2, integer),
@@ -281,7 +286,7 @@ export const remoteCommandLayouts = {
     level,
     fields: { remoteId },
     extras: {
-      begin: extra(1, rowOf<Pick<RemoteBackup, "id" | "at">>({ id: remoteText, at })),
+      begin: extra(1, backupAt),
       finish: extra(
         2,
         rowOf<FinishedBackup>({ id: remoteText, sizeBytes: integer, fingerprint: optional(remoteText) }),
@@ -301,6 +306,8 @@ export const remoteCommandLayouts = {
       ),
       givenUp: pointExtra(10, remoteText),
       lostObject: pointExtra(11, objectId),
+      agedByMs: { number: 12, level: featureLevels.historyEvidence, ...integer },
+      read: { number: 13, level: featureLevels.historyEvidence, ...backupAt },
     },
   },
 } as const;

@@ -5,6 +5,7 @@
  *   level   used by                               rules
  *   1       the first release (stores no level)   the original rules
  *   2 to 9  releases 0.2.0 to 0.9.0               plus those that `featureLevels` lists for the level
+ *   10      not released yet                      likewise
  *
  * A node applies each entry by the cluster's level at that entry, never by its own build. Nodes that are upgraded at
  * different positions in the log therefore still reach the same catalog. The rules of a released level never change; a
@@ -17,7 +18,7 @@ export const firstLevel = 1;
  * The highest level that this build supports. A new cluster starts at this level if all its seeds support it, and the
  * leader raises older clusters to it.
  */
-export const currentLevel = 9;
+export const currentLevel = 10;
 
 /**
  * The level at which each rule or feature takes effect. Code asks `hasFeature`, and the layouts of commands and rows
@@ -228,6 +229,8 @@ export const featureLevels = {
   standby: 9,
   /** A public statement may name actions that have no effect on a bucket. Earlier releases fail to read such a policy. */
   idleActions: 9,
+  /** A remote records how long the cluster has run, and which of its points are being read. */
+  historyEvidence: 10,
 } as const satisfies Readonly<Record<string, number>>;
 
 export type Feature = keyof typeof featureLevels;

@@ -54,7 +54,13 @@ export interface RemoteSettings {
   readonly keepBackups: number;
 }
 
-/** A backup of the catalog that is retained on a remote, or is being written. */
+/** A time by the clock, and by the evidence of how long the cluster has run (`RemoteRecord.agedMs`). */
+export interface Moment {
+  readonly at: number;
+  readonly agedMs: number;
+}
+
+/** A backup of the catalog that is retained on a remote, or is being written. `stateOf` says which. */
 export interface RemoteBackup {
   readonly id: string;
   /** The backup contains at least the log entries up to this one. */
@@ -72,6 +78,10 @@ export interface RemoteBackup {
   readonly isAwaited?: true | undefined;
   /** An object that it may refer to was found damaged or gone. */
   readonly hasDamage?: true | undefined;
+  /** The remote's `agedMs` when the backup began. Undefined below level 10. */
+  readonly agedMs?: number | undefined;
+  /** When a client last read files from it, to within an hour. */
+  readonly lastRead?: Moment | undefined;
 }
 
 /** What a restore from one backup brings back. */
@@ -175,6 +185,8 @@ export interface RemoteRecord extends RemoteInfo, RemoteEvidence {
   readonly isBackup?: true | undefined;
   /** How far back recovery points are kept, besides `keepBackups`. 0 if an operator has declined a history. */
   readonly historyMs?: number | undefined;
+  /** How far the history may have aged, whatever the clock says. It grows only while a leader runs, and twice as fast. */
+  readonly agedMs?: number | undefined;
   readonly standby?: StandbyState | undefined;
   /** The store has taken over on the machine that holds this remote. A new address ends that. */
   readonly isOnOwnMachine?: true | undefined;

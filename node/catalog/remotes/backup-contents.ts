@@ -11,7 +11,7 @@ import type { RemoteBackup, RemoteId, RemoteRecord } from "../model/remote-types
 import type { CatalogView, WallMs } from "../model/types.ts";
 import type { Overlay } from "../tables/overlay.ts";
 import { backupContentsKey } from "../tables/remote-keys.ts";
-import { defaultBackup, isFinished, recentBackups } from "./backups.ts";
+import { defaultBackupOf, isFinished } from "./backups.ts";
 import { remoteIdField, remoteText } from "./remote-codec.ts";
 
 export interface SavedFiles {
@@ -71,7 +71,7 @@ const decoded = new DecodeCache<BackupContents>();
 
 /** Ignores the contents of a backup that a restore would not take. */
 export function putBackupContents(draft: Overlay, remote: RemoteRecord, contents: BackupContents): void {
-  if (defaultBackup(recentBackups(remote))?.id === contents.backupId)
+  if (defaultBackupOf(remote)?.id === contents.backupId)
     draft.write(backupContentsKey(remote.id), encodeFields([backupContentsField.write(contents)]));
 }
 
@@ -100,7 +100,7 @@ export function readCountedBackup(view: CatalogView, remote: RemoteRecord): Coun
   const backup = remote.backups.filter(isFinished).find(({ id }) => id === contents.backupId);
   if (backup === undefined) return "damaged";
   // A restored catalog has the count of the backup before its own.
-  if (backup !== defaultBackup(recentBackups(remote))) return "pending";
+  if (backup !== defaultBackupOf(remote)) return "pending";
   return doubtSince(backup, remote) ?? { backup, contents };
 }
 

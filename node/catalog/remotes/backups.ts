@@ -1,11 +1,12 @@
 /**
  * What a remote's list of backups means: which one a restore takes, and which objects and blobs must stay for them.
  *
- *            begin                  finish                   its blobs are uploaded, finish
- *   (none) ────────► unfinished ──────────────► partial ────────────────────────────────────► point
- *                         └──────────────────── finish, with no blob to wait for ───────────────┘
+ *            begin                finish               its blobs are uploaded, finish
+ *   (none) ────────► writing ─────────────► awaited ──────────────────────────────────► point
+ *                       │                      └── given up ──► partial                   ▲
+ *                       └─────────────── finish, with no blob to wait for ────────────────┘
  *
- * A backup from below level 9 has no summary, and is neither partial nor a point.
+ * A finished backup that cannot be read is `unreadable` until it returns. One from below level 9 is `legacy`.
  */
 
 import type { RemoteBackup, RemoteObject, RemoteRecord } from "../model/remote-types.ts";
@@ -23,13 +24,30 @@ export function isRun({ keyNumber }: RemoteObject): boolean {
   return keyNumber === runKeyNumber;
 }
 
-export function isFinished(backup: RemoteBackup): backup is FinishedBackup {
-  return backup.sizeBytes !== undefined;
+export type BackupState = "writing" | "awaited" | "partial" | "point" | "legacy" | "unreadable";
+
+/** The only reader of the fields in which a backup's row has its state. */
+export function stateOf({ sizeBytes, summary, isAwaited }: RemoteBackup): BackupState {
+  if (sizeBytes === undefined) return summary === undefined ? "writing" : "unreadable";
+  if (summary === undefined) return "legacy";
+  if (summary.isPoint) return "point";
+  return isAwaited ? "awaited" : "partial";
 }
 
-/** Whether it was finished, and could not be read since. The fault may pass, so a history keeps it and its objects. */
+export function isFinished(backup: RemoteBackup): backup is FinishedBackup {
+  const state = stateOf(backup);
+  return state !== "writing" && state !== "unreadable";
+}
+
+/** Whether it can be read, and waited for no upload. */
+export function isWhole(backup: RemoteBackup): boolean {
+  const state = stateOf(backup);
+  return state === "point" || state === "legacy";
+}
+
+/** The fault may pass, so a history keeps such a backup and its objects. */
 export function isUnreadable(backup: RemoteBackup): boolean {
-  return backup.summary !== undefined && !isFinished(backup);
+  return stateOf(backup) === "unreadable";
 }
 
 /** The backups that an operator sees, with the unreadable ones as damaged. */
@@ -56,25 +74,43 @@ export function defaultBackup<Backup extends Summarized>(backups: readonly Backu
   return (point?.summary?.files ?? 0) > 0 ? point : backups.at(-1);
 }
 
-/** False for cold storage, which must free the space of deleted files even while it is too full for the next point. */
-export function keepsNewestPoint({ isBackup, historyMs = 0 }: RemoteRecord): boolean {
-  return isBackup === true || historyMs > 0;
+/** The settings that decide which backups stay. `maintenance/remote-backup/retention.ts` applies them. */
+export interface RetentionPolicy {
+  readonly keepBackups: number;
+  readonly historyMs: number;
+  /** False for cold storage, which must free the space of deleted files even while it is too full for the next point. */
+  readonly keepsNewestPoint: boolean;
+}
+
+/** The remote's policy, or the one that it would have with these settings. */
+export function policyOf(
+  record: RemoteRecord,
+  {
+    historyMs = record.historyMs ?? 0,
+    keepBackups = record.settings.keepBackups,
+  }: { readonly historyMs?: number | undefined; readonly keepBackups?: number | undefined } = {},
+): RetentionPolicy {
+  return { keepBackups, historyMs, keepsNewestPoint: record.isBackup === true || historyMs > 0 };
 }
 
 /** The finished backups that stay whatever their age, oldest first. A point replaces the partial backups before it. */
-export function recentBackups(record: RemoteRecord): readonly FinishedBackup[] {
-  const { backups, settings } = record;
-  const finished = backups.filter(isFinished);
-  const whole = finished.findLast((backup) => !isPartial(backup));
-  const useful = finished.filter((backup) => !isPartial(backup) || backup.index > (whole?.index ?? 0));
-  const counted = useful.slice(-Math.max(1, settings.keepBackups));
-  const keepsWhole = keepsNewestPoint(record);
-  return useful.filter((backup) => counted.includes(backup) || backup.isAwaited || (keepsWhole && backup === whole));
+export function recentBackups(backups: readonly RemoteBackup[], policy: RetentionPolicy): readonly FinishedBackup[] {
+  const whole = backups.findLast(isWhole);
+  const useful = backups.filter(isFinished).filter((each) => isWhole(each) || each.index > (whole?.index ?? 0));
+  const counted = useful.slice(-Math.max(1, policy.keepBackups));
+  return useful.filter(
+    (backup) => counted.includes(backup) || backup.isAwaited || (policy.keepsNewestPoint && backup === whole),
+  );
+}
+
+/** The default one of the remote's backups, once those that are due for deletion have gone. */
+export function defaultBackupOf(record: RemoteRecord): FinishedBackup | undefined {
+  return defaultBackup(recentBackups(record.backups, policyOf(record)));
 }
 
 /** The unfinished backups after which two others were begun. They cannot finish, so their objects may be deleted. */
 export function overtakenBackups(backups: RemoteRecord["backups"]): RemoteRecord["backups"] {
-  return backups.slice(0, -2).filter((backup) => !isFinished(backup) && !isUnreadable(backup));
+  return backups.slice(0, -2).filter((backup) => stateOf(backup) === "writing");
 }
 
 /** A backup shows the catalog at some entry from its `index` on, and before its `finishedAtIndex`. */

@@ -33,6 +33,7 @@ import { featureLevels } from "../model/level.ts";
 import {
   addressings,
   type BackupSummary,
+  type Moment,
   type ObjectEntry,
   type ObjectId,
   objectStates,
@@ -117,7 +118,7 @@ export const summaryField = rowOf<BackupSummary>({
   hasGaps: optional(bool),
 });
 
-type BackupExtras = Pick<RemoteBackup, "summary" | "isAwaited" | "hasDamage">;
+type BackupExtras = Pick<RemoteBackup, "summary" | "isAwaited" | "hasDamage" | "agedMs" | "lastRead">;
 const backupLayout: Layout<Omit<RemoteBackup, keyof BackupExtras>> = {
   id: remoteText,
   index: logIndex,
@@ -130,6 +131,8 @@ const backupExtras = new OptionalFields<BackupExtras>({
   summary: { number: 1, level: featureLevels.recoveryPoints, ...summaryField },
   isAwaited: { number: 2, level: featureLevels.recoveryPoints, ...verbatim(flagOf) },
   hasDamage: { number: 3, level: featureLevels.recoveryPoints, ...verbatim(flagOf) },
+  agedMs: { number: 4, level: featureLevels.historyEvidence, ...integer },
+  lastRead: { number: 5, level: featureLevels.historyEvidence, ...rowOf<Moment>({ at: integer, agedMs: integer }) },
 });
 
 export const markField = rowOf<RemoteMark>({
@@ -140,7 +143,8 @@ export const markField = rowOf<RemoteMark>({
 export const unknownField = rowOf<UnknownContent>({ objects: integer, bytes: integer, backups: integer });
 export const scrubField = rowOf<ScrubPosition>({ objectId: objectIdField, slices: integer, since: integer });
 
-type RemoteExtras = RemoteEvidence & Pick<RemoteRecord, "isBackup" | "historyMs" | "standby" | "isOnOwnMachine">;
+type RemoteExtras = RemoteEvidence &
+  Pick<RemoteRecord, "isBackup" | "historyMs" | "agedMs" | "standby" | "isOnOwnMachine">;
 const remoteLayout: Layout<Omit<RemoteRecord, keyof RemoteExtras>> = {
   id: remoteIdField,
   state: choice(remoteStates),
@@ -166,6 +170,7 @@ const remoteExtras = new OptionalFields<RemoteExtras>({
   isOnDemand: { number: 14, level: featureLevels.recoveryPoints, ...verbatim(flagOf) },
   standby: { number: 15, level: featureLevels.standby, ...choice(standbyStates) },
   isOnOwnMachine: { number: 16, level: featureLevels.standby, ...verbatim(flagOf) },
+  agedMs: { number: 17, level: featureLevels.historyEvidence, ...integer },
 });
 
 export const remotesRow = repeated<RemoteRecord>(rowWithExtras(remoteLayout, remoteExtras));

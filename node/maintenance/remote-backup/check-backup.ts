@@ -9,7 +9,6 @@ import {
   isPoint,
   isRun,
   isUnreadable,
-  keepsNewestPoint,
   mayRefer,
 } from "../../catalog/remotes/backups.ts";
 import { readRemotes } from "../../catalog/remotes/read-remotes.ts";
@@ -20,7 +19,7 @@ import type { RemoteContext } from "../remote/context.ts";
 import { storesEvidence } from "../remote/ownership.ts";
 import { backupKey, isBackupDamage, listBackupObjects, readTwice } from "./backup-object.ts";
 import { openRemoteBackup } from "./open-backup.ts";
-import { historyOf, keptBackups } from "./retention.ts";
+import { keptBackups, reasonsToKeep } from "./retention.ts";
 import { copiesOf, type Run, repairCopy, verifyCopy } from "./runs.ts";
 
 /**
@@ -62,10 +61,10 @@ export async function checkBackup(
     }
     context.logger.warn({ backup: id, error: error.message }, "a backup on the remote is damaged or gone");
     const damaged = storesEvidence(context.options) ? id : undefined;
-    const record = context.record();
     // The object may return, and then its point needs its files.
-    const lasting = [...historyOf(record, context.clock.wallMs()), ...record.backups.filter(isPoint).slice(-1)];
-    const stays = keepsNewestPoint(record) && lasting.some((each) => each.id === id && each.summary);
+    const stays = reasonsToKeep(context.record(), context.clock.wallMs())
+      .entries()
+      .some(([each, reasons]) => each.id === id && each.summary && reasons.some((reason) => reason !== "recent"));
     if (isGone && !stays) await context.propose({ ...note, damaged, expire: [id] });
     else if (damaged !== undefined) await context.propose({ ...note, damaged });
     return false;

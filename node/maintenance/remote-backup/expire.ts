@@ -6,13 +6,16 @@
 import { unlessAborted } from "../../base/flow/abort.ts";
 import type { CommandOf } from "../../catalog/commands/command-types.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
+import { hasFeature } from "../../catalog/model/level.ts";
 import type { RemoteBackup, RemoteId, RemoteRecord } from "../../catalog/model/remote-types.ts";
 import { isFinished } from "../../catalog/remotes/backups.ts";
+import { readLevel } from "../../catalog/tables/read-rows.ts";
 import type { RemoteStore } from "../../remote/types.ts";
 import { abortUploads } from "../../remote/upload-stream.ts";
 import type { MaintenanceOptions } from "../options.ts";
 import { openOwned, requireRemote, sharedUpTo } from "../remote/ownership.ts";
 import { backupKey } from "./backup-object.ts";
+import { readRenewalMs } from "./retention.ts";
 
 type Options = Pick<MaintenanceOptions, "replication" | "remotes">;
 type Note = Omit<CommandOf<"note-backup">, "type" | "remoteId">;
@@ -21,6 +24,18 @@ type Note = Omit<CommandOf<"note-backup">, "type" | "remoteId">;
 export async function noteBackup({ replication }: Options, remoteId: RemoteId, note: Note): Promise<void> {
   const outcome = await replication.propose({ type: "note-backup", remoteId, ...note });
   if (outcome.type === "refused") throw refusalError(outcome);
+}
+
+/** Keeps a point for a day. A reader calls it before each request to the remote. @throws as `noteBackup` */
+export async function notePointRead(
+  options: Options & Pick<MaintenanceOptions, "clock">,
+  remoteId: RemoteId,
+  { id, lastRead }: RemoteBackup,
+): Promise<void> {
+  const at = options.clock.wallMs();
+  if (lastRead !== undefined && Math.abs(at - lastRead.at) < readRenewalMs) return;
+  if (hasFeature(readLevel(options.replication.catalog), "historyEvidence"))
+    await noteBackup(options, remoteId, { read: { id, at } });
 }
 
 /**

@@ -47,7 +47,7 @@ export class BackupReserve {
     const backupBytes = Math.max(2 * lastBytes, bytesPerFile * replication.totals().files);
     const wanted = minBytes + (settings.backupEveryMs === 0 ? 0 : backupBytes);
     if (!wasFull && backupId === newest?.id && bytes >= lowShare * wanted) return;
-    const isBackingUp = newest !== undefined && newest.sizeBytes === undefined;
+    const isBackingUp = newest !== undefined && !isFinished(newest);
     if (wasFull && isBackingUp && Math.abs(clock.wallMs() - newest.at) < settings.backupEveryMs)
       throw new DepositoError("remote-full", "the remote is full, and a backup needs the room that is left");
     await (this.#filling ??= this.#fill(remote, wanted, newest?.id, signal).finally(() => {

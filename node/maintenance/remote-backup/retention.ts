@@ -1,64 +1,109 @@
 /**
- * Decides which backups a remote keeps. Besides the recent ones, a history keeps each point that was the newest at a
- * full hour of the last day, or at a midnight (UTC) of its period.
+ * Says why each backup of a remote stays, as restic's `ApplyPolicy` does. A backup without a reason is deleted.
+ *
+ * Besides the recent ones, a history keeps each point that was the newest at a full hour of the last day, or at a
+ * midnight (UTC) of its period.
  *
  *   points      ·  · ●│ ·  ●│      │ ● │ · ● ● ●      ● stays
  *   boundaries        │     │      │   │        now
+ *
+ * A clock may jump, and a server may be off for weeks. So a period ends only when the clock says so, and the time for
+ * which the cluster has run proves it too (`RemoteRecord.agedMs`).
  */
 
-import type { RemoteBackup, RemoteRecord } from "../../catalog/model/remote-types.ts";
+import {
+  type Moment,
+  maxRemoteBackups,
+  type RemoteBackup,
+  type RemoteRecord,
+} from "../../catalog/model/remote-types.ts";
 import type { WallMs } from "../../catalog/model/types.ts";
 import {
   type FinishedBackup,
   isFinished,
   isPartial,
   isPoint,
-  isUnreadable,
-  keepsNewestPoint,
   overtakenBackups,
+  policyOf,
+  type RetentionPolicy,
   recentBackups,
+  stateOf,
 } from "../../catalog/remotes/backups.ts";
+
+export const keepReasons = ["recent", "newest-point", "first", "hour", "day", "read"] as const;
+export type KeepReason = (typeof keepReasons)[number];
+/** Has only the backups that stay. */
+export type KeepReasons = ReadonlyMap<RemoteBackup, readonly KeepReason[]>;
 
 const hourMs = 3_600_000;
 const dayMs = 24 * hourMs;
-export const settleMs = 6 * hourMs;
+/** A reader notes its point again after this long. */
+export const readRenewalMs = hourMs;
+export const keptAfterReadMs = dayMs + readRenewalMs;
+/** Readers, and a server that is mostly off, must not fill the list, which would end all backups. */
+const maxReadPoints = 32;
+const maxUnprovenBackups = maxRemoteBackups - 128;
 
-/** The backups that stay, unreadable ones included. `history` replaces what the remote's history keeps now. */
-export function stayingBackups(
-  record: RemoteRecord,
-  nowMs: WallMs,
-  history = historyOf(record, nowMs),
-): ReadonlySet<RemoteBackup> {
-  const newestPoint = keepsNewestPoint(record) ? record.backups.filter(isPoint).slice(-1) : [];
-  return new Set([...recentBackups(record), ...newestPoint, ...history]);
+/** Give `now.agedMs` as infinity to learn what stays once the clock is believed. */
+export function applyPolicy(backups: readonly RemoteBackup[], policy: RetentionPolicy, now: Moment): KeepReasons {
+  const overtaken = overtakenBackups(backups);
+  // One that was begun after the newest finished one may still finish.
+  const later = backups.slice(backups.findLastIndex(isFinished) + 1).filter((each) => !overtaken.includes(each));
+  const kept: Record<KeepReason, readonly RemoteBackup[]> = {
+    recent: [...recentBackups(backups, policy), ...later],
+    "newest-point": policy.keepsNewestPoint ? backups.filter(isPoint).slice(-1) : [],
+    ...historyOf(backups, policy.historyMs, now),
+    read: readLately(backups, now),
+  };
+  const reasons = new Map<RemoteBackup, readonly KeepReason[]>();
+  for (const reason of keepReasons)
+    for (const backup of new Set(kept[reason])) reasons.set(backup, [...(reasons.get(backup) ?? []), reason]);
+  return reasons;
+}
+
+export function reasonsToKeep(record: RemoteRecord, nowMs: WallMs, policy = policyOf(record)): KeepReasons {
+  return applyPolicy(record.backups, policy, { at: nowMs, agedMs: record.agedMs ?? 0 });
 }
 
 /** The finished backups that stay, oldest first. */
 export function keptBackups(record: RemoteRecord, nowMs: WallMs): readonly FinishedBackup[] {
-  const staying = stayingBackups(record, nowMs);
-  return record.backups.filter(isFinished).filter((backup) => staying.has(backup));
+  const reasons = reasonsToKeep(record, nowMs);
+  return record.backups.filter(isFinished).filter((backup) => reasons.has(backup));
 }
 
-/** The backups that the history keeps. */
-export function historyOf(record: RemoteRecord, nowMs: WallMs): readonly RemoteBackup[] {
-  return historyAt(record, trustedTime(record, nowMs));
+/** The backups to delete, oldest first. */
+export function supersededBackups(
+  record: RemoteRecord,
+  nowMs: WallMs,
+  policy = policyOf(record),
+): readonly RemoteBackup[] {
+  const reasons = reasonsToKeep(record, nowMs, policy);
+  return record.backups.filter((backup) => !reasons.has(backup));
 }
 
-/** What the history keeps once it trusts this time. Backups from below level 9 count as points: their time has no others. */
-export function historyAt({ backups, historyMs = 0 }: RemoteRecord, nowMs: WallMs): readonly RemoteBackup[] {
-  if (historyMs === 0) return [];
-  const all = backups.filter((backup) => isFinished(backup) || isUnreadable(backup));
+/** Backups from below level 9 count as points: their time has no others. An unreadable one may return. */
+function historyOf(
+  backups: readonly RemoteBackup[],
+  historyMs: number,
+  now: Moment,
+): Record<"first" | "hour" | "day", readonly RemoteBackup[]> {
+  const all = historyMs === 0 ? [] : backups.filter((backup) => stateOf(backup) !== "writing");
   const points = all.filter((backup) => !isPartial(backup));
   const whole = points.filter((point) => isFinished(point) && !point.hasDamage && !point.summary?.hasGaps);
+  const ages = provenAges(all, now);
+  const mayBeWithin = (backup: RemoteBackup, periodMs: number) => (ages.get(backup) ?? periodMs) < periodMs;
   const keptEvery = (stepMs: number, periodMs: number) => {
     const stepOf = ({ at }: Pick<RemoteBackup, "at">) => Math.floor(at / stepMs);
     const lastOfSteps = (row: readonly RemoteBackup[]) =>
       row.filter((backup, position) => {
-        const [own, later] = [stepOf(backup), stepOf(row[position + 1] ?? backup)];
+        // A backup stands for the time until the next one.
+        const next = row[position + 1] ?? backup;
+        if (next !== backup && stepOf(next) === stepOf(backup)) return false;
         // The maximum, because the clock may have been set back between the two.
-        return (own !== later || backup === row.at(-1)) && Math.max(own, later) >= stepOf({ at: nowMs - periodMs });
+        const isWithin = Math.max(stepOf(backup), stepOf(next)) >= stepOf({ at: now.at - periodMs });
+        return isWithin || mayBeWithin(next, periodMs);
       });
-    // While one file holds up the points, partial backups are the history of all other files.
+    // While the points stall, partial backups are the history of the files that were uploaded.
     const covered = new Set(points.map(stepOf));
     return [points, whole]
       .flatMap(lastOfSteps)
@@ -66,23 +111,30 @@ export function historyAt({ backups, historyMs = 0 }: RemoteRecord, nowMs: WallM
   };
   // Without the first point, a history would not reach back to its set-up on its first day.
   const first = points.filter(({ summary }) => summary?.files !== 0).slice(0, 1);
-  return [
-    ...first.filter(({ at }) => nowMs - at <= historyMs),
-    ...keptEvery(hourMs, Math.min(dayMs, historyMs)),
-    ...(historyMs > dayMs ? keptEvery(dayMs, historyMs) : []),
-  ];
+  return {
+    first: first.filter((point) => now.at - point.at <= historyMs || mayBeWithin(point, historyMs)),
+    hour: keptEvery(hourMs, Math.min(dayMs, historyMs)),
+    day: historyMs > dayMs ? keptEvery(dayMs, historyMs) : [],
+  };
 }
 
-/** The backups to delete. One that was begun after the newest finished one may still finish, unless it is overtaken. */
-export function supersededBackups(record: RemoteRecord, nowMs: WallMs): readonly RemoteBackup[] {
-  const { backups } = record;
-  const kept = stayingBackups(record, nowMs);
-  const older = backups.slice(0, Math.max(0, backups.findLastIndex(isFinished)));
-  return [...new Set([...older.filter((backup) => !kept.has(backup)), ...overtakenBackups(backups)])];
+/** Below level 10 nothing records how long the cluster has run, so each gap between two backups proves up to a day. */
+function provenAges(backups: readonly RemoteBackup[], now: Moment): ReadonlyMap<RemoteBackup, number> {
+  const ages = new Map<RemoteBackup, number>();
+  let gapsMs = 0;
+  let next: RemoteBackup | undefined;
+  for (const backup of backups.slice(-maxUnprovenBackups).toReversed()) {
+    if (next !== undefined && next.agedMs === undefined) gapsMs += Math.max(0, Math.min(next.at - backup.at, dayMs));
+    ages.set(backup, now.agedMs - (backup.agedMs ?? 0) + gapsMs);
+    next = backup;
+  }
+  return ages;
 }
 
-/** A clock may jump ahead by years. So a new time counts only once a backup that bears it is some hours old. */
-function trustedTime({ backups }: RemoteRecord, nowMs: WallMs): WallMs {
-  const settled = backups.findLast(({ at }) => at <= nowMs - settleMs);
-  return Math.min(nowMs, (settled?.at ?? nowMs) + 2 * settleMs);
+function readLately(backups: readonly RemoteBackup[], now: Moment): readonly RemoteBackup[] {
+  const isLately = ({ at, agedMs }: Moment) => Math.min(Math.abs(now.at - at), now.agedMs - agedMs) < keptAfterReadMs;
+  return backups
+    .filter(({ lastRead }) => lastRead !== undefined && isLately(lastRead))
+    .sort((one, other) => (one.lastRead?.at ?? 0) - (other.lastRead?.at ?? 0))
+    .slice(-maxReadPoints);
 }

@@ -7,7 +7,7 @@ import { memoryBudgets } from "../../base/memory-budgets.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import type { RemoteBackup, RemoteId, RemoteRecord } from "../../catalog/model/remote-types.ts";
 import { readCountedBackup } from "../../catalog/remotes/backup-contents.ts";
-import { isFinished, isPartial, isPoint, isRun, mayRefer, recentBackups } from "../../catalog/remotes/backups.ts";
+import { isFinished, isPartial, isPoint, isRun, mayRefer, policyOf } from "../../catalog/remotes/backups.ts";
 import { objectOfRow, readRemote, readRemotes, readRemoteTotals } from "../../catalog/remotes/read-remotes.ts";
 import { announcesPoints } from "../../catalog/remotes/standby.ts";
 import { rangePages } from "../../catalog/tables/range-pages.ts";
@@ -21,8 +21,9 @@ import { backUp, hasPoints, isAssigningFiles, storesContents } from "./back-up.t
 import type { ComingPoint } from "./coming-point.ts";
 import { expireBackups, noteBackup } from "./expire.ts";
 import { fingerprintOf } from "./fingerprint.ts";
+import { HistoryClock } from "./history-clock.ts";
 import { PointProgress } from "./point-progress.ts";
-import { historyAt, settleMs, stayingBackups, supersededBackups } from "./retention.ts";
+import { reasonsToKeep, supersededBackups } from "./retention.ts";
 import type { BackupOptions } from "./write-backup.ts";
 
 const pollMs = 1000;
@@ -37,6 +38,7 @@ export class BackupSchedule {
   readonly #remoteId: RemoteId;
   readonly #tuning: RemoteTuning;
   readonly #progress: PointProgress;
+  readonly #historyClock: HistoryClock;
   #coming: ComingPoint | undefined;
   /** The backups ahead of the interval since the last time that none was needed. */
   #early = { count: 0, nextMs: Number.NEGATIVE_INFINITY };
@@ -50,6 +52,7 @@ export class BackupSchedule {
     this.#remoteId = remoteId;
     this.#tuning = tuning;
     this.#progress = new PointProgress(options.clock);
+    this.#historyClock = new HistoryClock(options, tuning.agingRate);
   }
 
   /**
@@ -70,7 +73,9 @@ export class BackupSchedule {
     for (const { id, isAwaited } of record().backups)
       if (isAwaited && id !== this.#coming?.id) await noteBackup(options, this.#remoteId, { givenUp: id });
     const isEarly = this.#isEarlyDue(record());
-    if (isEarly || (await this.#isDue(record(), signal))) await this.#backUp(record(), isEarly, signal);
+    const isDue = isEarly || (await this.#isDue(record(), signal));
+    await this.#historyClock.advance(record(), { isIdle: !isDue });
+    if (isDue) await this.#backUp(record(), isEarly, signal);
     else if (clock.monotonicMs() - this.#thinnedMs >= thinEveryMs && !record().isForeign && !record().isReadOnly) {
       this.#thinnedMs = clock.monotonicMs();
       await expireBackups(options, this.#remoteId, (current) => supersededBackups(current, clock.wallMs()), signal);
@@ -199,17 +204,11 @@ export class BackupSchedule {
   /** Whether a backup that only the count keeps must be rotated out, so that the objects of deleted files can go. */
   async #holdsDeletedFiles(record: RemoteRecord, signal: AbortSignal): Promise<boolean> {
     const { replication, clock } = this.#options;
-    const { settings, historyMs = 0 } = record;
+    const policy = policyOf(record, { keepBackups: 1 });
     const nowMs = clock.wallMs();
-    const lasting = stayingBackups(
-      { ...record, settings: { ...settings, keepBackups: 1 } },
-      nowMs,
-      historyAt(record, nowMs),
-    );
-    // Without a new backup, thinning does not believe that the whole period has passed.
-    const hasIdled = historyMs > 0 && record.backups.every(({ at }) => nowMs - at > historyMs + settleMs);
-    const outdated = (hasIdled ? record.backups.filter(isFinished) : recentBackups(record)).filter(
-      (backup) => !lasting.has(backup) && this.#hasChangedSince(backup) && Math.abs(nowMs - backup.at) >= historyMs,
+    const [staying, lasting] = [reasonsToKeep(record, nowMs), reasonsToKeep(record, nowMs, policy)];
+    const outdated = [...staying.keys()].filter(
+      (each) => !lasting.has(each) && this.#hasChangedSince(each) && Math.abs(nowMs - each.at) >= policy.historyMs,
     );
     for (const { id } of outdated.length === 0 ? [] : readRemotes(replication.catalog))
       for await (const rows of rangePages(replication, objectRange(id))) {

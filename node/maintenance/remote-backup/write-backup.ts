@@ -7,7 +7,7 @@ import { DepositoError, hasCode } from "../../base/errors.ts";
 import { Pacer } from "../../base/flow/pacer.ts";
 import type { BackupSummary, RemoteBackup, RemoteId, RemoteRecord } from "../../catalog/model/remote-types.ts";
 import type { CatalogReader, CatalogView, Write } from "../../catalog/model/types.ts";
-import { isPoint } from "../../catalog/remotes/backups.ts";
+import { isPoint, policyOf } from "../../catalog/remotes/backups.ts";
 import { isDrained, readRemote, readRemotes } from "../../catalog/remotes/read-remotes.ts";
 import { readClusterKeys } from "../../catalog/tables/cluster-keys.ts";
 import { allRowsRange, levelKey } from "../../catalog/tables/keys.ts";
@@ -153,7 +153,7 @@ async function makingRoom<Result>(
 ): Promise<Result> {
   const { remote, remoteId, clock, signal } = job;
   const oldestSpare = (record: RemoteRecord) =>
-    supersededBackups({ ...record, settings: { ...record.settings, keepBackups: 1 } }, clock.wallMs()).slice(0, 1);
+    supersededBackups(record, clock.wallMs(), policyOf(record, { keepBackups: 1 })).slice(0, 1);
   for (let failures = 0; ; failures++)
     try {
       return await write();

@@ -6,7 +6,7 @@
  */
 
 import type { RemoteId, RemoteRecord } from "../../catalog/model/remote-types.ts";
-import { defaultBackup, isFinished, recentBackups } from "../../catalog/remotes/backups.ts";
+import { defaultBackupOf, isFinished } from "../../catalog/remotes/backups.ts";
 import { isDrained, readRemotes, readRemoteTotals } from "../../catalog/remotes/read-remotes.ts";
 import { announcesPoints } from "../../catalog/remotes/standby.ts";
 import { backupsPrefix, dataPrefix, listObjects, newestPointKey } from "../../remote/layout.ts";
@@ -91,7 +91,7 @@ export class Drain {
     }
     // Until a partial backup is followed by a point, a restore takes the one before.
     const awaitsPoint = (other: RemoteRecord) =>
-      renewed.has(other.id) && !this.#isFailing(other) && (defaultBackup(recentBackups(other))?.index ?? index) < index;
+      renewed.has(other.id) && !this.#isFailing(other) && (defaultBackupOf(other)?.index ?? index) < index;
     return (
       clock.monotonicMs() - atMs >= tuning.drainWaitMs || !readRemotes(options.replication.catalog).some(awaitsPoint)
     );

@@ -7,7 +7,7 @@ import { isDeepStrictEqual } from "node:util";
 import { DepositoError } from "../../base/errors.ts";
 import { logIndex } from "../../base/ids.ts";
 import type { RemoteObject } from "../../catalog/model/remote-types.ts";
-import { defaultBackup, isFinished, isRun, recentBackups } from "../../catalog/remotes/backups.ts";
+import { defaultBackupOf, isFinished, isRun } from "../../catalog/remotes/backups.ts";
 import { dataKey } from "../../remote/layout.ts";
 import type { RemoteStore } from "../../remote/types.ts";
 import { listBackupObjects } from "../remote-backup/backup-object.ts";
@@ -59,7 +59,7 @@ export function inventoryJob(context: RemoteContext): () => Promise<number> {
 async function tryDefaultBackup(context: RemoteContext): Promise<void> {
   const record = context.record();
   const { scrubBytesPerDay, scrubRequestsPerDay } = record.settings;
-  const backup = defaultBackup(recentBackups(record));
+  const backup = defaultBackupOf(record);
   const fitsBudget = (runs: readonly Run[]) =>
     runs.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) <= scrubBytesPerDay;
   if (backup?.summary !== undefined && scrubBytesPerDay * scrubRequestsPerDay > 0)

@@ -33,6 +33,8 @@ export interface RemoteTuning {
   readonly minScrubAgeMs: number;
   /** A page of `remote verify` starts no request after this long. */
   readonly verifyPageMs: number;
+  /** How much faster than the leader's running time a history may age. Above 1, so that it catches up after a stop. */
+  readonly agingRate: number;
 }
 
 const minuteMs = 60_000;
@@ -56,4 +58,5 @@ export const defaultRemoteTuning: RemoteTuning = {
   drainWaitMs: 60 * minuteMs,
   minScrubAgeMs: dayMs,
   verifyPageMs: 2000,
+  agingRate: 2,
 };

@@ -5,7 +5,7 @@
 
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import type { ObjectId, RemoteObject, RemoteRecord } from "../../catalog/model/remote-types.ts";
-import { defaultBackup, isRun, isUnreadable, recentBackups } from "../../catalog/remotes/backups.ts";
+import { defaultBackupOf, isRun, isUnreadable } from "../../catalog/remotes/backups.ts";
 import type { PackedBlob } from "../../remote/format/sealed-blob.ts";
 import { ownerKey } from "../../remote/layout.ts";
 import { unlessForeign } from "../../remote/owner.ts";
@@ -58,7 +58,7 @@ export async function verifyRemote(
     totals.backups += record.backups.filter(isUnreadable).length;
     totals.damagedBackups += context.record().backups.filter(isUnreadable).length;
   }
-  const chosen = defaultBackup(recentBackups(record));
+  const chosen = defaultBackupOf(record);
   for (const backup of backups)
     if (!(await checkBackup(context, backup, () => backup === chosen))) totals.damagedBackups += 1;
   let hasRead = false;

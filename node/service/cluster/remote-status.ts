@@ -3,7 +3,7 @@
 import { type Metrics, meterOf } from "../../base/telemetry/metrics.ts";
 import type { RemoteRecord, RemoteTotals } from "../../catalog/model/remote-types.ts";
 import type { CatalogView, WallMs } from "../../catalog/model/types.ts";
-import { isFinished, isPartial } from "../../catalog/remotes/backups.ts";
+import { isFinished, isPartial, isWhole } from "../../catalog/remotes/backups.ts";
 import { readRemoteTotals } from "../../catalog/remotes/read-remotes.ts";
 import type { RemoteView } from "../../maintenance/health/remote-state.ts";
 import type { FilesAtStake } from "../../maintenance/health/risk-counter.ts";
@@ -27,7 +27,7 @@ export interface History {
 }
 
 export function describeHistory({ backups }: RemoteRecord, { deadBytes }: RemoteTotals): History | undefined {
-  const oldest = backups.find((backup) => isFinished(backup) && !isPartial(backup));
+  const oldest = backups.find(isWhole);
   return oldest && { since: oldest.at, bytes: deadBytes };
 }
 
@@ -66,7 +66,7 @@ function isBackupOverdue({ record, backupCurrentAt }: RemoteView, at: WallMs | u
 
 /** Whether the latest backup is being written, or has failed. */
 export function isBackupUnfinished({ record: { backups } }: RemoteView): boolean {
-  return backups.length > 0 && backups.at(-1)?.sizeBytes === undefined;
+  return backups.slice(-1).some((backup) => !isFinished(backup));
 }
 
 export function registerRemoteMetrics(metrics: Metrics | undefined, remotes: () => readonly RemoteStatus[]): void {

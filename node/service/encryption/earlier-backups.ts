@@ -2,7 +2,7 @@
 
 import type { RemoteBackup } from "../../catalog/model/remote-types.ts";
 import type { CatalogView, WallMs } from "../../catalog/model/types.ts";
-import { isFinished, isPartial, listedBackups } from "../../catalog/remotes/backups.ts";
+import { isWhole, listedBackups } from "../../catalog/remotes/backups.ts";
 import { readRemotes } from "../../catalog/remotes/read-remotes.ts";
 import { type OperatorKeyLabel, readClusterKeys } from "../../catalog/tables/cluster-keys.ts";
 import { readEncryptionRun } from "../../catalog/tables/encryption-run.ts";
@@ -27,8 +27,7 @@ export interface EarlierBackups extends Cause {
 export function earlierBackups(view: CatalogView, rewrittenAt: number): readonly EarlierBackups[] {
   const plainBefore = rewrittenAt || (readEncryptionRun(view)?.since ?? 0);
   return readRemotes(view).flatMap(({ name: remote, backups, unknown }) => {
-    const finished = backups.filter(isFinished);
-    const lastPointAt = finished.findLast((backup) => !isPartial(backup))?.at ?? 0;
+    const lastPointAt = backups.findLast(isWhole)?.at ?? 0;
     const groups = new Map<string, EarlierBackups>();
     const add = ({ at }: RemoteBackup, cause: Cause) => {
       const id = JSON.stringify(cause);

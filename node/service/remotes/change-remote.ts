@@ -4,14 +4,14 @@ import { asExpectedError, DepositoError, hasCode } from "../../base/errors.ts";
 import type { ClusterId } from "../../base/ids.ts";
 import type { CommandOf } from "../../catalog/commands/command-types.ts";
 import type { RemoteBackup, RemoteRecord } from "../../catalog/model/remote-types.ts";
-import { isFinished, mayRefer } from "../../catalog/remotes/backups.ts";
+import { mayRefer } from "../../catalog/remotes/backups.ts";
 import { readMeta } from "../../catalog/tables/meta.ts";
 import { RemoteContext } from "../../maintenance/remote/context.ts";
 import { compareObjects } from "../../maintenance/remote/inventory.ts";
 import { openOwned, requireUnshared, takeOwnership } from "../../maintenance/remote/ownership.ts";
 import { unknownBackups } from "../../maintenance/remote/unknown.ts";
 import { backupKey, listBackupObjects } from "../../maintenance/remote-backup/backup-object.ts";
-import { historyOf, keptBackups } from "../../maintenance/remote-backup/retention.ts";
+import { keptBackups, reasonsToKeep } from "../../maintenance/remote-backup/retention.ts";
 import { type Keyring, keyCheckOf, rotateKeyring } from "../../remote/format/keyring.ts";
 import { formatRecoveryKey } from "../../remote/format/recovery-key.ts";
 import { dataKey } from "../../remote/layout.ts";
@@ -158,18 +158,17 @@ async function requireComplete(context: RemoteContext, store: RemoteStore): Prom
   const endMs = clock.monotonicMs() + comparisonMs;
   const first = await inStep("list the objects", async () => {
     // Backups are replaced all the time, so one of them is enough.
-    const [backups, listed] = [
-      keptBackups(context.record(), clock.wallMs()),
-      await listBackupObjects(store, context.signal),
-    ];
+    const [record, nowMs] = [context.record(), clock.wallMs()];
+    const backups = keptBackups(record, nowMs);
+    const listed = await listBackupObjects(store, context.signal);
     const newest = backups.at(-1);
     if (newest && !backups.some(({ id }) => listed.some((each) => each.id === id))) return backupKey(newest.id);
     // But a copy that lacks a point from before its newest backup would shorten the history.
     const isCopied = ({ id }: RemoteBackup) => listed.some((each) => each.id === id);
     const copiedUpTo = backups.findLast(isCopied)?.index ?? 0;
-    const skipped = historyOf(context.record(), clock.wallMs()).find(
-      (each) => isFinished(each) && each.index < copiedUpTo && !isCopied(each),
-    );
+    const reasons = reasonsToKeep(record, nowMs);
+    const isLasting = (backup: RemoteBackup) => reasons.get(backup)?.some((reason) => reason !== "recent");
+    const skipped = backups.find((each) => isLasting(each) && each.index < copiedUpTo && !isCopied(each));
     if (skipped !== undefined) return backupKey(skipped.id);
     // The backups that the copy has must be whole.
     const copied = backups.filter(isCopied);

@@ -2,18 +2,19 @@
 
 import { DepositoError } from "../../base/errors.ts";
 import { hasFeature } from "../../catalog/model/level.ts";
-import type { RemoteRecord } from "../../catalog/model/remote-types.ts";
+import type { RemoteBackup, RemoteRecord } from "../../catalog/model/remote-types.ts";
 import {
   defaultBackup,
   type FinishedBackup,
   isFinished,
-  isPartial,
+  isWhole,
   listedBackups,
+  policyOf,
 } from "../../catalog/remotes/backups.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
 import { requireUnshared } from "../../maintenance/remote/ownership.ts";
 import { expireBackups } from "../../maintenance/remote-backup/expire.ts";
-import { historyAt, stayingBackups } from "../../maintenance/remote-backup/retention.ts";
+import { applyPolicy, reasonsToKeep } from "../../maintenance/remote-backup/retention.ts";
 import type { ServiceOptions } from "../options.ts";
 import { findRemote } from "./find-remote.ts";
 import { inStep } from "./try-store.ts";
@@ -34,14 +35,18 @@ export async function listBackups(
 ): Promise<BackupList> {
   await replication.barrier();
   const record = findRemote(replication.catalog, name);
-  const { historyMs = record.historyMs ?? 0, keepBackups = record.settings.keepBackups } = retention;
   const nowMs = clock.wallMs();
-  const changed = { ...record, historyMs, settings: { ...record.settings, keepBackups } };
-  // Thinning may take some hours to trust the present time, and then removes all that a shorter period leaves out.
-  const history = historyMs < (record.historyMs ?? 0) ? historyAt(changed, nowMs) : undefined;
-  const gone = stayingBackups(record, nowMs).difference(stayingBackups(changed, nowMs, history));
-  const expiring = listedBackups({ backups: record.backups.filter((backup) => gone.has(backup)) });
-  return { ...listOf(record, listedBackups(record)), expiring };
+  const reasons = reasonsToKeep(record, nowMs);
+  // The clock is believed in the end, and a shorter period then removes all that it leaves out.
+  const isShorter = (retention.historyMs ?? Number.POSITIVE_INFINITY) < (record.historyMs ?? 0);
+  const agedMs = isShorter ? Number.POSITIVE_INFINITY : (record.agedMs ?? 0);
+  const changed = applyPolicy(record.backups, policyOf(record, retention), { at: nowMs, agedMs });
+  const stays = (backup: RemoteBackup) => changed.get(backup)?.some((reason) => !isShorter || reason !== "read");
+  return {
+    ...listOf(record, listedBackups(record)),
+    reasons: new Map(record.backups.map((backup) => [backup.id, reasons.get(backup) ?? []])),
+    expiringIds: record.backups.filter((backup) => reasons.has(backup) && !stays(backup)).map(({ id }) => id),
+  };
 }
 
 export async function forgetBackups(
@@ -82,7 +87,7 @@ function select(
     return backup.isAwaited && `is about to become a recovery point: first run deposito remote backup ${name} --wait`;
   };
   if (beforeMs !== undefined) {
-    const newestPoint = finished.findLast((backup) => !isPartial(backup));
+    const newestPoint = finished.findLast(isWhole);
     return listed.filter((backup) => backup.at < beforeMs && backup !== newestPoint && !obstacleOf(backup));
   }
   for (const id of ids) {

@@ -5,6 +5,7 @@ import type { RemoteId, RemoteRecord, RemoteSettings } from "../../catalog/model
 import type { FinishedBackup } from "../../catalog/remotes/backups.ts";
 import type { FilesAtStake } from "../../maintenance/health/risk-counter.ts";
 import type { PrunedPage, PruneRequest } from "../../maintenance/remote/prune.ts";
+import type { KeepReason } from "../../maintenance/remote-backup/retention.ts";
 import type { Deletion, RemoteCredentials } from "../../remote/types.ts";
 import type { History } from "../cluster/remote-status.ts";
 import type { MembershipContext } from "../request/propose-once.ts";
@@ -95,8 +96,10 @@ export interface BackupList {
   readonly backups: readonly FinishedBackup[];
   /** The backup that a restore takes. */
   readonly defaultId: string | undefined;
+  /** Why each stays, by its id. */
+  readonly reasons?: ReadonlyMap<string, readonly KeepReason[]>;
   /** The backups that the previewed settings would remove. */
-  readonly expiring?: readonly FinishedBackup[];
+  readonly expiringIds?: readonly string[];
 }
 
 /** Has either `ids` or `beforeMs`. */

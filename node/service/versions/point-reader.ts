@@ -11,7 +11,7 @@ import type { RemoteBackup, RemoteRecord } from "../../catalog/model/remote-type
 import { sizeOf } from "../../catalog/model/seal.ts";
 import type { CatalogReader, CatalogView, FileRecord } from "../../catalog/model/types.ts";
 import { hasReplica } from "../../catalog/placement/remote-replica.ts";
-import { isFinished, isPartial } from "../../catalog/remotes/backups.ts";
+import { isWhole } from "../../catalog/remotes/backups.ts";
 import { readObject, readRemotes } from "../../catalog/remotes/read-remotes.ts";
 import type { KeyRange } from "../../catalog/tables/key-space.ts";
 import { afterFilePrefix, fileRange, parseFileKeyName, rangeFrom } from "../../catalog/tables/keys.ts";
@@ -19,6 +19,7 @@ import { rangePages } from "../../catalog/tables/range-pages.ts";
 import { fileOfRow, type Row, readVersionByBlob } from "../../catalog/tables/read-rows.ts";
 import { shownAttributes, shownSha256, staysMasked } from "../../encryption/digests.ts";
 import { isBackupDamage, readTwice } from "../../maintenance/remote-backup/backup-object.ts";
+import { notePointRead } from "../../maintenance/remote-backup/expire.ts";
 import { openRemoteBackup } from "../../maintenance/remote-backup/open-backup.ts";
 import { isRemoteLoss, type RemoteBlob, readRemoteReplica, remoteBlobOf } from "../../maintenance/remote-replicas.ts";
 import type { ServiceOptions } from "../options.ts";
@@ -47,7 +48,7 @@ export function listPoints(
   return readRemotes(catalog)
     .filter(({ state }) => state !== "lost")
     .flatMap((remote) => remote.backups.map((backup) => ({ ...backup, remote })))
-    .filter((backup) => isFinished(backup) && !isPartial(backup))
+    .filter(isWhole)
     .sort((one, other) => other.at - one.at);
 }
 
@@ -93,6 +94,7 @@ export class PointReader {
       );
     requireThroughout(grant, ["list"], folder);
     if (!isListable(folder)) return;
+    await notePointRead(this.#options, point.remote.id, point);
     const isWanted = ({ key }: Row) => Buffer.compare(key, this.#range.from) >= 0;
     try {
       const { store, keys } = await remotes.open(point.remote);

@@ -107,6 +107,8 @@ export const remoteCommands: readonly fc.Arbitrary<Command>[] = [
       late: record({ backupId: text, objects: few(record({ remoteId, objectId: uuid })) }),
       givenUp: text,
       lostObject: uuid,
+      agedByMs: integer,
+      read: record({ id: text, at: integer }),
       contents: record({
         backupId: text,
         previousAt: integer,

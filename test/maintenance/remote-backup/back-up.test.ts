@@ -131,6 +131,28 @@ test("Backup schedule: a change is backed up after the interval, and an idle clu
   assert.equal(options.remotes.states()[0]?.backupCurrentAt, cluster.clock.wallMs());
 });
 
+test("Backup schedule: a quiet history ages while a leader runs, with few log entries, and not while none does", async (t) => {
+  const { cluster, options, record, backUp } = await clusterWithRemote(t, { keepBackups: 1 });
+  const { replication } = options;
+  const hourMs = 3_600_000;
+  await replication.propose({ type: "set-remote", remoteId: record().id, historyMs: 4 * 24 * hourMs });
+  await cluster.deposit(0, "a", Buffer.from("bytes"));
+  const { id } = await backUp();
+  cluster.clock.advance(24 * hourMs);
+  await backUp();
+  cluster.clock.advance(40 * 24 * hourMs);
+  const leader = new BackupSchedule(options, record().id);
+  const run = async (hours: number) => {
+    const before = replication.applied;
+    for (let hour = 0; hour < hours; hour++) await leader.step(signal).then(() => cluster.clock.advance(hourMs));
+    return { isKept: record().backups.some((each) => each.id === id), entries: replication.applied - before };
+  };
+
+  assert.deepEqual(await run(47), { isKept: true, entries: 6 });
+  assert.equal((await run(24)).isKept, false);
+  assert.equal((await run(100)).entries, 0);
+});
+
 test("Backup schedule: one backup follows at once when the encryption job is stopped", async (t) => {
   const { options, record } = await clusterWithRemote(t, { keepBackups: 9 });
   const { replication } = options;

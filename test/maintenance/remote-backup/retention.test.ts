@@ -2,19 +2,30 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { logIndex } from "../../../node/base/ids.ts";
 import type { RemoteRecord } from "../../../node/catalog/model/remote-types.ts";
-import { keptBackups, supersededBackups } from "../../../node/maintenance/remote-backup/retention.ts";
+import { keptBackups, reasonsToKeep, supersededBackups } from "../../../node/maintenance/remote-backup/retention.ts";
 
 const hourMs = 3_600_000;
 const dayMs = 24 * hourMs;
 
-/** Makes a backup at each time, thins after each, and returns the times that stay. */
-function thinned(times: readonly number[], fields: Partial<RemoteRecord>, kindAt = (_at: number) => ({})) {
+/**
+ * Makes a backup at each time, thins after each, and returns the times that stay. `ranMs` says for how long the server
+ * has run between two times. Without a result, as below level 10, nothing records that.
+ */
+function thinned(
+  times: readonly number[],
+  fields: Partial<RemoteRecord>,
+  kindAt = (_at: number) => ({}),
+  ranMs = (from: number, to: number): number | undefined => Math.max(0, to - from),
+) {
   let record = { isBackup: true, settings: { keepBackups: 3 }, backups: [], ...fields } as RemoteRecord;
   for (const [position, at] of times.entries()) {
     const summary = { isPoint: true, files: 1, missingFiles: 0, keyNames: [], ...kindAt(at) };
-    const backups = [...record.backups, { id: `${at}`, index: logIndex(position + 1), at, sizeBytes: 1, summary }];
-    const superseded = supersededBackups({ ...record, backups }, at);
-    record = { ...record, backups: backups.filter((backup) => !superseded.includes(backup)) };
+    const ran = ranMs(times[position - 1] ?? at, at);
+    const agedMs = ran === undefined ? undefined : (record.agedMs ?? 0) + 2 * ran;
+    const made = { id: `${at}`, index: logIndex(position + 1), at, sizeBytes: 1, summary, agedMs };
+    const backups = [...record.backups, made];
+    const superseded = supersededBackups({ ...record, backups, agedMs }, at);
+    record = { ...record, agedMs, backups: backups.filter((backup) => !superseded.includes(backup)) };
   }
   return record.backups.map(({ at }) => at);
 }
@@ -58,9 +69,32 @@ test("Retention: partial backups push out the newest point only on cold storage 
   );
 });
 
-test("Retention: a clock that is a year ahead for some hours takes no day", () => {
-  const before = every(dayMs, 5, 100 * dayMs);
-  assert.deepEqual(thinned([...before, ...every(hourMs, 5, 465 * dayMs)], month).slice(0, 5), before);
+const fiveDays = every(dayMs, 5, 100 * dayMs);
+const skipsLongGaps = (from: number, to: number) => (to - from > dayMs ? 0 : to - from);
+for (const [title, later, ranMs] of [
+  ["a clock that is a year ahead for two weeks", every(hourMs, 12 * 24, 465 * dayMs), skipsLongGaps],
+  ["an outage of 40 days", every(hourMs, 48, 145 * dayMs), skipsLongGaps],
+  ["a clock that gains a day with each backup", every(dayMs, 100, 105 * dayMs), () => hourMs / 4],
+  ["a clock that is a year ahead for a night below level 10", every(hourMs, 12, 465 * dayMs), () => undefined],
+] as const)
+  test(`Retention: ${title} takes no day`, () => {
+    assert.deepEqual(thinned([...fiveDays, ...later], month, undefined, ranMs).slice(0, 5), fiveDays);
+  });
+
+for (const [title, hoursOn, days] of [
+  ["always on", 24, 32],
+  ["on for half of each day", 12, 32],
+  ["on for six hours a day", 6, 61],
+  ["below level 10", undefined, 32],
+] as const)
+  test(`Retention: a server that is ${title} keeps ${days} daily points for a period of 30 days`, () => {
+    const ranMs = () => hoursOn && hoursOn * hourMs;
+    assert.equal(thinned(every(dayMs, 100), month, undefined, ranMs).length, days);
+  });
+
+test("Retention: a server that hardly runs does not fill its list of backups", () => {
+  const backups = every(dayMs, 1000).map((at) => pointAt(at, { agedMs: 0 }));
+  assert.ok(keptBackups(backupWith(backups, month), 1000 * dayMs).length < 900);
 });
 
 test("Retention: a day without a point keeps its last partial backup, also after the next point", () => {
@@ -98,4 +132,38 @@ test("Retention: on an idle server too, each backup is either kept or superseded
     month,
   );
   assert.deepEqual([...supersededBackups(record, 50 * dayMs), ...keptBackups(record, 50 * dayMs)], record.backups);
+});
+
+test("Retention: each backup has all its reasons", () => {
+  const nowMs = 10 * dayMs + 3 * hourMs;
+  const read = (agoMs: number) => ({ lastRead: { at: nowMs - agoMs, agedMs: 2 * (nowMs - agoMs) } });
+  const table = [
+    [dayMs, {}, ["first"]],
+    [dayMs + 1, read(23 * hourMs), ["read"]],
+    [dayMs + 2, read(26 * hourMs), undefined],
+    [dayMs + 3, {}, ["day"]],
+    [8 * dayMs, {}, ["hour", "day"]],
+    [10 * dayMs, {}, ["hour"]],
+    [10 * dayMs + hourMs, {}, undefined],
+    [10 * dayMs + hourMs + 1, {}, ["recent", "newest-point", "hour", "day"]],
+    [10 * dayMs + hourMs + 2, { summary: { isPoint: false } }, ["recent"]],
+    [10 * dayMs + hourMs + 3, { summary: undefined, sizeBytes: undefined }, ["recent"]],
+  ] as const;
+  const backups = table.map(([at, fields]) => pointAt(at, { agedMs: 2 * at, ...fields }));
+  const record = backupWith(backups, { ...month, agedMs: 2 * nowMs });
+
+  const reasons = reasonsToKeep(record, nowMs);
+
+  assert.deepEqual(
+    record.backups.map((backup) => reasons.get(backup)),
+    table.map(([, , expected]) => expected),
+  );
+});
+
+test("Retention: readers cannot fill the list of backups, and the latest ones keep their points", () => {
+  const backups = every(1, 100).map((at) => pointAt(at, { lastRead: { at: 1000 - at, agedMs: 0 } }));
+  assert.deepEqual(
+    keptBackups(backupWith(backups), 1000).map(({ at }) => at),
+    [...every(1, 32), 100],
+  );
 });

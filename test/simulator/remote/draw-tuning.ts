@@ -24,5 +24,7 @@ export function drawRemoteTuning(seed: number): RemoteTuning {
     listEveryMs: random.pick([1000, 10_000]),
     drainWaitMs: 5000,
     minScrubAgeMs: random.pick([2000, 20_000]),
+    // The wall clock steps through days in seconds, and the history must follow it.
+    agingRate: 1_000_000,
   };
 }

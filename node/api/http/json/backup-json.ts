@@ -10,7 +10,7 @@ export function backupKind({ summary }: BackupList["backups"][number]): ListedBa
   return summary.isPoint ? "point" : "partial";
 }
 
-export function backupListJson({ name, backups, defaultId, expiring = [] }: BackupList): BackupListJson {
+export function backupListJson({ name, backups, defaultId, reasons, expiringIds }: BackupList): BackupListJson {
   const listed = backups.map((backup): ListedBackup => {
     const { id, at, index, summary, hasDamage = false } = backup;
     return {
@@ -25,7 +25,8 @@ export function backupListJson({ name, backups, defaultId, expiring = [] }: Back
       }),
       hasDamage,
       isDefault: id === defaultId,
-      ...(expiring.includes(backup) && { wouldExpire: true }),
+      ...(reasons && { keptFor: [...(reasons.get(id) ?? [])] }),
+      ...(expiringIds?.includes(id) && { wouldExpire: true }),
     };
   });
   return { name, backups: listed };

@@ -59,6 +59,20 @@ test("Revert to a point: a deleted folder comes back, only its files are downloa
   assert.partialDeepStrictEqual(await versions.revertToPoint({ point, prefix: "far/a/" }), { unchanged: 3, bytes: 0 });
 });
 
+test("Revert to a point: thinning leaves a point that has been read, so an interrupted revert can be repeated", async (t) => {
+  const { save, write, files, versions, pass } = await start(t);
+  await save({ "far/first": "kept anyway" });
+  const point = await save({ "far/a/1": "one", "far/a/2": "two" });
+  await write({ "far/a/1": undefined, "far/a/2": undefined });
+  await versions.revertToPoint({ point, prefix: "far/a/", dryRun: true });
+
+  for (const text of ["1", "2", "3", "4"]) await save({ "far/log": text });
+  await pass(6000);
+
+  await versions.revertToPoint({ point, prefix: "far/a/" });
+  assert.deepEqual(await files("far/a/"), { "far/a/1": "one", "far/a/2": "two" });
+});
+
 test("Revert to a point: a confirmation does not cover what was written after its dry run", async (t) => {
   const { save, write, files, versions } = await start(t);
   const point = await save({ "far/a": "old", "far/b": "old" });

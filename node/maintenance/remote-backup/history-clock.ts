@@ -1,0 +1,51 @@
+/**
+ * Records for how long the leader has run, which is the evidence by which a remote's history ages (`retention.ts`).
+ *
+ * Each record is a log entry, and wakes all disks. So the records of an idle leader grow rarer, down to one a day, and
+ * end once no backup needs more evidence. A leader that stops loses at most half of its time.
+ */
+
+import { hasFeature } from "../../catalog/model/level.ts";
+import type { RemoteRecord } from "../../catalog/model/remote-types.ts";
+import { readLevel } from "../../catalog/tables/read-rows.ts";
+import { noteBackup } from "./expire.ts";
+import { keptAfterReadMs } from "./retention.ts";
+import type { BackupOptions } from "./write-backup.ts";
+
+const minStepMs = 30 * 60_000;
+const maxStepMs = 2 * 86_400_000;
+
+/** Lives as long as this node leads. */
+export class HistoryClock {
+  readonly #options: BackupOptions;
+  readonly #rate: number;
+  readonly #startedMs: number;
+  #recordedMs: number;
+
+  /** `rate` is `RemoteTuning.agingRate`. */
+  constructor(options: BackupOptions, rate: number) {
+    this.#options = options;
+    this.#rate = rate;
+    this.#startedMs = this.#recordedMs = options.clock.monotonicMs();
+  }
+
+  /** @throws {DepositoError} as `noteBackup` */
+  async advance(record: RemoteRecord, { isIdle }: { readonly isIdle: boolean }): Promise<void> {
+    const { replication, clock } = this.#options;
+    const nowMs = clock.monotonicMs();
+    const agedByMs = Math.floor(this.#rate * (nowMs - this.#recordedMs));
+    const idleStepMs = Math.min(this.#rate * (this.#recordedMs - this.#startedMs), maxStepMs);
+    const isNeeded = needsEvidence(record) && hasFeature(readLevel(replication.catalog), "historyEvidence");
+    if (isNeeded && agedByMs < Math.max(minStepMs, isIdle ? idleStepMs : 0)) return;
+    // First, so that a command whose outcome is lost does not count twice.
+    this.#recordedMs = nowMs;
+    if (isNeeded) await noteBackup(this.#options, record.id, { agedByMs });
+  }
+}
+
+function needsEvidence({ backups, agedMs: nowMs = 0, historyMs = 0 }: RemoteRecord): boolean {
+  return backups.some(
+    ({ agedMs = 0, lastRead }) =>
+      nowMs - agedMs < historyMs || (lastRead !== undefined && nowMs - lastRead.agedMs < keptAfterReadMs),
+  );
+}
