@@ -42,7 +42,7 @@ const namesByFolder: Readonly<Record<string, readonly string[]>> = {
   "cli/fs": ["stable-file"],
   "cli/mc": ["mc", "policy-reports"],
   "cli/options": ["empty-arguments", "last-argument"],
-  "cli/remote": ["wait-for-replicas"],
+  "cli/stored-files": ["wait-for-replicas"],
   "cli/sync": ["sync", "sync-reports"],
   "client/batch": ["batch"],
   "client/connection": ["timeouts"],

@@ -5,7 +5,7 @@ import { randomBytes, randomInt } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
 import { DepositoClient, OperatorClient } from "../../client/index.ts";
 import { type Clock, systemClock } from "../../node/base/clock.ts";
-import { openRemoteBackup } from "../../node/maintenance/remote-backup/open-backup.ts";
+import { openRemoteBackup } from "../../node/remote/backups/open-backup.ts";
 import { parseRecoveryKey } from "../../node/remote/format/recovery-key.ts";
 import { InProcessServer, root } from "../../test/server/in-process-server.ts";
 import { CountingRemote } from "./counting-remote.ts";

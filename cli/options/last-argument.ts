@@ -7,8 +7,8 @@ import { existsSync, lstatSync, statSync } from "node:fs";
 import { shellQuote } from "../../client/display/shell-quote.ts";
 import { CommandError } from "../errors/command-error.ts";
 import { isGlob } from "../fs/local-files.ts";
-import { isForbidden, unlessNotFound } from "../remote/resolve-name.ts";
 import type { Session } from "../session.ts";
+import { isForbidden, unlessNotFound } from "../stored-files/resolve-name.ts";
 
 /** No name in the cluster begins with `/`, or has a `.` or `..` segment. */
 const onlyLocal = /^\/.|(?:^|\/)\.\.?(?:\/|$)/;

@@ -3,7 +3,7 @@
 import { sizeText } from "../../client/display/sizes.ts";
 import { fileLabelKey } from "../../client/display/state-labels.ts";
 import type { UnsafeFileJson } from "../../client/index.ts";
-import { presentReplicas } from "../remote/replica-status.ts";
+import { presentReplicas } from "../stored-files/replica-status.ts";
 import type { Output } from "./output.ts";
 
 /**

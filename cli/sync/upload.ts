@@ -2,9 +2,9 @@
 
 import { sizeText } from "../../client/display/sizes.ts";
 import { fromSourceMetadata } from "../fs/fs-attributes.ts";
-import { replicasText } from "../remote/replica-status.ts";
-import { unlessNotFound } from "../remote/resolve-name.ts";
 import type { Session } from "../session.ts";
+import { replicasText } from "../stored-files/replica-status.ts";
+import { unlessNotFound } from "../stored-files/resolve-name.ts";
 import { depositFile } from "../upload/deposit-file.ts";
 import { depositByDigest, isUnreadable } from "../upload/deposit-unchanged.ts";
 import { hasSameBytes, isSourceOf } from "./compare-files.ts";

@@ -10,9 +10,9 @@ import { attributesFromStats, toSourceMetadata } from "../fs/fs-attributes.ts";
 import { chunkBytes } from "../fs/local-files.ts";
 import { readStableFile, type StableFile } from "../fs/stable-file.ts";
 import type { TransferProgress } from "../output/progress.ts";
-import { waitForReplicas } from "../remote/replica-status.ts";
-import { isPreconditionFailure } from "../remote/resolve-name.ts";
 import type { Session } from "../session.ts";
+import { waitForReplicas } from "../stored-files/replica-status.ts";
+import { isPreconditionFailure } from "../stored-files/resolve-name.ts";
 import { type DepositSettings, depositIfUnchanged, findMatchingDeposit } from "./deposit-unchanged.ts";
 import type { FileWithRecord } from "./remote-records.ts";
 

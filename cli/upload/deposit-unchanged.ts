@@ -8,8 +8,8 @@ import { isUnknownRoute } from "../../client/batch/results.ts";
 import type { DepositResult, FileRecordJson } from "../../client/index.ts";
 import type * as MediaTypes from "../../node/base/media-type.ts";
 import { chunkBytes, type LocalFile } from "../fs/local-files.ts";
-import { isPreconditionFailure, unlessNotFound } from "../remote/resolve-name.ts";
 import type { Session } from "../session.ts";
+import { isPreconditionFailure, unlessNotFound } from "../stored-files/resolve-name.ts";
 import { compareBytes, type FileWithRecord } from "./remote-records.ts";
 
 /** The metadata, conditions and wait time of a deposit. */

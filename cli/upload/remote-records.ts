@@ -8,8 +8,8 @@ import { statSync } from "node:fs";
 import { hasMaskedDigest } from "../../client/base/masked-digest.ts";
 import type { FileRecordJson } from "../../client/index.ts";
 import { hashFile, type LocalFile, readIfSmall } from "../fs/local-files.ts";
-import { unlessNotFound } from "../remote/resolve-name.ts";
 import type { Session } from "../session.ts";
+import { unlessNotFound } from "../stored-files/resolve-name.ts";
 
 /** A local file, and the cluster's record for its name. */
 export interface FileWithRecord {

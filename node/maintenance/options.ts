@@ -20,7 +20,7 @@ import type { SetAside } from "../storage/set-aside.ts";
 import type { CatalogSnapshot } from "../storage/types.ts";
 import type { ClientTraffic } from "./client-traffic.ts";
 import type { LocalDisk } from "./local-disk.ts";
-import type { RemoteTuning } from "./remote/tuning.ts";
+import type { RemoteTuning } from "./remote-tuning.ts";
 
 export interface MaintenanceOptions {
   readonly self: NodeId;

@@ -11,7 +11,7 @@ import { defaultGcSettings, type GcSettings } from "../base/settings.ts";
 import { createProcessMetrics, type Metrics } from "../base/telemetry/metrics.ts";
 import { currentLevel } from "../catalog/model/level.ts";
 import { defaultTuning, type ReplicationObserver, type ReplicationTuning } from "../consensus/options.ts";
-import type { RemoteTuning } from "../maintenance/remote/tuning.ts";
+import type { RemoteTuning } from "../maintenance/remote-tuning.ts";
 import { createHttpPost } from "../service/events/http-post.ts";
 import type { PostEvent } from "../service/events/post-event.ts";
 import { type SegmentTuning, segmentTuningFor } from "../storage/blobs/segments/segment-tuning.ts";

@@ -9,13 +9,9 @@ import type { RemoteId } from "../../node/catalog/model/remote-types.ts";
 import { readRemote } from "../../node/catalog/remotes/read-remotes.ts";
 import { allRowsRange } from "../../node/catalog/tables/keys.ts";
 import { backupContentsKey } from "../../node/catalog/tables/remote-keys.ts";
-import {
-  type BackupCover,
-  readBackupObject,
-  writeBackupObject,
-} from "../../node/maintenance/remote-backup/backup-object.ts";
 import { fingerprintOf } from "../../node/maintenance/remote-backup/fingerprint.ts";
-import { copiesOf, type Run, RunReader } from "../../node/maintenance/remote-backup/runs.ts";
+import { type BackupCover, readBackupObject, writeBackupObject } from "../../node/remote/backups/backup-object.ts";
+import { copiesOf, type Run, RunReader } from "../../node/remote/backups/runs.ts";
 import { keyCheckOf, newestKey, newKeyring } from "../../node/remote/format/keyring.ts";
 import { backupsPrefix, dataKey, newestPointKey, ownerKey, reservePrefix } from "../../node/remote/layout.ts";
 import { advanceMark, objectToCopy, readMarks } from "../../node/remote/marks.ts";

@@ -349,4 +349,10 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
     changelog: "A user with a policy sees rules and public folders only where",
     matches: [],
   },
+  {
+    from: ["0.9.0"],
+    reason: "A user of a bucket saw the rules and the public address of a denied subfolder.",
+    changelog: "A denied subfolder stays hidden",
+    matches: [],
+  },
 ];

@@ -6,7 +6,7 @@ import { text } from "node:stream/consumers";
 import { test } from "node:test";
 import { promisify } from "node:util";
 import { DepositoClient, OperatorClient } from "../../client/index.ts";
-import { defaultRemoteTuning } from "../../node/maintenance/remote/tuning.ts";
+import { defaultRemoteTuning } from "../../node/maintenance/remote-tuning.ts";
 import { InProcessServer, root, rootVariables } from "../server/in-process-server.ts";
 import { hangTimeoutMs, testEncryptionKey } from "../support/cluster-options.ts";
 import { temporaryFolder } from "../support/serve.ts";

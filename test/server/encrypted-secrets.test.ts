@@ -12,7 +12,7 @@ import { silentLogger } from "../../node/base/telemetry/logger.ts";
 import { readRemotes } from "../../node/catalog/remotes/read-remotes.ts";
 import { readKeyByPublicId } from "../../node/catalog/tables/access-keys.ts";
 import { encryptionKeysOf } from "../../node/config/encryption-key.ts";
-import { openSecrets } from "../../node/maintenance/remote-backup/restored-rows.ts";
+import { openSecrets } from "../../node/remote/backups/restored-rows.ts";
 import { remoteSecretsPurpose } from "../../node/remote/secrets.ts";
 import { readServerDirectory } from "../../node/server/directory/server-directory.ts";
 import { saveBackup, withStoredCatalog } from "../../node/server/recovery/backup.ts";

@@ -3,7 +3,7 @@
 import type { GcSettings, RaftSettings } from "../../node/base/settings.ts";
 import { currentLevel, firstLevel, hasFeature } from "../../node/catalog/model/level.ts";
 import { defaultTuning, type ReplicationTuning } from "../../node/consensus/options.ts";
-import type { RemoteTuning } from "../../node/maintenance/remote/tuning.ts";
+import type { RemoteTuning } from "../../node/maintenance/remote-tuning.ts";
 import type { SegmentTuning } from "../../node/storage/blobs/segments/segment-tuning.ts";
 import { type FaultName, faultNames, remoteFaultNames } from "./faults/fault-names.ts";
 import type { NetworkProfile } from "./network/links.ts";

@@ -33,7 +33,7 @@ import type { Gossip } from "../../node/consensus/types.ts";
 import type { ClusterKeys } from "../../node/encryption/types.ts";
 import { ClientTraffic } from "../../node/maintenance/client-traffic.ts";
 import { BlobHolder } from "../../node/maintenance/disk/blob-holder.ts";
-import type { RemoteTuning } from "../../node/maintenance/remote/tuning.ts";
+import type { RemoteTuning } from "../../node/maintenance/remote-tuning.ts";
 import type { Hello } from "../../node/peers/calls/hello.ts";
 import type { NodeStatus } from "../../node/peers/streams/node-status.ts";
 import type { RemoteStore, RemoteStoreSettings } from "../../node/remote/types.ts";

@@ -19,8 +19,8 @@ import { CommandError } from "../../errors/command-error.ts";
 import { type WaitOptions, withWait } from "../../options/common-options.ts";
 import { problemLines } from "../../output/problem-lines.ts";
 import { unsafeFileText } from "../../output/unsafe-file-text.ts";
-import { waitTimeoutError } from "../../remote/replica-status.ts";
 import type { CommonOptions, Session } from "../../session.ts";
+import { waitTimeoutError } from "../../stored-files/replica-status.ts";
 import { addNodePrune } from "./node-prune.ts";
 
 interface NodeOptions extends CommonOptions, WaitOptions {

@@ -8,8 +8,8 @@ import { clusterCommand } from "../../cluster-command.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import { type WaitOptions, withWait } from "../../options/common-options.ts";
 import { canPrompt, confirm } from "../../output/confirm.ts";
-import { waitTimeoutError } from "../../remote/replica-status.ts";
 import type { CommonOptions, Session } from "../../session.ts";
+import { waitTimeoutError } from "../../stored-files/replica-status.ts";
 
 interface RemoveOptions extends CommonOptions, WaitOptions {
   readonly cancel?: boolean;

@@ -18,8 +18,8 @@ import { problemLines } from "../../output/problem-lines.ts";
 import { sanitize } from "../../output/terminal-text.ts";
 import { unsafeFileText } from "../../output/unsafe-file-text.ts";
 import { resolveProfile } from "../../profile/resolve-profile.ts";
-import { type Remedy, reportRemedies } from "../../remote/replica-status.ts";
 import type { CommonOptions, Session } from "../../session.ts";
+import { type Remedy, reportRemedies } from "../../stored-files/replica-status.ts";
 import type { Texts } from "../../texts/texts.ts";
 
 interface StatusOptions extends CommonOptions {

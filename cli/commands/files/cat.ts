@@ -8,8 +8,8 @@ import { retrieveFile } from "../../download/retrieve-file.ts";
 import { parseByteRange, versionOption } from "../../options/common-options.ts";
 import { oneFile } from "../../options/option-rules.ts";
 import { silentProgress } from "../../output/progress.ts";
-import { withNameOfVersion, withResolvedName } from "../../remote/resolve-name.ts";
 import type { CommonOptions } from "../../session.ts";
+import { withNameOfVersion, withResolvedName } from "../../stored-files/resolve-name.ts";
 
 interface CatOptions extends CommonOptions {
   readonly range?: ByteRange;

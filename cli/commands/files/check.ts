@@ -8,8 +8,8 @@ import { fileLabelKey, remedyKey } from "../../../client/display/state-labels.ts
 import { clusterCommand } from "../../cluster-command.ts";
 import { findLocalFiles, searchOptionsFor } from "../../fs/local-files.ts";
 import { copyLinksOption } from "../../options/common-options.ts";
-import { type Remedy, reportRemedies } from "../../remote/replica-status.ts";
 import type { CommonOptions, Session } from "../../session.ts";
+import { type Remedy, reportRemedies } from "../../stored-files/replica-status.ts";
 import { inParallel } from "../../transfer/in-parallel.ts";
 import { compareBytes, withRecords } from "../../upload/remote-records.ts";
 

@@ -3,9 +3,9 @@
 import type { Command } from "commander";
 import { clusterCommand } from "../../cluster-command.ts";
 import { integerParser } from "../../options/common-options.ts";
-import { toAlreadyExistsError } from "../../remote/already-exists.ts";
-import { warnIfCold } from "../../remote/cold-warning.ts";
 import type { CommonOptions, Session } from "../../session.ts";
+import { toAlreadyExistsError } from "../../stored-files/already-exists.ts";
+import { warnIfCold } from "../../stored-files/cold-warning.ts";
 import { moveOrCopy } from "./move-or-copy.ts";
 
 interface CpOptions extends CommonOptions {

@@ -7,8 +7,8 @@ import { DepositoProblem, type FolderUsage, type SpaceReport } from "../../../cl
 import { clusterCommand } from "../../cluster-command.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import { toFolderPrefix } from "../../options/common-options.ts";
-import { emptyPrefixError } from "../../remote/list-prefix.ts";
 import type { CommonOptions, Session } from "../../session.ts";
+import { emptyPrefixError } from "../../stored-files/list-prefix.ts";
 
 interface DuOptions extends CommonOptions {
   readonly all?: boolean;

@@ -27,9 +27,9 @@ import {
 import { splitGetArguments } from "../../options/last-argument.ts";
 import { oneFile } from "../../options/option-rules.ts";
 import { canPrompt, confirm } from "../../output/confirm.ts";
-import { listPrefix, type PrefixSummary, scanPrefix } from "../../remote/list-prefix.ts";
-import { withNameOfVersion, withResolvedName } from "../../remote/resolve-name.ts";
 import type { CommonOptions, Session } from "../../session.ts";
+import { listPrefix, type PrefixSummary, scanPrefix } from "../../stored-files/list-prefix.ts";
+import { withNameOfVersion, withResolvedName } from "../../stored-files/resolve-name.ts";
 import { concurrencyFor } from "../../transfer/adaptive-concurrency.ts";
 import { inParallel } from "../../transfer/in-parallel.ts";
 import { limitRate, type RateOptions } from "../../transfer/rate-limit.ts";

@@ -7,10 +7,10 @@ import type { Bucket } from "../../../client/index.ts";
 import type { PartialMark } from "../../../client/wire.ts";
 import { clusterCommand } from "../../cluster-command.ts";
 import { toPrefix } from "../../options/common-options.ts";
-import { emptyPrefixError } from "../../remote/list-prefix.ts";
-import { presentReplicas } from "../../remote/replica-status.ts";
-import { bucketsByFolder, isBucket, isMissingFromS3, suggestRenames } from "../../remote/top-level.ts";
 import type { CommonOptions, Session } from "../../session.ts";
+import { emptyPrefixError } from "../../stored-files/list-prefix.ts";
+import { presentReplicas } from "../../stored-files/replica-status.ts";
+import { bucketsByFolder, isBucket, isMissingFromS3, suggestRenames } from "../../stored-files/top-level.ts";
 
 interface LsOptions extends CommonOptions {
   readonly recursive?: boolean;

@@ -6,9 +6,9 @@
 import { shellQuote } from "../../../client/display/shell-quote.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import { lockText } from "../../output/lock-text.ts";
-import { emptyPrefixError, listPrefix } from "../../remote/list-prefix.ts";
-import { isForbidden, unlessNotFound, withResolvedName } from "../../remote/resolve-name.ts";
 import type { Session } from "../../session.ts";
+import { emptyPrefixError, listPrefix } from "../../stored-files/list-prefix.ts";
+import { isForbidden, unlessNotFound, withResolvedName } from "../../stored-files/resolve-name.ts";
 import { AdaptiveConcurrency, batchConcurrency } from "../../transfer/adaptive-concurrency.ts";
 import { inParallel } from "../../transfer/in-parallel.ts";
 

@@ -5,10 +5,15 @@ import { publicationsLeftBy } from "../../../client/display/public-parts.ts";
 import { shellQuote } from "../../../client/display/shell-quote.ts";
 import type { BatchingClient, PublicFolderJson, RulesMoved } from "../../../client/index.ts";
 import { clusterCommand } from "../../cluster-command.ts";
-import { toAlreadyExistsError } from "../../remote/already-exists.ts";
-import { earlierDeletionWarner, readPublications, readRules, warnOfPublicChange } from "../../remote/move-effects.ts";
-import { isPreconditionFailure } from "../../remote/resolve-name.ts";
 import type { CommonOptions, Session } from "../../session.ts";
+import { toAlreadyExistsError } from "../../stored-files/already-exists.ts";
+import {
+  earlierDeletionWarner,
+  readPublications,
+  readRules,
+  warnOfPublicChange,
+} from "../../stored-files/move-effects.ts";
+import { isPreconditionFailure } from "../../stored-files/resolve-name.ts";
 import { moveOrCopy } from "./move-or-copy.ts";
 
 interface MvOptions extends CommonOptions {

@@ -10,8 +10,8 @@ import { clusterCommand } from "../../cluster-command.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import { toFolderPrefix } from "../../options/common-options.ts";
 import type { OptionScope } from "../../options/option-rules.ts";
-import { isForbidden } from "../../remote/resolve-name.ts";
 import type { CommonOptions, Session } from "../../session.ts";
+import { isForbidden } from "../../stored-files/resolve-name.ts";
 
 interface PublishOptions extends CommonOptions {
   readonly as?: string;

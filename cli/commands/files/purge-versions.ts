@@ -8,8 +8,8 @@ import { clusterCommand } from "../../cluster-command.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import { parseFolder } from "../../options/right-options.ts";
 import { canPrompt, confirm } from "../../output/confirm.ts";
-import { isForbidden, unlessNotFound } from "../../remote/resolve-name.ts";
 import type { CommonOptions, Session } from "../../session.ts";
+import { isForbidden, unlessNotFound } from "../../stored-files/resolve-name.ts";
 import { AdaptiveConcurrency } from "../../transfer/adaptive-concurrency.ts";
 import { inParallel } from "../../transfer/in-parallel.ts";
 

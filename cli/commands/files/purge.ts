@@ -5,8 +5,8 @@
 import type { FileVersion } from "../../../client/index.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import { lockText } from "../../output/lock-text.ts";
-import { isForbidden, unlessNotFound } from "../../remote/resolve-name.ts";
 import type { Session } from "../../session.ts";
+import { isForbidden, unlessNotFound } from "../../stored-files/resolve-name.ts";
 import { AdaptiveConcurrency } from "../../transfer/adaptive-concurrency.ts";
 import { inParallel } from "../../transfer/in-parallel.ts";
 

@@ -31,10 +31,10 @@ import {
 } from "../../options/common-options.ts";
 import { splitPutArguments } from "../../options/last-argument.ts";
 import type { TransferProgress } from "../../output/progress.ts";
-import { warnIfCold } from "../../remote/cold-warning.ts";
-import { type Remedy, replicasText, reportRemedies, requireAllReplicas } from "../../remote/replica-status.ts";
-import { unlessNotFound } from "../../remote/resolve-name.ts";
 import type { CommonOptions, Session } from "../../session.ts";
+import { warnIfCold } from "../../stored-files/cold-warning.ts";
+import { type Remedy, replicasText, reportRemedies, requireAllReplicas } from "../../stored-files/replica-status.ts";
+import { unlessNotFound } from "../../stored-files/resolve-name.ts";
 import { concurrencyFor } from "../../transfer/adaptive-concurrency.ts";
 import { inParallel } from "../../transfer/in-parallel.ts";
 import { limitRate, type RateOptions } from "../../transfer/rate-limit.ts";

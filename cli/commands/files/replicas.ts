@@ -7,11 +7,11 @@ import type { EditPlanJson, FileRecordJson } from "../../../client/index.ts";
 import { clusterCommand } from "../../cluster-command.ts";
 import { integerParser, type WaitOptions, waitMsOf, withWait } from "../../options/common-options.ts";
 import { silentProgress } from "../../output/progress.ts";
-import { warnIfCold } from "../../remote/cold-warning.ts";
-import { listPrefix, scanPrefix } from "../../remote/list-prefix.ts";
-import { replicasText, requireAllReplicas, waitForReplicas } from "../../remote/replica-status.ts";
-import { withResolvedName } from "../../remote/resolve-name.ts";
 import type { CommonOptions, Session } from "../../session.ts";
+import { warnIfCold } from "../../stored-files/cold-warning.ts";
+import { listPrefix, scanPrefix } from "../../stored-files/list-prefix.ts";
+import { replicasText, requireAllReplicas, waitForReplicas } from "../../stored-files/replica-status.ts";
+import { withResolvedName } from "../../stored-files/resolve-name.ts";
 import { AdaptiveConcurrency, batchConcurrency } from "../../transfer/adaptive-concurrency.ts";
 import { inParallel } from "../../transfer/in-parallel.ts";
 

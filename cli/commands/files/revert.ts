@@ -24,10 +24,10 @@ import { integerParser, toFolderPrefix } from "../../options/common-options.ts";
 import { isFolderName, oneFile } from "../../options/option-rules.ts";
 import { parseInclusiveTime, parseTime } from "../../options/time.ts";
 import { canPrompt, confirm } from "../../output/confirm.ts";
-import { emptyPrefixError, hasAny } from "../../remote/list-prefix.ts";
-import { readPublications, readRules, warnOfPublicChange } from "../../remote/move-effects.ts";
-import { unlessNotFound, withNameOfVersion } from "../../remote/resolve-name.ts";
 import type { CommonOptions, Session } from "../../session.ts";
+import { emptyPrefixError, hasAny } from "../../stored-files/list-prefix.ts";
+import { readPublications, readRules, warnOfPublicChange } from "../../stored-files/move-effects.ts";
+import { unlessNotFound, withNameOfVersion } from "../../stored-files/resolve-name.ts";
 import type { Texts } from "../../texts/texts.ts";
 import { type FromBackupOptions, orSuggestBackup, revertFromBackup, suggestBackup } from "./revert-from-backup.ts";
 

@@ -8,8 +8,8 @@ import { CommandError } from "../../errors/command-error.ts";
 import { withCommonOptions } from "../../options/common-options.ts";
 import { durationParser } from "../../options/duration.ts";
 import type { OptionScope } from "../../options/option-rules.ts";
-import { withResolvedName } from "../../remote/resolve-name.ts";
 import { type CommonOptions, inSession, type Session } from "../../session.ts";
+import { withResolvedName } from "../../stored-files/resolve-name.ts";
 
 interface ShareOptions extends CommonOptions {
   readonly expires: number;

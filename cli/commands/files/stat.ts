@@ -7,9 +7,9 @@ import { holderText } from "../../../client/display/remote-status.ts";
 import { sizeText } from "../../../client/display/sizes.ts";
 import type { FileRecordJson } from "../../../client/index.ts";
 import { clusterCommand } from "../../cluster-command.ts";
-import { stateText } from "../../remote/replica-status.ts";
-import { withResolvedName } from "../../remote/resolve-name.ts";
 import type { Session } from "../../session.ts";
+import { stateText } from "../../stored-files/replica-status.ts";
+import { withResolvedName } from "../../stored-files/resolve-name.ts";
 
 export function addStat(program: Command): void {
   clusterCommand(

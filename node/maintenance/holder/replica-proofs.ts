@@ -42,7 +42,7 @@ import { maxBlobsPerRead } from "../../peers/types.ts";
 import { inParallel } from "../../storage/blobs/in-parallel.ts";
 import type { MaintenanceOptions } from "../options.ts";
 import { presentSources } from "../read-sources.ts";
-import { openOwned } from "../remote/ownership.ts";
+import { openOwned } from "../remote-ownership.ts";
 import { checkRemoteReplicas, type RemoteBlob, type RemoteReplicaOptions, remoteBlobOf } from "../remote-replicas.ts";
 import type { LocalProver } from "./local-prover.ts";
 

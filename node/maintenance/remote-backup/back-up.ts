@@ -16,7 +16,8 @@ import { readRemote, readRemoteScanDue, readRemotes } from "../../catalog/remote
 import { lostKeyIds, readClusterKeys } from "../../catalog/tables/cluster-keys.ts";
 import { readMeta } from "../../catalog/tables/meta.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
-import { openProbed, requireRemote } from "../remote/ownership.ts";
+import { copiesOf } from "../../remote/backups/runs.ts";
+import { openProbed, requireRemote } from "../remote-ownership.ts";
 import { AwaitedBlobs } from "./awaited-blobs.ts";
 import { Chain } from "./chain.ts";
 import { ComingPoint } from "./coming-point.ts";
@@ -24,7 +25,6 @@ import { ContentsCounter } from "./count-contents.ts";
 import { expireBackups, noteBackup } from "./expire.ts";
 import { fingerprintOf } from "./fingerprint.ts";
 import { supersededBackups } from "./retention.ts";
-import { copiesOf } from "./runs.ts";
 import {
   type BackupJob,
   type BackupOptions,

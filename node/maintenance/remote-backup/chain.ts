@@ -22,10 +22,10 @@ import { rangePages } from "../../catalog/tables/range-pages.ts";
 import type { Row } from "../../catalog/tables/read-rows.ts";
 import type { AppliedRows } from "../../consensus/change-feed.ts";
 import type { Replication } from "../../consensus/types.ts";
+import { copiesOf, type Run } from "../../remote/backups/runs.ts";
 import type { CatalogSnapshot } from "../../storage/types.ts";
 import { ContentsCounter } from "./count-contents.ts";
 import { fingerprintOf } from "./fingerprint.ts";
-import { copiesOf, type Run } from "./runs.ts";
 
 interface ChainRun extends Run {
   readonly tier: number;

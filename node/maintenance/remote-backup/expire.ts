@@ -10,11 +10,11 @@ import { hasFeature } from "../../catalog/model/level.ts";
 import type { RemoteBackup, RemoteId, RemoteRecord } from "../../catalog/model/remote-types.ts";
 import { isFinished } from "../../catalog/remotes/backups.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
+import { backupKey } from "../../remote/backups/backup-object.ts";
 import type { RemoteStore } from "../../remote/types.ts";
 import { abortUploads } from "../../remote/upload-stream.ts";
 import type { MaintenanceOptions } from "../options.ts";
-import { openOwned, requireRemote, sharedUpTo } from "../remote/ownership.ts";
-import { backupKey } from "./backup-object.ts";
+import { openOwned, requireRemote, sharedUpTo } from "../remote-ownership.ts";
 import { readRenewalMs } from "./retention.ts";
 
 type Options = Pick<MaintenanceOptions, "replication" | "remotes">;

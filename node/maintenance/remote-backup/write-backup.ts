@@ -12,15 +12,6 @@ import { isDrained, readRemote, readRemotes } from "../../catalog/remotes/read-r
 import { readClusterKeys } from "../../catalog/tables/cluster-keys.ts";
 import { allRowsRange, levelKey } from "../../catalog/tables/keys.ts";
 import { readMeta } from "../../catalog/tables/meta.ts";
-import { dataKey } from "../../remote/layout.ts";
-import { sequenceOf } from "../../remote/marks.ts";
-import type { OpenRemote } from "../../remote/open-remote.ts";
-import { freeReserve } from "../../remote/reserve-objects.ts";
-import { abortUploads } from "../../remote/upload-stream.ts";
-import type { CatalogSnapshot } from "../../storage/types.ts";
-import type { MaintenanceOptions } from "../options.ts";
-import { openOwned, requireRemote } from "../remote/ownership.ts";
-import type { BackupMemory } from "./backup-memory.ts";
 import {
   type BackupCover,
   type BackupObject,
@@ -28,13 +19,22 @@ import {
   lateRowPrefix,
   readBackupObject,
   writeBackupObject,
-} from "./backup-object.ts";
+} from "../../remote/backups/backup-object.ts";
+import { openRemoteBackup } from "../../remote/backups/open-backup.ts";
+import { copiesOf, type Run, RunReader, runWriter, verifyCopy } from "../../remote/backups/runs.ts";
+import { dataKey } from "../../remote/layout.ts";
+import { sequenceOf } from "../../remote/marks.ts";
+import type { OpenRemote } from "../../remote/open-remote.ts";
+import { freeReserve } from "../../remote/reserve-objects.ts";
+import { abortUploads } from "../../remote/upload-stream.ts";
+import type { CatalogSnapshot } from "../../storage/types.ts";
+import type { MaintenanceOptions } from "../options.ts";
+import { openOwned, requireRemote } from "../remote-ownership.ts";
+import type { BackupMemory } from "./backup-memory.ts";
 import type { Chain, NextRun } from "./chain.ts";
 import type { ContentsCounter } from "./count-contents.ts";
 import { expireBackups } from "./expire.ts";
-import { openRemoteBackup } from "./open-backup.ts";
 import { supersededBackups } from "./retention.ts";
-import { copiesOf, type Run, RunReader, runWriter, verifyCopy } from "./runs.ts";
 
 export interface BackupOptions
   extends Pick<MaintenanceOptions, "replication" | "remotes" | "clock" | "random" | "logger"> {

@@ -27,9 +27,9 @@ import type { ReplicaProofs } from "../holder/replica-proofs.ts";
 import type { MaintenanceOptions } from "../options.ts";
 import type { AwaitedBlobs } from "../remote-backup/awaited-blobs.ts";
 import { BackupReserve } from "../remote-backup/reserve.ts";
+import { openOwned, requireRemote, requireUnshared } from "../remote-ownership.ts";
+import { defaultRemoteTuning, type RemoteTuning } from "../remote-tuning.ts";
 import { ClientPacer } from "./client-pacer.ts";
-import { openOwned, requireRemote, requireUnshared } from "./ownership.ts";
-import { defaultRemoteTuning, type RemoteTuning } from "./tuning.ts";
 
 /** The parts of this node's replica maintenance that the leader's jobs use. */
 export interface LocalReplicas {

@@ -2,7 +2,7 @@
  * Finishes the removal of a remote once no file refers to it: renews the backups on the other remotes, deletes its own
  * backups, its objects and its `owner`, and forgets it. Each step can be repeated, and the operator may cancel the
  * removal between any two. What the cluster does not know stays there, with the objects that it may need. A
- * cluster that is not the owner deletes nothing, and one whose copy may need the remote waits (`ownership.ts`).
+ * cluster that is not the owner deletes nothing, and one whose copy may need the remote waits (`../remote-ownership.ts`).
  */
 
 import type { RemoteId, RemoteRecord } from "../../catalog/model/remote-types.ts";
@@ -16,9 +16,9 @@ import { freeReserve } from "../../remote/reserve-objects.ts";
 import { backUp } from "../remote-backup/back-up.ts";
 import { deleteBackups } from "../remote-backup/expire.ts";
 import type { BackupOptions } from "../remote-backup/write-backup.ts";
+import { sharedUpTo, storesEvidence } from "../remote-ownership.ts";
 import type { RemoteContext } from "./context.ts";
 import type { ObjectCollector } from "./object-collector.ts";
-import { sharedUpTo, storesEvidence } from "./ownership.ts";
 import { idInKey } from "./unknown.ts";
 
 export class Drain {

@@ -8,9 +8,11 @@ import { DepositoError } from "../../base/errors.ts";
 import { logIndex } from "../../base/ids.ts";
 import type { RemoteObject } from "../../catalog/model/remote-types.ts";
 import { defaultBackupOf, isFinished, isRun } from "../../catalog/remotes/backups.ts";
+import { listBackupObjects } from "../../remote/backups/backup-object.ts";
+import type { Run } from "../../remote/backups/runs.ts";
 import { dataKey } from "../../remote/layout.ts";
 import type { RemoteStore } from "../../remote/types.ts";
-import { listBackupObjects } from "../remote-backup/backup-object.ts";
+import { storesEvidence } from "../remote-ownership.ts";
 import {
   checkBackup,
   checkHistoryObject,
@@ -18,11 +20,9 @@ import {
   isKeptRun,
   isOnlyInHistory,
   retryUnreadable,
-} from "../remote-backup/check-backup.ts";
-import type { Run } from "../remote-backup/runs.ts";
+} from "./check-backup.ts";
 import { checkObject, liveBlobsOf } from "./check-object.ts";
 import type { RemoteContext } from "./context.ts";
-import { storesEvidence } from "./ownership.ts";
 import { type DataPage, readDataPage, unknownBackups, unknownUploads } from "./unknown.ts";
 
 /** A hostile store can invent keys forever. */

@@ -18,8 +18,8 @@ import { dataKey } from "../../remote/layout.ts";
 import { uploadLimits } from "../../remote/types.ts";
 import { listUploads } from "../../remote/upload-stream.ts";
 import { maxSuspects } from "../confirm-unused.ts";
+import { sharedUpTo } from "../remote-ownership.ts";
 import type { RemoteContext } from "./context.ts";
-import { sharedUpTo } from "./ownership.ts";
 import { currentHolds, type Hold, isHeld, storedHolds } from "./unknown.ts";
 
 interface Pass {

@@ -1,10 +1,10 @@
 /**
  * The leader's regular check of a remote's owner. It advances the mark, keeps the reported state fresh, and makes the
- * proof that deleting needs (`ownership.ts`).
+ * proof that deleting needs (`../remote-ownership.ts`).
  */
 
+import { lacksProof, needsProof, noteProof, openProbed } from "../remote-ownership.ts";
 import type { RemoteContext } from "./context.ts";
-import { lacksProof, needsProof, noteProof, openProbed } from "./ownership.ts";
 
 export class OwnerProbe {
   readonly #context: RemoteContext;

@@ -7,13 +7,13 @@ import { logIndex } from "../../base/ids.ts";
 import type { RemoteRecord } from "../../catalog/model/remote-types.ts";
 import type { CatalogView } from "../../catalog/model/types.ts";
 import { readObject, readRemote } from "../../catalog/remotes/read-remotes.ts";
+import { backupKey, isBackupDamage, readBackupObject } from "../../remote/backups/backup-object.ts";
 import { dataPrefix } from "../../remote/layout.ts";
 import type { OpenRemote } from "../../remote/open-remote.ts";
 import type { MaintenanceOptions } from "../options.ts";
-import { backupKey, isBackupDamage, readBackupObject } from "../remote-backup/backup-object.ts";
+import { lacksProof } from "../remote-ownership.ts";
 import { RemoteContext } from "./context.ts";
 import { noteUnknown } from "./inventory.ts";
-import { lacksProof } from "./ownership.ts";
 import { currentHolds, idInKey, readDataPage, unknownBackups, unknownUploads } from "./unknown.ts";
 
 export interface PruneRequest {

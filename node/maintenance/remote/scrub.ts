@@ -8,10 +8,10 @@
 import type { ObjectId, RemoteObject } from "../../catalog/model/remote-types.ts";
 import { isRun } from "../../catalog/remotes/backups.ts";
 import type { PackedBlob } from "../../remote/format/sealed-blob.ts";
-import { checkRun, isKeptRun } from "../remote-backup/check-backup.ts";
+import { storesEvidence } from "../remote-ownership.ts";
+import { checkRun, isKeptRun } from "./check-backup.ts";
 import { liveBlobsOf, reportCheck, slicesOf } from "./check-object.ts";
 import type { RemoteContext } from "./context.ts";
-import { storesEvidence } from "./ownership.ts";
 import { confirmDamage, type Slice, transferBytes } from "./read-object.ts";
 
 /** How many objects one scan of the rows selects. */

@@ -10,10 +10,10 @@ import { DepositoError } from "../../base/errors.ts";
 import { parseBlobId } from "../../base/ids.ts";
 import type { ObjectId, RemoteObject } from "../../catalog/model/remote-types.ts";
 import { readRemotes } from "../../catalog/remotes/read-remotes.ts";
+import { listBackupObjects, type StoredBackup } from "../../remote/backups/backup-object.ts";
 import { dataPrefix } from "../../remote/layout.ts";
 import type { ListedUpload, ObjectPage, RemoteStore } from "../../remote/types.ts";
 import { listUploads } from "../../remote/upload-stream.ts";
-import { listBackupObjects, type StoredBackup } from "../remote-backup/backup-object.ts";
 import { RemoteContext } from "./context.ts";
 
 /** One page of the listing of `data/`. */

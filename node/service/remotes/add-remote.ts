@@ -11,7 +11,7 @@ import { hasFeature } from "../../catalog/model/level.ts";
 import type { RemoteRecord, RemoteSettings } from "../../catalog/model/remote-types.ts";
 import { readBackupRemote, readRemoteByName, readRemotes } from "../../catalog/remotes/read-remotes.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
-import { takeOwnership } from "../../maintenance/remote/ownership.ts";
+import { takeOwnership } from "../../maintenance/remote-ownership.ts";
 import { keyCheckOf, newKeyring } from "../../remote/format/keyring.ts";
 import { formatRecoveryKey } from "../../remote/format/recovery-key.ts";
 import type { Deletion, RemoteCredentials } from "../../remote/types.ts";

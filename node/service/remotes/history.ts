@@ -12,9 +12,9 @@ import {
   policyOf,
 } from "../../catalog/remotes/backups.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
-import { requireUnshared } from "../../maintenance/remote/ownership.ts";
 import { expireBackups } from "../../maintenance/remote-backup/expire.ts";
 import { applyPolicy, reasonsToKeep } from "../../maintenance/remote-backup/retention.ts";
+import { requireUnshared } from "../../maintenance/remote-ownership.ts";
 import type { ServiceOptions } from "../options.ts";
 import { findRemote } from "./find-remote.ts";
 import { inStep } from "./try-store.ts";

@@ -13,7 +13,7 @@ import { textAfterClient } from "../../catalog/tables/keys.ts";
 import type { Row } from "../../catalog/tables/read-rows.ts";
 import { usableBytesOf } from "../../maintenance/disk/capacity.ts";
 import { throttledScan } from "../../maintenance/holder/throttled-scan.ts";
-import { needsProof } from "../../maintenance/remote/ownership.ts";
+import { needsProof } from "../../maintenance/remote-ownership.ts";
 import type { ServiceOptions } from "../options.ts";
 import type { MembershipContext } from "../request/propose-once.ts";
 import { findRemote, summaryOf } from "./find-remote.ts";

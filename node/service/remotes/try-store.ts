@@ -3,7 +3,7 @@
 import { asExpectedError, DepositoError, hasCode } from "../../base/errors.ts";
 import type { FileName } from "../../catalog/model/names.ts";
 import { readFile } from "../../catalog/tables/read-rows.ts";
-import { defaultRemoteTuning } from "../../maintenance/remote/tuning.ts";
+import { defaultRemoteTuning } from "../../maintenance/remote-tuning.ts";
 import { listObjects, marksPrefix, newestPointKey, ownerKey, reservePrefix } from "../../remote/layout.ts";
 import type { Deletion, RemoteAddress, RemoteCredentials, RemoteStore } from "../../remote/types.ts";
 import { WrongSetting } from "../../remote/wrong-setting.ts";

@@ -18,10 +18,10 @@ import { afterFilePrefix, fileRange, parseFileKeyName, rangeFrom } from "../../c
 import { rangePages } from "../../catalog/tables/range-pages.ts";
 import { fileOfRow, type Row, readVersionByBlob } from "../../catalog/tables/read-rows.ts";
 import { shownAttributes, shownSha256, staysMasked } from "../../encryption/digests.ts";
-import { isBackupDamage, readTwice } from "../../maintenance/remote-backup/backup-object.ts";
 import { notePointRead } from "../../maintenance/remote-backup/expire.ts";
-import { openRemoteBackup } from "../../maintenance/remote-backup/open-backup.ts";
 import { isRemoteLoss, type RemoteBlob, readRemoteReplica, remoteBlobOf } from "../../maintenance/remote-replicas.ts";
+import { isBackupDamage, readTwice } from "../../remote/backups/backup-object.ts";
+import { openRemoteBackup } from "../../remote/backups/open-backup.ts";
 import type { ServiceOptions } from "../options.ts";
 import { type Grant, isListable } from "../request/grant.ts";
 import { requireAction, requireFullAccess, requireThroughout } from "../request/permissions.ts";

@@ -14,7 +14,7 @@ import { fileKey, isFileKey } from "../../../node/catalog/tables/keys.ts";
 import { fileOfRow } from "../../../node/catalog/tables/read-rows.ts";
 import { encodeFile } from "../../../node/catalog/tables/row-codec.ts";
 import { ContentsCounter } from "../../../node/maintenance/remote-backup/count-contents.ts";
-import { planRestore } from "../../../node/maintenance/remote-backup/plan-restore.ts";
+import { planRestore } from "../../../node/remote/backups/plan-restore.ts";
 import { newestKey } from "../../../node/remote/format/keyring.ts";
 import { MemoryRemote } from "../../remote/support/memory-remote.ts";
 import { createTestRemotes } from "../../remote/support/test-remotes.ts";

@@ -8,8 +8,8 @@ import { DigestAccumulator, digestHex } from "../../../node/catalog/tables/diges
 import { keyText } from "../../../node/catalog/tables/keys.ts";
 import { readMeta } from "../../../node/catalog/tables/meta.ts";
 import { readStoreSettings } from "../../../node/catalog/tables/store-settings.ts";
-import { writeBackupObject } from "../../../node/maintenance/remote-backup/backup-object.ts";
-import type { RestorePlan } from "../../../node/maintenance/remote-backup/plan-restore.ts";
+import { writeBackupObject } from "../../../node/remote/backups/backup-object.ts";
+import type { RestorePlan } from "../../../node/remote/backups/plan-restore.ts";
 import { newestKey, newKeyring, rotateKeyring } from "../../../node/remote/format/keyring.ts";
 import { RemoteSecrets } from "../../../node/remote/secrets.ts";
 import { heartbeatPause } from "../../../node/service/notifications/stored-targets.ts";

@@ -20,7 +20,13 @@ export const pointMutants: readonly Mutant[] = [
     name: "points: thinning goes by a point's own age, although it stands for later hours",
     restoresPoints: true,
     foundBy: ["PointsKept"],
-    edits: [{ file: "maintenance/remote-backup/retention.ts", from: "Math.max(own, later) >=", to: "own >=" }],
+    edits: [
+      {
+        file: "maintenance/remote-backup/retention.ts",
+        from: "Math.max(stepOf(backup), stepOf(next)) >=",
+        to: "stepOf(backup) >=",
+      },
+    ],
   },
   {
     name: "points: every object of blobs stays for the backups",

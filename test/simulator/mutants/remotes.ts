@@ -85,11 +85,11 @@ export const remoteMutants: readonly Mutant[] = [
     foundBy: ["OnlyOwnerWrites"],
     edits: [
       {
-        file: "maintenance/remote-backup/restored-rows.ts",
+        file: "remote/backups/restored-rows.ts",
         from: "takeOverFrom: takeOver && (takeOver.owner ?? cover.clusterId),",
         to: "takeOverFrom: cover.clusterId,",
       },
-      { file: "maintenance/remote/ownership.ts", from: "record().isReadOnly === true", to: "false" },
+      { file: "maintenance/remote-ownership.ts", from: "record().isReadOnly === true", to: "false" },
     ],
   },
   {

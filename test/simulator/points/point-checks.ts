@@ -6,12 +6,8 @@ import { readCountedBackup, scopeOf } from "../../../node/catalog/remotes/backup
 import { isFinished, isPoint } from "../../../node/catalog/remotes/backups.ts";
 import { readRemotes } from "../../../node/catalog/remotes/read-remotes.ts";
 import type { Replication } from "../../../node/consensus/types.ts";
-import {
-  type BackupCover,
-  backupKey,
-  readBackupObject,
-} from "../../../node/maintenance/remote-backup/backup-object.ts";
-import { copiesOf } from "../../../node/maintenance/remote-backup/runs.ts";
+import { type BackupCover, backupKey, readBackupObject } from "../../../node/remote/backups/backup-object.ts";
+import { copiesOf } from "../../../node/remote/backups/runs.ts";
 import { backupsPrefix, dataKey } from "../../../node/remote/layout.ts";
 import type { TestCatalog } from "../../catalog/support/fixture.ts";
 import { allFiles } from "../../catalog/support/invariant-checker.ts";

@@ -7,7 +7,7 @@ import { readMeta } from "../../../node/catalog/tables/meta.ts";
 import { Keyring } from "../../../node/encryption/cluster-keys.ts";
 import type { OperatorKey } from "../../../node/encryption/operator-key.ts";
 import { RangeOpener } from "../../../node/encryption/sealed-file.ts";
-import { planRestore } from "../../../node/maintenance/remote-backup/plan-restore.ts";
+import { planRestore } from "../../../node/remote/backups/plan-restore.ts";
 import type { MasterKey } from "../../../node/remote/format/keyring.ts";
 import { readSealed } from "../../../node/remote/format/sealed-blob.ts";
 import type { RemoteStore } from "../../../node/remote/types.ts";

@@ -1,6 +1,6 @@
 /** Draws sizes and waits with which a run of a few seconds packs, sends parts, scrubs, repacks and collects. */
 
-import { defaultRemoteTuning, type RemoteTuning } from "../../../node/maintenance/remote/tuning.ts";
+import { defaultRemoteTuning, type RemoteTuning } from "../../../node/maintenance/remote-tuning.ts";
 import { SeededRandom } from "../runtime/seeded-random.ts";
 import { minPartBytes } from "./simulated-bucket.ts";
 

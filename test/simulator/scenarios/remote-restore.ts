@@ -3,7 +3,7 @@
 import type { RemoteRecord } from "../../../node/catalog/model/remote-types.ts";
 import { nodeReplicaCount } from "../../../node/catalog/placement/remote-replica.ts";
 import type { FileKey } from "../../../node/encryption/file-key.ts";
-import { planRestore, type RestorePlan } from "../../../node/maintenance/remote-backup/plan-restore.ts";
+import { planRestore, type RestorePlan } from "../../../node/remote/backups/plan-restore.ts";
 import { type Keyring, newestKey } from "../../../node/remote/format/keyring.ts";
 import { RemoteSecrets, remoteSecretsPurpose } from "../../../node/remote/secrets.ts";
 import { deriveKeysQuickly } from "../../remote/support/test-remotes.ts";

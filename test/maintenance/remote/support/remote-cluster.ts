@@ -7,8 +7,8 @@ import type { RemoteRecord, RemoteSettings, RemoteTotals } from "../../../../nod
 import type { FileRecord } from "../../../../node/catalog/model/types.ts";
 import { isRun } from "../../../../node/catalog/remotes/backups.ts";
 import { readObject, readRemote, readRemoteTotals } from "../../../../node/catalog/remotes/read-remotes.ts";
-import type { RemoteTuning } from "../../../../node/maintenance/remote/tuning.ts";
 import { idInKey } from "../../../../node/maintenance/remote/unknown.ts";
+import type { RemoteTuning } from "../../../../node/maintenance/remote-tuning.ts";
 import { MemoryRemote, type RemoteCall } from "../../../remote/support/memory-remote.ts";
 import { createTestRemotes } from "../../../remote/support/test-remotes.ts";
 import {

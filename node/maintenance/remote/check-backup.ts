@@ -12,15 +12,15 @@ import {
   mayRefer,
 } from "../../catalog/remotes/backups.ts";
 import { readRemotes } from "../../catalog/remotes/read-remotes.ts";
+import { backupKey, isBackupDamage, listBackupObjects, readTwice } from "../../remote/backups/backup-object.ts";
+import { openRemoteBackup } from "../../remote/backups/open-backup.ts";
+import { copiesOf, type Run, repairCopy, verifyCopy } from "../../remote/backups/runs.ts";
 import { dataKey } from "../../remote/layout.ts";
 import { unlessForeign } from "../../remote/owner.ts";
-import { reportCheck } from "../remote/check-object.ts";
-import type { RemoteContext } from "../remote/context.ts";
-import { storesEvidence } from "../remote/ownership.ts";
-import { backupKey, isBackupDamage, listBackupObjects, readTwice } from "./backup-object.ts";
-import { openRemoteBackup } from "./open-backup.ts";
-import { keptBackups, reasonsToKeep } from "./retention.ts";
-import { copiesOf, type Run, repairCopy, verifyCopy } from "./runs.ts";
+import { keptBackups, reasonsToKeep } from "../remote-backup/retention.ts";
+import { storesEvidence } from "../remote-ownership.ts";
+import { reportCheck } from "./check-object.ts";
+import type { RemoteContext } from "./context.ts";
 
 /**
  * Reads the backup's own object, and also all its rows if `readsRuns` says so. Returns false if the backup is needed and

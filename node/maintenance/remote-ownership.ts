@@ -10,16 +10,16 @@
  * After an objection, what was stored until then, or until the last proof, stays: the other cluster may need it.
  */
 
-import { DepositoError } from "../../base/errors.ts";
-import { unlessAborted } from "../../base/flow/abort.ts";
-import { hasFeature } from "../../catalog/model/level.ts";
-import type { RemoteId, RemoteRecord } from "../../catalog/model/remote-types.ts";
-import { readRemote, readRemotes } from "../../catalog/remotes/read-remotes.ts";
-import { isStandby } from "../../catalog/remotes/standby.ts";
-import { readLevel } from "../../catalog/tables/read-rows.ts";
-import { eraOf, type MarkCause, type MarkLog } from "../../remote/marks.ts";
-import type { OpenRemote } from "../../remote/open-remote.ts";
-import type { MaintenanceOptions } from "../options.ts";
+import { DepositoError } from "../base/errors.ts";
+import { unlessAborted } from "../base/flow/abort.ts";
+import { hasFeature } from "../catalog/model/level.ts";
+import type { RemoteId, RemoteRecord } from "../catalog/model/remote-types.ts";
+import { readRemote, readRemotes } from "../catalog/remotes/read-remotes.ts";
+import { isStandby } from "../catalog/remotes/standby.ts";
+import { readLevel } from "../catalog/tables/read-rows.ts";
+import { eraOf, type MarkCause, type MarkLog } from "../remote/marks.ts";
+import type { OpenRemote } from "../remote/open-remote.ts";
+import type { MaintenanceOptions } from "./options.ts";
 
 type Options = Pick<MaintenanceOptions, "replication" | "remotes">;
 

@@ -24,9 +24,9 @@ import { clientOfRow } from "../../catalog/tables/read-rows.ts";
 import { isRemotesKey } from "../../catalog/tables/remote-keys.ts";
 import { encodeClient } from "../../catalog/tables/row-codec.ts";
 import { encodeStoreSettings, readStoreSettings } from "../../catalog/tables/store-settings.ts";
-import { encodeKeyring, type Keyring, keyCheckOf } from "../../remote/format/keyring.ts";
-import { RemoteSecrets } from "../../remote/secrets.ts";
-import type { RemoteAddress, RemoteCredentials } from "../../remote/types.ts";
+import { encodeKeyring, type Keyring, keyCheckOf } from "../format/keyring.ts";
+import { RemoteSecrets } from "../secrets.ts";
+import type { RemoteAddress, RemoteCredentials } from "../types.ts";
 import type { BackupCover } from "./backup-object.ts";
 
 /** What `deriveKeys` gives for a cluster's secret. */

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { silentProgress } from "../../../cli/output/progress.ts";
-import { waitForReplicas } from "../../../cli/remote/replica-status.ts";
 import { Session } from "../../../cli/session.ts";
+import { waitForReplicas } from "../../../cli/stored-files/replica-status.ts";
 import type { FileRecordJson } from "../../../client/index.ts";
 import { DepositoError } from "../../../node/base/errors.ts";
 import type { NodeId } from "../../../node/base/ids.ts";

@@ -17,9 +17,9 @@ import { readRemote, readRemotes } from "../../catalog/remotes/read-remotes.ts";
 import { isFileKey } from "../../catalog/tables/keys.ts";
 import { fileOfRow } from "../../catalog/tables/read-rows.ts";
 import { isRemotesKey } from "../../catalog/tables/remote-keys.ts";
-import type { Keyring, MasterKey } from "../../remote/format/keyring.ts";
-import { type Owner, readOwner } from "../../remote/owner.ts";
-import type { RemoteStore } from "../../remote/types.ts";
+import type { Keyring, MasterKey } from "../format/keyring.ts";
+import { type Owner, readOwner } from "../owner.ts";
+import type { RemoteStore } from "../types.ts";
 import {
   type BackupCover,
   isBackupDamage,

@@ -22,10 +22,10 @@ import type { RandomSource } from "../../base/random-source.ts";
 import type { ObjectId } from "../../catalog/model/remote-types.ts";
 import { asBuffer, type KeyRange } from "../../catalog/tables/key-space.ts";
 import type { Row } from "../../catalog/tables/read-rows.ts";
-import { checkedStream, openSpan, openStream, streamSealer } from "../../remote/format/sealed-stream.ts";
-import { dataKey } from "../../remote/layout.ts";
-import type { ByteSpan, RemoteStore } from "../../remote/types.ts";
-import { abortUploads, uploadStream } from "../../remote/upload-stream.ts";
+import { checkedStream, openSpan, openStream, streamSealer } from "../format/sealed-stream.ts";
+import { dataKey } from "../layout.ts";
+import type { ByteSpan, RemoteStore } from "../types.ts";
+import { abortUploads, uploadStream } from "../upload-stream.ts";
 import { type BackupObject, isBackupDamage } from "./backup-object.ts";
 
 interface StoredCopy {

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { hash, randomBytes, randomUUID } from "node:crypto";
 import { test } from "node:test";
-import { copiesOf, RunReader, repairCopy, runWriter } from "../../../node/maintenance/remote-backup/runs.ts";
+import { copiesOf, RunReader, repairCopy, runWriter } from "../../../node/remote/backups/runs.ts";
 import { uploadLimits } from "../../../node/remote/types.ts";
-import { MemoryRemote } from "../../remote/support/memory-remote.ts";
+import { MemoryRemote } from "../support/memory-remote.ts";
 
 const { signal } = new AbortController();
 const keyOf = (number: number) => Buffer.from(String(number).padStart(6, "0"));

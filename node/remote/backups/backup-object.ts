@@ -17,11 +17,11 @@ import { type DepositoError, hasCode } from "../../base/errors.ts";
 import { idSchema } from "../../base/id-schema.ts";
 import { parseClusterId } from "../../base/ids.ts";
 import type { RandomSource } from "../../base/random-source.ts";
-import type { Keyring } from "../../remote/format/keyring.ts";
-import { openStream, sealStream } from "../../remote/format/sealed-stream.ts";
-import { backupsPrefix, listObjects } from "../../remote/layout.ts";
-import type { ObjectPage, RemoteStore } from "../../remote/types.ts";
-import { uploadStream } from "../../remote/upload-stream.ts";
+import type { Keyring } from "../format/keyring.ts";
+import { openStream, sealStream } from "../format/sealed-stream.ts";
+import { backupsPrefix, listObjects } from "../layout.ts";
+import type { ObjectPage, RemoteStore } from "../types.ts";
+import { uploadStream } from "../upload-stream.ts";
 
 const sealingKeys = z.array(z.base64());
 const coverSchema = z.object({
