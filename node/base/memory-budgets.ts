@@ -65,6 +65,8 @@ export function budgetsFor({ sizeBytes, isChosen }: MemoryLimit = { sizeBytes: a
     changedKeys: count(262_144, 65_536),
     /** The most uploads that a recovery point waits for. A longer backlog must shrink first. */
     awaitedBlobs: count(16_384, 4096),
+    /** For each reader that looks up rows in many backups on a remote. */
+    runCacheBytes: mebibytes(32, 8),
     segmentIndex: { writeBufferBytes: mebibytes(8), cacheBytes: mebibytes(32) },
     databases: {
       logWriteBufferBytes: mebibytes(16),

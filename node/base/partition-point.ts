@@ -1,7 +1,7 @@
 /** Binary search. */
 
 /** The number of items for which `isBefore` holds. They must all come before the others. */
-export function partitionPoint<Item>(sorted: readonly Item[], isBefore: (item: Item) => boolean): number {
+export function partitionPoint<Item>(sorted: ArrayLike<Item>, isBefore: (item: Item) => boolean): number {
   let low = 0;
   let high = sorted.length;
   while (low < high) {

@@ -13,6 +13,7 @@ import {
   readBackupObject,
   readCover,
 } from "./backup-object.ts";
+import type { RunCache } from "./run-cache.ts";
 import { RunReader } from "./runs.ts";
 
 export interface OpenedBackup {
@@ -25,8 +26,15 @@ export interface OpenedBackup {
   readonly rowsIn: (range: KeyRange) => AsyncGenerator<readonly Row[], void>;
 }
 
-/** @throws {DepositoError} as `readBackupObject` does, and so do `read` and `rowsIn` */
-export async function openRemoteBackup(object: BackupObject, signal: AbortSignal): Promise<OpenedBackup> {
+/**
+ * Backups that are opened with the same `cache` share the pages that they read of their runs.
+ * @throws {DepositoError} as `readBackupObject` does, and so do `read` and `rowsIn`
+ */
+export async function openRemoteBackup(
+  object: BackupObject,
+  signal: AbortSignal,
+  cache?: RunCache,
+): Promise<OpenedBackup> {
   await using reader = backupObjectReader(object, signal);
   const cover = await readCover(reader);
   const { runs } = cover;
@@ -41,7 +49,7 @@ export async function openRemoteBackup(object: BackupObject, signal: AbortSignal
     .flat()
     .filter(({ key }) => key[0] === lateRowPrefix)
     .map(({ key, value }) => ({ key: key.subarray(1), value }));
-  const readers = runs.map((run) => new RunReader(object, run, signal));
+  const readers = runs.map((run) => new RunReader({ ...object, cache }, run, signal));
   const rowsIn = (range: KeyRange) =>
     mergeRuns([...readers.map((run) => run.rowsIn(range)), [rowsWithin(late, range)]]);
   return {

@@ -12,8 +12,6 @@
 
 import { deflateRawSync, inflateRawSync } from "node:zlib";
 import type { RowPages } from "../../backup/format.ts";
-import { rowsWithin } from "../../backup/merge.ts";
-import { decodeRows } from "../../backup/read.ts";
 import { encodeRows, inBatches } from "../../backup/write.ts";
 import { ByteReader } from "../../base/byte-reader.ts";
 import { asExpectedError } from "../../base/errors.ts";
@@ -27,6 +25,7 @@ import { dataKey } from "../layout.ts";
 import type { ByteSpan, RemoteStore } from "../types.ts";
 import { abortUploads, uploadStream } from "../upload-stream.ts";
 import { type BackupObject, isBackupDamage } from "./backup-object.ts";
+import { type RunCache, RunPage } from "./run-cache.ts";
 
 interface StoredCopy {
   readonly id: string;
@@ -43,7 +42,7 @@ interface Page {
   readonly end: number;
 }
 
-type Source = Pick<BackupObject, "store" | "keys">;
+type Source = Pick<BackupObject, "store" | "keys"> & { readonly cache?: RunCache | undefined };
 
 /** Compressing a page holds the event loop for a few milliseconds. */
 const pageBytes = 128 << 10;
@@ -119,27 +118,31 @@ export class RunReader {
     for (const { start, end } of pages) {
       // Many readers stop early, so the requests grow with what has been read.
       const aheadBytes = Math.min(start - first, rangeBytes, last - end);
-      yield rowsWithin(await this.#readPage(start, end, aheadBytes), range);
+      yield (await this.#readPage(start, end, start, end + aheadBytes)).rowsIn(range);
     }
   }
 
   async #readIndex(): Promise<readonly Page[]> {
     const { offset, length } = this.#run.index;
-    if (offset < pageBytes)
-      this.#held = { start: 0, bytes: await this.#download({ offset: 0, length: offset + length }) };
+    // One request reads all of a small run.
+    const index = await this.#readPage(offset, offset + length, offset < pageBytes ? 0 : offset, offset + length);
     let end = 0;
-    return (await this.#readPage(offset, offset + length, 0)).map(({ key, value }) => ({
+    return index.rowsIn().map(({ key, value }) => ({
       lastKey: key,
       start: end,
       end: (end = asBuffer(value).readUIntBE(0, offsetBytes)),
     }));
   }
 
-  async #readPage(start: number, end: number, aheadBytes: number): Promise<readonly Row[]> {
-    if (start < this.#held.start || end > this.#held.start + this.#held.bytes.length)
-      this.#held = { start, bytes: await this.#download({ offset: start, length: end - start + aheadBytes }) };
-    const held = this.#held;
-    return decodeRows(inflateRawSync(held.bytes.subarray(start - held.start, end - held.start)));
+  /** If the page must be downloaded, the request covers the bytes between `from` and `before`. */
+  #readPage(start: number, end: number, from: number, before: number): Promise<RunPage> {
+    const read = async () => {
+      let held = this.#held;
+      if (start < held.start || end > held.start + held.bytes.length)
+        this.#held = held = { start: from, bytes: await this.#download({ offset: from, length: before - from }) };
+      return new RunPage(inflateRawSync(held.bytes.subarray(start - held.start, end - held.start)));
+    };
+    return this.#source.cache?.page(this.#run.id, start, read) ?? read();
   }
 
   async #download(span: ByteSpan): Promise<Uint8Array> {

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { hash, randomBytes, randomUUID } from "node:crypto";
 import { test } from "node:test";
+import { RunCache } from "../../../node/remote/backups/run-cache.ts";
 import { copiesOf, RunReader, repairCopy, runWriter } from "../../../node/remote/backups/runs.ts";
 import { uploadLimits } from "../../../node/remote/types.ts";
 import { MemoryRemote } from "../support/memory-remote.ts";
@@ -8,7 +9,7 @@ import { MemoryRemote } from "../support/memory-remote.ts";
 const { signal } = new AbortController();
 const keyOf = (number: number) => Buffer.from(String(number).padStart(6, "0"));
 
-test("Runs: a range yields exactly its rows, and downloads only their pages", async () => {
+test("Runs: a range yields exactly its rows, and downloads only those of their pages that no cache has", async () => {
   const rows = Array.from({ length: 20_000 }, (_, at) => ({
     key: keyOf(at),
     value: hash("sha512", `${at}`, "buffer"),
@@ -46,6 +47,19 @@ test("Runs: a range yields exactly its rows, and downloads only their pages", as
       `${readBytes} bytes for ${from} to ${before}`,
     );
   }
+
+  const cache = new RunCache(400_000);
+  const downloads = async (at: number) => {
+    readBytes = 0;
+    const range = { from: keyOf(at), before: keyOf(at + 1) };
+    const read = await Array.fromAsync(new RunReader({ ...object, cache }, run, signal).rowsIn(range));
+    assert.deepEqual(read.flat(), [rows[at]]);
+    return readBytes > 0;
+  };
+  const seen: boolean[] = [];
+  // The cache has room for the index and two pages.
+  for (const at of [0, 1, 5000, 2, 9000, 3, 5001]) seen.push(await downloads(at));
+  assert.deepEqual(seen, [true, false, true, false, true, false, true]);
 });
 
 /** A run of about this size, whose first copy is gone. */
