@@ -185,7 +185,7 @@ export interface RemoteRecord extends RemoteInfo, RemoteEvidence {
   readonly isBackup?: true | undefined;
   /** How far back recovery points are kept, besides `keepBackups`. 0 if an operator has declined a history. */
   readonly historyMs?: number | undefined;
-  /** How far the history may have aged, whatever the clock says. It grows only while a leader runs, and twice as fast. */
+  /** How far the history may have aged, whatever the clock says. It grows only while a leader runs, at most twice as fast. */
   readonly agedMs?: number | undefined;
   readonly standby?: StandbyState | undefined;
   /** The store has taken over on the machine that holds this remote. A new address ends that. */

@@ -1,6 +1,9 @@
 /**
  * Records for how long the leader has run, which is the evidence by which a remote's history ages (`retention.ts`).
  *
+ * The evidence grows faster than the running time only to catch up with the clock. If it ran ahead, a clock that jumps
+ * would find that lead ready, and take as much of the history at once.
+ *
  * Each record is a log entry, and wakes all disks. So the records of an idle leader grow rarer, down to one a day, and
  * end once no backup needs more evidence. A leader that stops loses at most half of its time.
  */
@@ -9,7 +12,7 @@ import { hasFeature } from "../../catalog/model/level.ts";
 import type { RemoteRecord } from "../../catalog/model/remote-types.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
 import { noteBackup } from "./expire.ts";
-import { keptAfterReadMs } from "./retention.ts";
+import { unprovenMs } from "./retention.ts";
 import type { BackupOptions } from "./write-backup.ts";
 
 const minStepMs = 30 * 60_000;
@@ -33,19 +36,14 @@ export class HistoryClock {
   async advance(record: RemoteRecord, { isIdle }: { readonly isIdle: boolean }): Promise<void> {
     const { replication, clock } = this.#options;
     const nowMs = clock.monotonicMs();
-    const agedByMs = Math.floor(this.#rate * (nowMs - this.#recordedMs));
-    const idleStepMs = Math.min(this.#rate * (this.#recordedMs - this.#startedMs), maxStepMs);
-    const isNeeded = needsEvidence(record) && hasFeature(readLevel(replication.catalog), "historyEvidence");
-    if (isNeeded && agedByMs < Math.max(minStepMs, isIdle ? idleStepMs : 0)) return;
+    const ranMs = nowMs - this.#recordedMs;
+    const lagMs = unprovenMs(record, clock.wallMs());
+    const agedByMs = Math.floor(Math.min(this.#rate * ranMs, Math.max(ranMs, lagMs ?? 0)));
+    const idleStepMs = Math.min(this.#recordedMs - this.#startedMs, maxStepMs / this.#rate);
+    const isNeeded = lagMs !== undefined && hasFeature(readLevel(replication.catalog), "historyEvidence");
+    if (isNeeded && (agedByMs < minStepMs || (isIdle && ranMs < idleStepMs))) return;
     // First, so that a command whose outcome is lost does not count twice.
     this.#recordedMs = nowMs;
     if (isNeeded) await noteBackup(this.#options, record.id, { agedByMs });
   }
-}
-
-function needsEvidence({ backups, agedMs: nowMs = 0, historyMs = 0 }: RemoteRecord): boolean {
-  return backups.some(
-    ({ agedMs = 0, lastRead }) =>
-      nowMs - agedMs < historyMs || (lastRead !== undefined && nowMs - lastRead.agedMs < keptAfterReadMs),
-  );
 }

@@ -39,7 +39,7 @@ const hourMs = 3_600_000;
 const dayMs = 24 * hourMs;
 /** A reader notes its point again after this long. */
 export const readRenewalMs = hourMs;
-export const keptAfterReadMs = dayMs + readRenewalMs;
+const keptAfterReadMs = dayMs + readRenewalMs;
 /** Readers, and a server that is mostly off, must not fill the list, which would end all backups. */
 const maxReadPoints = 32;
 const maxUnprovenBackups = maxRemoteBackups - 128;
@@ -79,6 +79,17 @@ export function supersededBackups(
 ): readonly RemoteBackup[] {
   const reasons = reasonsToKeep(record, nowMs, policy);
   return record.backups.filter((backup) => !reasons.has(backup));
+}
+
+/** By how much the clock is ahead of the evidence, among the periods that still lack some. Undefined if none does. */
+export function unprovenMs({ backups, agedMs = 0, historyMs = 0 }: RemoteRecord, nowMs: WallMs): number | undefined {
+  const lagOf = (sinceMs: number, provenMs: number, periodMs: number) =>
+    provenMs < periodMs ? [nowMs - sinceMs - provenMs] : [];
+  const lags = [
+    ...[...provenAges(backups, { at: nowMs, agedMs })].flatMap(([{ at }, provenMs]) => lagOf(at, provenMs, historyMs)),
+    ...backups.flatMap(({ lastRead: read }) => (read ? lagOf(read.at, agedMs - read.agedMs, keptAfterReadMs) : [])),
+  ];
+  return lags.length === 0 ? undefined : Math.max(...lags);
 }
 
 /** Backups from below level 9 count as points: their time has no others. An unreadable one may return. */

@@ -153,6 +153,28 @@ test("Backup schedule: a quiet history ages while a leader runs, with few log en
   assert.equal((await run(100)).entries, 0);
 });
 
+test("Backup schedule: a clock that jumps ahead takes no point from a history that is full", async (t) => {
+  const { cluster, options, record } = await clusterWithRemote(t, { keepBackups: 1 });
+  const dayMs = 86_400_000;
+  await options.replication.propose({ type: "set-remote", remoteId: record().id, historyMs: 8 * dayMs });
+  const leader = new BackupSchedule(options, record().id);
+  for (let day = 0; day < 10; day++) {
+    cluster.clock.advance(dayMs);
+    await cluster.deposit(0, "log", Buffer.from(`${day}`));
+    await leader.step(signal);
+  }
+  const ids = () => record().backups.map(({ id }) => id);
+  const before = ids();
+
+  const laterMs = cluster.clock.wallMs() + 365 * dayMs;
+  t.mock.method(options.clock, "wallMs", () => laterMs);
+  cluster.clock.advance(60_000);
+  await leader.step(signal);
+
+  assert.ok(before.length > 8);
+  assert.deepEqual(ids().slice(-8), before.slice(-8));
+});
+
 test("Backup schedule: one backup follows at once when the encryption job is stopped", async (t) => {
   const { options, record } = await clusterWithRemote(t, { keepBackups: 9 });
   const { replication } = options;
