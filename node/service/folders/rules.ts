@@ -100,9 +100,8 @@ export function ruleOperations(options: FolderOptions) {
     async list(grant: Grant, bucket?: string): Promise<readonly FolderRules[]> {
       requireConfigure(grant, bucket, rulesAction);
       if (bucket !== undefined) return bucketRules(options, grant, bucket);
-      return (await allRules(options, grant)).filter(
-        ({ folder }) => grant.may("configure", folder) && !grant.isClosed(folder),
-      );
+      const mayChange = ({ folder }: FolderRules) => grant.may("configure", folder) && !grant.isClosed(folder);
+      return await filterPaced(grant.pacer, await allRules(options, grant), mayChange);
     },
     /** Lists, in folder order, the rules that apply to some name that the key covers. */
     visibleTo,

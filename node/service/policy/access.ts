@@ -221,6 +221,7 @@ export class Access {
    * Those must not count as rights in the subfolder. That includes listing, if the `Deny` names it.
    */
   isClosed(prefix: string): boolean {
+    if (bucketOf(prefix) === "") return false;
     const inside = this.#question("s3:GetObject", "get", prefix, { isPrefix: true });
     const around = { ...inside, name: bucketOf(prefix) };
     const denies = this.#principal

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { actions, presetActions } from "../../../../../client/base/rights.ts";
+import { Pacer } from "../../../../../node/base/flow/pacer.ts";
 import { useCheapKeyDerivation } from "../../../../support/cheap-key-derivation.ts";
 import { openWithUser } from "../../../s3/support/users.ts";
 
@@ -85,6 +86,24 @@ test("Closed folders: a drop box and an auditor without access to any file still
     await give({ document: documentOf(...statements) });
     for (const path of lists) assert.match((await user(`GET /v1/${path}`)).text, /secret/, path);
   }
+});
+
+test("Closed folders: a bucket is none, so an auditor who is denied its files by a wildcard reads its policy", async () => {
+  await owner("PUT /prod-a");
+  await owner("PUT /prod-a?policy", { body: documentOf(statement("Allow", "s3:ListBucket", "prod-a", everyone)) });
+  await allow({});
+  await give({
+    document: documentOf(statement("Allow", "s3:GetBucketPolicy", "*"), statement("Deny", "s3:*Object", "prod-*")),
+  });
+  assert.equal((await user("GET /prod-a?policy")).status, 200);
+});
+
+test("Closed folders: the search for a rule's prefix gives way to other requests at each folder", async (t) => {
+  await closeTaxesIn("many");
+  for (let n = 0; n < 20; n++) await owner("PATCH /v1/rules", { body: { folder: `many/${n}/`, deleteAfterDays: 30 } });
+  const { mock } = t.mock.method(Pacer.prototype, "next");
+  const { status } = await user("PATCH /v1/rules", { body: { folder: "many/none", deleteAfterDays: 3 } });
+  assert.deepEqual([status, mock.callCount() >= 20], [400, true]);
 });
 
 test("Closed folders: a right to configure the bucket does not reach their rules and publications", async () => {
