@@ -65,6 +65,7 @@ export type {
   FolderRevertResult,
   FolderRevertSums,
   PastOptions,
+  PointSearchOptions,
   PurgeOptions,
   PurgeSums,
   Versions,
@@ -128,7 +129,15 @@ export type { FolderRulesJson, OptOutJson, RulesEdit, RulesPlanJson, RulesSummar
 export type { SessionJson, SessionRequest } from "./wire/session.ts";
 export type { StoreSettingsEdit, StoreSettingsJson } from "./wire/store-settings.ts";
 export type { Group, GroupEdit, NewGroup, NewUser, PasswordChange, User, UserEdit } from "./wire/user.ts";
-export type { FileVersion, HistoryEvent, PastFile, PastPage } from "./wire/versions.ts";
+export type {
+  FileVersion,
+  HistoryEvent,
+  PastFile,
+  PastPage,
+  PointSearchPage,
+  RecoveryPoint,
+  SavedFile,
+} from "./wire/versions.ts";
 export type { WebhookDefinition, WebhookJson, WebhookTest } from "./wire/webhook.ts";
 export type { WhatIfJson } from "./wire/what-if.ts";
 export type {

@@ -1,4 +1,16 @@
-/** The texts of `deposito revert --from-backup`, in both languages. */
+/** The texts of `deposito revert --from-backup` and of searches in the backup, in both languages. */
+
+import { counted } from "../../client/display/counted.ts";
+
+/** The times of some points, or only the first and the last of many. */
+function span(times: readonly string[]): string {
+  return (times.length > 3 ? [times[0], "…", times.at(-1)] : times).join(", ");
+}
+
+const deletedEn = (files: number, isAll: boolean) =>
+  `${isAll ? "" : "at least "}${counted(files, "deleted file", "deleted files")}`;
+const deletedPt = (files: number, isAll: boolean) =>
+  `${isAll ? "" : "pelo menos "}${counted(files, "arquivo excluído", "arquivos excluídos")}`;
 
 export const englishFromBackup = {
   planned: {
@@ -33,7 +45,36 @@ export const englishFromBackup = {
   tooEarlyHint: "Give --as-of a later time. deposito remote points NAME lists the recovery points.",
   notInPoint: (name: string, time: string) => `${name} is not in the backup of ${time}`,
   notInPointHint: "Check the name, or give --as-of a time at which it existed.",
-  hint: (command: string) => `The backup may have more: ${command}`,
+  timeTooEarly: (time: string, command: string) =>
+    `That time is too early. The first recovery point that has it is of ${time}: ${command}`,
+  timeTooLate: (time: string, command: string) =>
+    `That time is too late. The last earlier recovery point that has it is of ${time}: ${command}`,
+  inNoPoint: (name: string) => `${name} is in no recovery point that this server can read`,
+  inNoPointHint: "No other recovery point that this server can read has it. Check the name.",
+  checkName: "Check the name. deposito history FOLDER/ --deleted lists the deleted files of a folder.",
+  newestWith: (name: string, time: string) => `The newest recovery point that has ${name} is of ${time}.`,
+  sameAsNow: "Its files are the same as the present ones.",
+  otherFiles: {
+    earlier: (files: number, isAll: boolean, command: string) =>
+      `Earlier recovery points have ${deletedEn(files, isAll)} that this one lacks. The newest with any: ${command}`,
+    later: (files: number, isAll: boolean, command: string) =>
+      `This time may be too early: later recovery points have ${deletedEn(files, isAll)} that this one lacks. The newest with any: ${command}`,
+  },
+  damagedPoints: (times: readonly string[]) =>
+    `${counted(times.length, "recovery point is", "recovery points are")} damaged, and could not be searched: ${span(times)}.`,
+  unknownPoints: (times: readonly string[]) =>
+    `The backup has ${counted(times.length, "recovery point", "recovery points")} that this server does not know, as after a restore of an earlier time: ${span(times)}.`,
+  exportHint: (command: string) => `With the recovery key, this command reads such a point: ${command}`,
+  cannotSearch: "the server is too old to search the backup",
+  cannotSearchHint: "Give --as-of a time, or upgrade deposito on every node.",
+  unfinished: (command: string) => `The search of the backup did not finish. To wait for it, or to see why: ${command}`,
+  olderServer: (command: string) => `The server is too old to search the backup. You can try a time: ${command}`,
+  listHead: "in the backup:",
+  columns: { first: "first point", last: "last point", change: "since then" },
+  changes: { unchanged: "unchanged", changed: "changed", deleted: "deleted", lost: "content lost" },
+  listHint: (command: string) => `To restore, give the time of a point: ${command}`,
+  nothingElse: "The backup has no such files in this folder.",
+  hint: (time: string, command: string) => `The backup of ${time} has it: ${command}`,
   askAdministrator: (command: string) => `If the server has a backup, an administrator can try: ${command}`,
 };
 
@@ -70,6 +111,35 @@ export const portugueseFromBackup: typeof englishFromBackup = {
   tooEarlyHint: "Dê a --as-of um momento posterior. deposito remote points NOME lista os pontos de recuperação.",
   notInPoint: (name, time) => `${name} não está no backup de ${time}`,
   notInPointHint: "Confira o nome, ou dê a --as-of um momento em que ele existia.",
-  hint: (command) => `O backup pode ter mais: ${command}`,
+  timeTooEarly: (time, command) =>
+    `Esse momento é cedo demais. O primeiro ponto de recuperação que o contém é de ${time}: ${command}`,
+  timeTooLate: (time, command) =>
+    `Esse momento é tarde demais. O último ponto de recuperação anterior que o contém é de ${time}: ${command}`,
+  inNoPoint: (name) => `${name} não está em nenhum ponto de recuperação que este servidor consiga ler`,
+  inNoPointHint: "Nenhum outro ponto de recuperação que este servidor consiga ler o contém. Confira o nome.",
+  checkName: "Confira o nome. deposito history PASTA/ --deleted lista os arquivos excluídos de uma pasta.",
+  newestWith: (name, time) => `O ponto de recuperação mais recente que contém ${name} é de ${time}.`,
+  sameAsNow: "Os arquivos dele são iguais aos atuais.",
+  otherFiles: {
+    earlier: (files, isAll, command) =>
+      `Pontos de recuperação anteriores têm ${deletedPt(files, isAll)} que este não tem. O mais recente com algum: ${command}`,
+    later: (files, isAll, command) =>
+      `Este momento pode ser cedo demais: pontos de recuperação posteriores têm ${deletedPt(files, isAll)} que este não tem. O mais recente com algum: ${command}`,
+  },
+  damagedPoints: (times) =>
+    `A busca pulou ${counted(times.length, "ponto de recuperação danificado", "pontos de recuperação danificados")}: ${span(times)}.`,
+  unknownPoints: (times) =>
+    `O backup tem ${counted(times.length, "ponto de recuperação", "pontos de recuperação")} que este servidor não conhece, como após a restauração de um momento anterior: ${span(times)}.`,
+  exportHint: (command) => `Com a chave de recuperação, este comando lê um ponto desses: ${command}`,
+  cannotSearch: "o servidor é antigo demais para buscar no backup",
+  cannotSearchHint: "Dê um momento a --as-of, ou atualize o deposito em todos os nós.",
+  unfinished: (command) => `A busca no backup não terminou. Para esperar por ela, ou ver o motivo: ${command}`,
+  olderServer: (command) => `O servidor é antigo demais para buscar no backup. Você pode tentar um momento: ${command}`,
+  listHead: "no backup:",
+  columns: { first: "primeiro ponto", last: "último ponto", change: "desde então" },
+  changes: { unchanged: "sem alteração", changed: "alterado", deleted: "excluído", lost: "conteúdo perdido" },
+  listHint: (command) => `Para restaurar, informe o horário de um ponto: ${command}`,
+  nothingElse: "O backup não tem arquivos assim nesta pasta.",
+  hint: (time, command) => `O backup de ${time} o contém: ${command}`,
   askAdministrator: (command) => `Se o servidor tem um backup, um administrador pode tentar: ${command}`,
 };

@@ -13,7 +13,15 @@ import type { PublicFolderJson, PublicFolders } from "../wire/publish.ts";
 import type { AllRules, FolderRulesJson, RulesMovedJson, RulesPlanJson } from "../wire/rules.ts";
 import type { StoreSettingsJson } from "../wire/store-settings.ts";
 import type { Group, GroupList, User, UserList } from "../wire/user.ts";
-import type { FolderReverted, PastPage, PointList, PointReverted, Purged, VersionPage } from "../wire/versions.ts";
+import type {
+  FolderReverted,
+  PastPage,
+  PointList,
+  PointReverted,
+  PointSearchPage,
+  Purged,
+  VersionPage,
+} from "../wire/versions.ts";
 import type { WhatIfJson } from "../wire/what-if.ts";
 import type {
   ClientAccount,
@@ -71,6 +79,7 @@ export const versionPage: Shape<VersionPage> = { versions: "list" };
 export const pastPage: Shape<PastPage> = { files: "list", prefixes: "list" };
 export const folderReverted: Shape<FolderReverted> = { reverted: "number" };
 export const pointList: Shape<PointList> = { points: "list" };
+export const pointSearchPage: Shape<PointSearchPage> = { files: "list", points: "list", unknownPoints: "list" };
 export const pointReverted: Shape<PointReverted> = { revertedNames: "list" };
 export const spacePage: Shape<SpacePage> = { folders: "list" };
 export const cleanupStep: Shape<CleanupStep> = { count: "number", asOf: "string" };

@@ -5,7 +5,15 @@ import { inBatches } from "../batch/in-batches.ts";
 import { isUnknownRoute } from "../batch/results.ts";
 import type { Abortable, Connection } from "../connection/connection.ts";
 import { markOf, type PartialListener, pagesOf, type Query, queryOf } from "../connection/paging.ts";
-import { folderReverted, pastPage, pointList, purged, record, versionPage } from "../connection/response-checks.ts";
+import {
+  folderReverted,
+  pastPage,
+  pointList,
+  pointSearchPage,
+  purged,
+  record,
+  versionPage,
+} from "../connection/response-checks.ts";
 import { DepositoProblem } from "../errors.ts";
 import type {
   FileVersion,
@@ -13,12 +21,14 @@ import type {
   HistoryEvent,
   PastPage,
   PointList,
+  PointSearchPage,
   Purged,
   VersionPage,
 } from "../wire/versions.ts";
 import type { FileRecordJson } from "../wire.ts";
 import { followMoves } from "./follow-moves.ts";
 import { withHealth } from "./legacy-records.ts";
+import { onNewerNode } from "./newer-routes.ts";
 import { type PointRevertOptions, type PointRevertResult, revertToPoint } from "./revert-to-point.ts";
 
 export interface FolderRevertOptions extends Abortable {
@@ -54,6 +64,23 @@ export interface PastOptions extends Abortable {
   readonly delimiter?: "/" | undefined;
   /** List the names that differ between `at` and the present, instead of the files at `at`. */
   readonly changed?: boolean | undefined;
+}
+
+export interface PointSearchOptions extends Abortable {
+  /** Search the names that start with this prefix. Default: all. */
+  readonly prefix?: string | undefined;
+  /** Search only for the file whose whole name is `prefix`. */
+  readonly exact?: boolean | undefined;
+  /** Words that a name must all contain after `prefix`, separated by spaces. Case and accents are ignored. */
+  readonly words?: string | undefined;
+  /** Only the states that differ from the present, or only the names that have no file at present. */
+  readonly only?: "changed" | "deleted" | undefined;
+  /** The `next` of the previous page. */
+  readonly after?: string | undefined;
+  /** The most names on a page. Default: 1000. */
+  readonly limit?: number | undefined;
+  /** With `false`, a backup that is away fails the call at once. */
+  readonly retry?: boolean | undefined;
 }
 
 export interface PurgeOptions extends Abortable {
@@ -212,6 +239,23 @@ export class Versions {
   /** Lists the recovery points of the backup, newest first. It needs an administrator. Older nodes refuse the request. */
   async points({ signal }: Abortable = {}): Promise<PointList["points"]> {
     return (await this.#connection.requestJson({ method: "GET", path: "/v1/points", signal }, pointList)).points;
+  }
+
+  /**
+   * Returns one page of what all `points()` have of some files. It may be empty and still have a `next`. It needs an
+   * administrator.
+   * @throws {DepositoProblem} `no-such-route` from an older node
+   */
+  searchPoints(options: PointSearchOptions = {}): Promise<PointSearchPage> {
+    const { prefix, exact, words, only, after, limit = 1000, retry = true, signal } = options;
+    const path = `/v1/points/files${queryOf({ prefix, exact, words: words || undefined, only, after, limit })}`;
+    const request = { method: "GET", path, signal, mayRetry: () => retry };
+    return onNewerNode("search the backup", this.#connection.requestJson(request, pointSearchPage));
+  }
+
+  /** Yields all pages of `searchPoints`. */
+  searchPointPages(options: PointSearchOptions = {}): AsyncGenerator<PointSearchPage> {
+    return pagesOf((after) => this.searchPoints({ ...options, after }), options.after);
   }
 
   /** Brings files back from one of `points()`. If the call is interrupted, repeat it to continue. */

@@ -251,13 +251,53 @@ export const purged = z
   .meta({ id: "Purged" });
 export type Purged = z.infer<typeof purged>;
 
+export const recoveryPoint = z.object({ id: z.string(), at: time });
+export type RecoveryPoint = z.infer<typeof recoveryPoint>;
+
 /** The response to `GET /v1/points`. */
 export const pointList = z
-  .object({
-    points: z.array(z.object({ id: z.string(), at: time })).meta({ description: "Newest first" }),
-  })
+  .object({ points: z.array(recoveryPoint).meta({ description: "Newest first" }) })
   .meta({ id: "PointList" });
 export type PointList = z.infer<typeof pointList>;
+
+const savedState = z.object({
+  size: nonNegativeInt,
+  sha256: z.string(),
+  change: z.enum(["unchanged", "changed", "deleted", "lost"]).meta({
+    description: "What has become of the file since. `lost`: the backup lacks this content, or no key opens it",
+  }),
+  first: recoveryPoint.meta({ description: "The oldest of the consecutive points that have this content" }),
+  last: recoveryPoint.meta({ description: "The newest of them" }),
+});
+
+const savedFile = z
+  .object({ name: z.string(), states: z.array(savedState).meta({ description: "Newest first" }) })
+  .meta({ id: "SavedFile" });
+export type SavedFile = z.infer<typeof savedFile>;
+
+/** The response to `GET /v1/points/files`. */
+export const pointSearchPage = z
+  .object({
+    files: z.array(savedFile),
+    points: z
+      .array(
+        recoveryPoint.extend({
+          hasFiles: z.boolean().meta({
+            description:
+              "Whether it has a file under `prefix` and after `after`, whatever `words` and `only` leave out",
+          }),
+          isDamaged: z.boolean().meta({ description: "Whether it could not be searched" }),
+        }),
+      )
+      .meta({ description: "Newest first" }),
+    unknownPoints: z.array(recoveryPoint).meta({
+      description:
+        "On the first page: the points on the remotes that the cluster does not know, as after a restore of an earlier time. Only `deposito export` and `deposito restore` read them",
+    }),
+    next: pastPage.shape.next,
+  })
+  .meta({ id: "PointSearchPage" });
+export type PointSearchPage = z.infer<typeof pointSearchPage>;
 
 /** The body of `POST /v1/points/reverts`. */
 export const pointRevertRequest = folderRevertRequest

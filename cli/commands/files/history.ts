@@ -6,14 +6,16 @@ import { timeWithSeconds } from "../../../client/display/format.ts";
 import { sizeText } from "../../../client/display/sizes.ts";
 import type { FileVersion, HistoryEvent } from "../../../client/index.ts";
 import { clusterCommand } from "../../cluster-command.ts";
-import { toPrefix } from "../../options/common-options.ts";
+import { CommandError } from "../../errors/command-error.ts";
+import { toFolderPrefix, toPrefix } from "../../options/common-options.ts";
 import { lockText } from "../../output/lock-text.ts";
 import type { CommonOptions, Session } from "../../session.ts";
 import type { Texts } from "../../texts/texts.ts";
-import { orSuggestBackup, suggestBackup } from "./revert-from-backup.ts";
+import { addBackupList, isMissing, listBackup, suggestBackup } from "./search-backup.ts";
 
 interface HistoryOptions extends CommonOptions {
   readonly deleted?: boolean;
+  readonly fromBackup?: boolean;
 }
 
 type Entry = FileVersion | HistoryEvent;
@@ -29,19 +31,45 @@ export function addHistory(program: Command): void {
       .description(
         "Lists a file's versions, moves and deletions, newest first, also under its earlier names. --json prints only the versions.\n" +
           "A name that ends with / lists the versions of all files in that folder.\n" +
+          "An administrator also sees what the backup has, as far as it answers within 5 seconds.\n" +
           "Use deposito rule to keep earlier versions, and deposito revert to restore one.",
       )
-      .option("--deleted", "list only the deleted files in a folder"),
-    { "--deleted": "always" },
-  ).run((session, name: string, options: HistoryOptions) =>
-    orSuggestBackup(session, name, undefined, history(session, name, options.deleted === true)),
-  );
+      .option("--deleted", "list only the deleted files in a folder")
+      .option("--from-backup", "list only what the backup has, however long that takes"),
+    { "--deleted": "always", "--from-backup": "always" },
+  ).run(history);
 }
 
-async function history(session: Session, name: string, deleted: boolean): Promise<void> {
+async function history(session: Session, name: string, { deleted = false, fromBackup }: HistoryOptions): Promise<void> {
+  const { output, signal } = session;
+  const isFolder = deleted || name.endsWith("/");
+  const folder = {
+    prefix: isFolder ? toPrefix(name) : toFolderPrefix(name),
+    only: deleted ? "deleted" : "changed",
+  } as const;
+  const scopes = isFolder ? [folder] : [{ prefix: name, exact: true }, folder];
+  if (fromBackup === true) {
+    const { fromBackup: texts } = output.texts;
+    if (await listBackup(session, name, scopes, { signal })) return;
+    if (isFolder) return output.note(texts.nothingElse);
+    throw new CommandError("notFound", texts.inNoPoint(name), texts.checkName);
+  }
+  // Programs expect only versions in the JSON.
+  const addBackup = async (hasVersions: boolean) => {
+    if (!output.isJson) await addBackupList(session, name, scopes, hasVersions);
+    else if (!hasVersions) await suggestBackup(session, name);
+  };
+  const hasVersions = await listVersions(session, name, isFolder, deleted).catch(async (error: unknown) => {
+    if (isMissing(error)) await addBackup(false);
+    throw error;
+  });
+  if (!output.isStdoutClosed) await addBackup(hasVersions);
+}
+
+/** Returns whether there were any. */
+async function listVersions(session: Session, name: string, isFolder: boolean, deleted: boolean): Promise<boolean> {
   const { output, signal } = session;
   const { versions } = session.client();
-  const isFolder = deleted || name.endsWith("/");
   const prefix = toPrefix(name);
   const found = isFolder
     ? versions.list({ prefix, deleted, signal, onPartial: (mark) => session.reportPartial(prefix, mark) })
@@ -54,14 +82,14 @@ async function history(session: Session, name: string, deleted: boolean): Promis
     pending = [];
   };
   for await (const entry of found) {
-    if (output.isStdoutClosed) return;
+    if (output.isStdoutClosed) return true;
     isEmpty = false;
     if (!output.isJson) pending.push(entry);
     else if (!("type" in entry)) output.result(entry, "");
     if (pending.length === rowsPerTable) await flush();
   }
   if (pending.length > 0) await flush();
-  if (isEmpty) await suggestBackup(session, name);
+  return !isEmpty;
 }
 
 function tableOf({ output }: Session, entries: readonly Entry[], showsNames: boolean): Promise<readonly string[]> {

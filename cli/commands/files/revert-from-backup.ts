@@ -1,16 +1,17 @@
 /** `deposito revert --from-backup`: gets a plan from the node, has it confirmed, and brings the files back. */
 
+import { choosePoint } from "../../../client/base/choose-point.ts";
 import { timeWithSeconds } from "../../../client/display/format.ts";
-import { shellQuote } from "../../../client/display/shell-quote.ts";
 import { sizeText } from "../../../client/display/sizes.ts";
 import { DepositoProblem } from "../../../client/errors.ts";
 import type { PointRevertResult } from "../../../client/operations/revert-to-point.ts";
-import type { PointList } from "../../../client/wire/versions.ts";
+import type { RecoveryPoint } from "../../../client/wire/versions.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import { toFolderPrefix } from "../../options/common-options.ts";
 import { isFolderName } from "../../options/option-rules.ts";
 import { canPrompt, confirm } from "../../output/confirm.ts";
 import type { Session } from "../../session.ts";
+import { findName, hintForTime, noteOtherPoints, suggestBackup, unsearchedLines } from "./search-backup.ts";
 
 export interface FromBackupOptions {
   readonly into?: string;
@@ -19,8 +20,6 @@ export interface FromBackupOptions {
   readonly dryRun?: boolean;
   readonly force?: boolean;
 }
-
-type Point = PointList["points"][number];
 
 const leftLists = ["unconfirmedNames", "refusedNames", "lostNames", "busyNames"] as const;
 const exitReasons = {
@@ -35,15 +34,15 @@ const maxShownNames = 10;
 export async function revertFromBackup(
   session: Session,
   name: string,
-  asOf: Date,
+  asOf: Date | undefined,
   options: FromBackupOptions,
 ): Promise<void> {
   const { output, signal } = session;
   const texts = output.texts.fromBackup;
   const { versions } = session.client();
   const { keepAdded, dryRun = false, force = false, publish = false } = options;
-  const point = await findPoint(session, asOf);
-  const target = await findTarget(session, point, name, options.into);
+  const point = asOf === undefined ? await newestPointWith(session, name) : await pointAsOf(session, name, asOf);
+  const target = await findTarget(session, point, name, options.into, asOf);
   const request = { ...target, point: point.id, keepAdded, signal };
   const report = (result: PointRevertResult) => {
     const lines = describe(session, point, result, dryRun ? "dryRun" : "done");
@@ -53,6 +52,11 @@ export async function revertFromBackup(
     if (left.length > 0 && !keepAdded && !target.exact && target.into === undefined) output.note(texts.addedStay);
   };
   const plan = await versions.revertToPoint({ ...request, dryRun: true });
+  const hasOthers = await noteOtherPoints(session, name, { ...target, into: options.into }, point, asOf);
+  if (asOf === undefined && plan.revertedNames.length === 0 && leftLists.every((list) => plan[list].length === 0)) {
+    output.note(texts.sameAsNow);
+    if (!hasOthers) await suggestBackup(session, name);
+  }
   if (dryRun) return report(plan);
   const needsForce = plan.destroyedNames.length > 0 && !force;
   const needsPublish = plan.publishedNames.length > 0 && !publish;
@@ -75,26 +79,42 @@ export async function revertFromBackup(
   if (needsPublish && !asks) output.note(texts.needsPublish);
 }
 
-function pointAsOf(points: readonly Point[], asOf: Date): Point | undefined {
-  return points.find(({ at }) => Date.parse(at) <= asOf.getTime());
-}
-
-async function findPoint(session: Session, asOf: Date): Promise<Point> {
+async function pointAsOf(session: Session, name: string, asOf: Date): Promise<RecoveryPoint> {
   const texts = session.output.texts.fromBackup;
   const points = await session.client().versions.points({ signal: session.signal });
-  const [point, oldest] = [pointAsOf(points, asOf), points.at(-1)];
+  const [point, oldest] = [choosePoint(points, { asOfMs: asOf.getTime() }), points.at(-1)];
   if (point !== undefined) return point;
-  throw oldest === undefined
-    ? new CommandError("notFound", texts.noPoints, texts.noPointsHint)
-    : new CommandError("notFound", texts.tooEarly(timeWithSeconds(oldest.at)), texts.tooEarlyHint);
+  if (oldest === undefined) throw new CommandError("notFound", texts.noPoints, texts.noPointsHint);
+  const hint = await hintForTime(session, name, asOf, texts.tooEarlyHint);
+  throw new CommandError("notFound", texts.tooEarly(timeWithSeconds(oldest.at)), hint);
+}
+
+async function newestPointWith(session: Session, name: string): Promise<RecoveryPoint> {
+  const { output, signal } = session;
+  const texts = output.texts.fromBackup;
+  const page = await findName(session, name, { signal }).catch((error: unknown) => {
+    if (!(error instanceof DepositoProblem) || error.slug !== "no-such-route") throw error;
+    throw new CommandError("failed", texts.cannotSearch, texts.cannotSearchHint);
+  });
+  const point = choosePoint(page.points, { hasName: ({ hasFiles }) => hasFiles });
+  if (point === undefined) {
+    const [message, hint] =
+      page.points.length === 0 ? [texts.noPoints, texts.noPointsHint] : [texts.inNoPoint(name), texts.checkName];
+    throw new CommandError("notFound", message, [hint, ...unsearchedLines(session, name, page)].join("\n"));
+  }
+  output.note(texts.newestWith(name, timeWithSeconds(point.at)));
+  const newer = page.points.filter(({ at }) => at > point.at);
+  for (const line of unsearchedLines(session, name, { ...page, points: newer, unknownPoints: [] })) output.note(line);
+  return { id: point.id, at: point.at };
 }
 
 /** A name is a folder if the point has that folder. One that the point lacks is an error: a revert would only delete. */
 async function findTarget(
   session: Session,
-  { id: point, at }: Point,
+  { id: point, at }: RecoveryPoint,
   name: string,
   into: string | undefined,
+  asOf = new Date(at),
 ): Promise<{ readonly prefix: string; readonly exact?: true; readonly into: string | undefined }> {
   const { output, signal } = session;
   const firstUnder = async (prefix: string) => {
@@ -108,12 +128,13 @@ async function findTarget(
   if (!isFolderName(name) && (await firstUnder(name)) === name)
     return { prefix: name, exact: true, into: folder?.concat(name.slice(name.lastIndexOf("/") + 1)) };
   const texts = output.texts.fromBackup;
-  throw new CommandError("notFound", texts.notInPoint(name, timeWithSeconds(at)), texts.notInPointHint);
+  const hint = await hintForTime(session, name, asOf, texts.notInPointHint);
+  throw new CommandError("notFound", texts.notInPoint(name, timeWithSeconds(at)), hint);
 }
 
 function describe(
   { output }: Session,
-  { at }: Point,
+  { at }: RecoveryPoint,
   result: PointRevertResult,
   stage: "dryRun" | "prompt" | "done",
 ): readonly string[] {
@@ -132,37 +153,4 @@ function describe(
     ...(result.unchanged > 0 ? [`${texts.unchanged}: ${result.unchanged}`] : []),
     ...(["revertedNames", "deletedNames", ...leftLists, "publishedNames", "destroyedNames"] as const).flatMap(linesOf),
   ];
-}
-
-/** Points to the backup, for something that the history lacks. It says nothing if the server is known to have none. */
-export async function suggestBackup(session: Session, name: string, asOf?: Date): Promise<void> {
-  const { output, signal } = session;
-  const texts = output.texts.fromBackup;
-  const command = (time: string) => `deposito revert ${shellQuote(name)} --as-of ${time} --from-backup --dry-run`;
-  try {
-    const points = await session.client().versions.points({ signal });
-    const point = pointAsOf(points, asOf ?? new Date(Date.now() - 86_400_000)) ?? points.at(-1);
-    if (point !== undefined) output.note(texts.hint(command(point.at)));
-  } catch (error) {
-    if (!(error instanceof DepositoProblem)) throw error;
-    if (error.slug === "forbidden") output.note(texts.askAdministrator(command(asOf?.toISOString() ?? "1d")));
-  }
-}
-
-/** Runs `work`, and points to the backup if that finds nothing. */
-export async function orSuggestBackup(
-  session: Session,
-  name: string,
-  asOf: Date | undefined,
-  work: Promise<void>,
-): Promise<void> {
-  try {
-    await work;
-  } catch (error) {
-    const isMissing =
-      (error instanceof CommandError && error.exitReason === "notFound") ||
-      (error instanceof DepositoProblem && error.slug === "file-not-found");
-    if (isMissing) await suggestBackup(session, name, asOf);
-    throw error;
-  }
 }

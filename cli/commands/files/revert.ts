@@ -29,7 +29,8 @@ import { emptyPrefixError, hasAny } from "../../stored-files/list-prefix.ts";
 import { readPublications, readRules, warnOfPublicChange } from "../../stored-files/move-effects.ts";
 import { unlessNotFound, withNameOfVersion } from "../../stored-files/resolve-name.ts";
 import type { Texts } from "../../texts/texts.ts";
-import { type FromBackupOptions, orSuggestBackup, revertFromBackup, suggestBackup } from "./revert-from-backup.ts";
+import { type FromBackupOptions, revertFromBackup } from "./revert-from-backup.ts";
+import { isMissing, suggestBackup } from "./search-backup.ts";
 
 interface RevertOptions extends CommonOptions, FromBackupOptions {
   readonly to?: number;
@@ -69,16 +70,16 @@ export function addRevert(program: Command): void {
         start: parseTime(text),
         end: parseInclusiveTime(text),
       }))
-      .option("--from-backup", "restore from the backup's last recovery point before --as-of")
+      .option("--from-backup", "restore from the newest recovery point that has the name, or the last up to --as-of")
       .option("--into <folder>", "with --from-backup: restore into this folder, and delete nothing")
       .option("--keep-added", "with --from-backup: keep the files that were created later")
       .option("--publish", "with --from-backup: confirm that files return to a public folder")
       .option("--dry-run", "only show what would change")
       .option("-f, --force", "skip the confirmation before deleting or destroying files"),
     {
-      "--to": { conflicts: ["--as-of"], only: oneFile },
+      "--to": { conflicts: ["--as-of", "--from-backup"], only: oneFile },
       "--as-of": "always",
-      "--from-backup": { needs: ["--as-of"] },
+      "--from-backup": "always",
       "--into": { needs: ["--from-backup"] },
       "--keep-added": { needs: ["--from-backup"] },
       "--publish": { needs: ["--from-backup"] },
@@ -87,10 +88,13 @@ export function addRevert(program: Command): void {
     },
   ).run((session, name: string, options: RevertOptions) => {
     const { asOf, fromBackup } = options;
-    if (asOf !== undefined && fromBackup === true) return revertFromBackup(session, name, asOf.end, options);
+    if (fromBackup === true) return revertFromBackup(session, name, asOf?.end, options);
     const work =
       asOf === undefined ? revertToVersion(session, name, options) : revertToTime(session, name, asOf.start, options);
-    return orSuggestBackup(session, name, asOf?.start, work);
+    return work.catch(async (error: unknown) => {
+      if (isMissing(error)) await suggestBackup(session, name, asOf?.end);
+      throw error;
+    });
   });
 }
 
@@ -258,7 +262,7 @@ async function revertToTime(session: Session, name: string, to: Date, options: R
     if (result.busy > 0) session.setExitReason("conflict");
     if (result.lost === 0 && gapUntil === undefined) return;
     session.setExitReason("notFound");
-    await suggestBackup(session, name, to);
+    await suggestBackup(session, name, options.asOf?.end);
   };
   if (plan.isPartial === true) session.reportPartial(prefix, plan, { deletes: true });
   if (prefix !== "" && kinds.every((kind) => plan[kind] === 0)) throw emptyPrefixError(session, prefix);

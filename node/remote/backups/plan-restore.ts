@@ -3,6 +3,7 @@
  * cluster takes over the remote at its first start.
  */
 
+import { choosePoint } from "../../../client/base/choose-point.ts";
 import type { BackupHeader } from "../../backup/format.ts";
 import type { BackupRow } from "../../backup/read.ts";
 import { readRevisedBackup } from "../../backup/revise.ts";
@@ -120,7 +121,7 @@ export async function chooseBackup<Result>(
     );
   }
   requireConsent(request, survey);
-  for (const candidate of byPreference(old)) {
+  for (const candidate of byPreference(old, request.asOfMs)) {
     try {
       return await readTwice(() => read(survey, candidate));
     } catch (error) {
@@ -132,10 +133,14 @@ export async function chooseBackup<Result>(
 }
 
 /** The order in which to try the backups. A predecessor's points come after all backups of its successor. */
-function* byPreference(newestFirst: readonly Candidate[]): Generator<Candidate, void> {
+function* byPreference(newestFirst: readonly Candidate[], asOfMs: number | undefined): Generator<Candidate, void> {
   for (let left = newestFirst; ; ) {
     const ofCluster = left.filter(({ cover }) => cover.clusterId === left[0]?.cover.clusterId);
-    const cover = defaultBackup(ofCluster.map((each) => each.cover).toReversed());
+    const covers = ofCluster.map((each) => each.cover);
+    const whole = covers.filter((each) => !isPartial(each));
+    const point = asOfMs === undefined ? undefined : choosePoint(whole, { asOfMs });
+    // Only where no point has anything to give, a partial backup is better than nothing.
+    const cover = point !== undefined && point.summary?.files !== 0 ? point : defaultBackup(covers.toReversed());
     if (cover === undefined) return;
     yield* left.filter((each) => each.cover === cover);
     left = left.filter((each) => each.cover !== cover);

@@ -16,6 +16,7 @@ import { type RevertRequest, revert } from "./revert.ts";
 import { type RevertFolderRequest, revertFolder } from "./revert-folder.ts";
 import { type PointRevertRequest, revertToPoint } from "./revert-to-point.ts";
 import { s3VersionOperations } from "./s3-operations.ts";
+import { type PointSearchRequest, searchPoints } from "./search-points.ts";
 
 export type VersionOperations = ReturnType<typeof versionOperations>;
 
@@ -30,6 +31,7 @@ export function versionOperations(options: RestoreOptions) {
     revert: (request: RevertRequest) => revert(options, request),
     revertFolder: (request: RevertFolderRequest) => revertFolder(options, request),
     listPoints: (grant: Grant) => listPoints(options.replication.catalog, grant),
+    searchPoints: (request: PointSearchRequest) => searchPoints(options, request),
     revertToPoint: (request: PointRevertRequest) => revertToPoint(options, request),
     /** Permanently removes noncurrent entries of one name. */
     remove: (request: PurgeNameRequest) => purgeName(options, request),

@@ -178,7 +178,7 @@ export async function* readSaved(
 }
 
 /** The remote's own message may contain its address, which is not for clients. */
-function unavailable({ logger }: ServiceOptions, error: unknown): unknown {
+export function unavailable({ logger }: ServiceOptions, error: unknown): unknown {
   if (!(error instanceof DepositoError) || !error.code.startsWith("remote-")) return error;
   logger.warn({ err: error }, "reading a recovery point failed");
   const message =

@@ -91,6 +91,7 @@ const contract: readonly (readonly [string, string, Route["auth"]])[] = [
   ["get", "/v1/past", "client"],
   ["post", "/v1/reverts", "client"],
   ["get", "/v1/points", "client"],
+  ["get", "/v1/points/files", "client"],
   ["post", "/v1/points/reverts", "client"],
   ["post", "/v1/purges", "client"],
   ["get", "/v1/clients", "operator"],

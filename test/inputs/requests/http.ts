@@ -455,6 +455,7 @@ const settings = [
     });
   }),
   route("GET /v1/points"),
+  route("GET /v1/points/files"),
   route("GET /v1/past", () => ({ query: { at: "2026-01-01T00:00:00Z", point: noPoint } }), {
     name: "a point",
     refusal: "no recovery point",

@@ -307,6 +307,7 @@ const accounts = {
   whatIf: get(() => "cluster/what-if?nodes=n1", open),
   remotes: get(() => "remotes"),
   points: refused(() => http("GET", "points")),
+  searchPoints: refused(({ folder }) => http("GET", `points/files?prefix=${encodeURIComponent(folder)}`)),
   revertToPoint: refused(({ folder }) => http("POST", "points/reverts", { prefix: folder, point: somePoint })),
   users: get(() => "users", open),
   otherUser: refused(({ otherUser }) => http("GET", `users/${otherUser}`)),

@@ -1,14 +1,19 @@
 /** HTTP routes with which an administrator gets files back from the backup's recovery points. */
 
+import { z } from "zod";
+import { nameMatcher } from "../../../../../client/base/name-search.ts";
 import {
   type PointReverted,
+  type PointSearchPage as PointSearchJson,
   pointList,
   pointReverted,
   pointRevertRequest,
+  pointSearchPage,
 } from "../../../../../client/wire/versions.ts";
-import { editQuery } from "../../../../../client/wire.ts";
+import { editQuery, flag, recordsQuery } from "../../../../../client/wire.ts";
 import { parseFileName } from "../../../../catalog/model/names.ts";
 import type { PointRevertPage } from "../../../../service/versions/revert-to-point.ts";
+import type { PointSearchPage } from "../../../../service/versions/search-points.ts";
 import { isoTime } from "../../../iso-time.ts";
 import type { ApiOptions } from "../../../options.ts";
 import { sendSlowly } from "../../../transfer/slow-response.ts";
@@ -18,13 +23,36 @@ import { idempotencyHeader, jsonResponse } from "../../openapi/common-schemas.ts
 import type { Route } from "../../route.ts";
 import { historyActions } from "./versions.ts";
 
+const searchQuery = z.strictObject({
+  ...recordsQuery.pick({ prefix: true, words: true, after: true, limit: true }).shape,
+  exact: flag("Search only for the file whose full name is `prefix`"),
+  only: z.enum(["changed", "deleted"]).optional().meta({
+    description:
+      "`changed`: only the states that differ from the present; `deleted`: only names without a present file",
+  }),
+});
+
 export function pointRoutes({ service, config }: ApiOptions): readonly Route[] {
   return [
     clientRoute("listPoints", "get", "/v1/points", historyActions)
       .describe("List the recovery points from which an administrator can restore files")
       .json(200, "The points", pointList, ({ grant }) => ({
-        points: service.versions.listPoints(grant).map(({ id, at }) => ({ id, at: isoTime(at) })),
+        points: service.versions.listPoints(grant).map(pointJson),
       })),
+    clientRoute("searchPoints", "get", "/v1/points/files", historyActions)
+      .describe(
+        "List what all recovery points have of some files, as an administrator. A short page may still have a `next`",
+      )
+      .problems("invalid-name", "not-enough-nodes")
+      .query(searchQuery)
+      .respond({ 200: jsonResponse("One page of names", pointSearchPage) }, ({ exchange, grant, query }) => {
+        const { prefix, exact: isExact, words = [], only, after, limit } = query;
+        const request = { grant, prefix, isExact, only, limit, matches: nameMatcher(words) };
+        const start = after === undefined ? undefined : parseFileName(after);
+        return sendSlowly(exchange, (signal) =>
+          service.versions.searchPoints({ ...request, after: start, signal }).then(searchJson),
+        );
+      }),
     clientRoute("revertToPoint", "post", "/v1/points/reverts", [...historyActions, "s3:PutObject", "s3:DeleteObject"])
       .describe(
         "Restore files from a recovery point, as an administrator. Each request handles one batch: repeat it with `after` until `next` is null",
@@ -59,6 +87,28 @@ export function pointRoutes({ service, config }: ApiOptions): readonly Route[] {
         },
       ),
   ];
+}
+
+function pointJson({ id, at }: { readonly id: string; readonly at: number }) {
+  return { id, at: isoTime(at) };
+}
+
+function searchJson({ files, points, unknownPoints, next }: PointSearchPage): PointSearchJson {
+  return {
+    files: files.map(({ name, states }) => ({
+      name,
+      states: states.map(({ sizeBytes: size, sha256, change, first, last }) => ({
+        size,
+        sha256,
+        change,
+        first: pointJson(first),
+        last: pointJson(last),
+      })),
+    })),
+    points: points.map((point) => ({ ...pointJson(point), hasFiles: point.hasFiles, isDamaged: point.isDamaged })),
+    unknownPoints: unknownPoints.map(pointJson),
+    next: next ?? null,
+  };
 }
 
 function pageJson(page: PointRevertPage): PointReverted {

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import fc from "fast-check";
-import { DepositoClient } from "../../../../../client/index.ts";
+import { DepositoClient, type PointSearchOptions } from "../../../../../client/index.ts";
 import { offsite, signal, startWithRemote } from "../../../../maintenance/remote/support/remote-cluster.ts";
 import { sha256Of } from "../../../../support/sha256.ts";
 import { HttpClient } from "../../../s3/support/http-client.ts";
@@ -128,6 +128,7 @@ test("Revert to a point: a restricted key may not read the backup, and a quota h
   const request = { point, prefix: "far/" };
 
   await assert.rejects(versions.points(), { slug: "forbidden" });
+  await assert.rejects(versions.searchPoints({ prefix: "far/" }), { slug: "forbidden" });
   await assert.rejects(versions.revertToPoint(request), { slug: "forbidden" });
   await assert.rejects(versions.pastPages({ ...request, at: new Date() }).next(), { slug: "forbidden" });
   await api.request("PATCH", "/v1/buckets/far", { headers: json, body: '{"quotaBytes":1000}' });
@@ -179,6 +180,59 @@ test("Revert to a point: a retried request names what its first attempt has dest
     assert.deepEqual(JSON.parse((await api.request("POST", "/v1/points/reverts", request)).text).destroyedNames, [
       "far/a",
     ]);
+});
+
+test("Search of the points: it lists each file's states, skips a damaged point, and keeps no point", async (t) => {
+  const { save, write, versions, store, record } = await start(t);
+  const one = await save({ "far/a": "1", "far/ab": "x", "far/Été": "x" });
+  const two = await save({ "far/b": "x" });
+  const three = await save({ "far/a": "22" });
+  await write({ "far/Été": undefined });
+  const list = async (options: PointSearchOptions) =>
+    (await Array.fromAsync(versions.searchPointPages({ limit: 1, ...options })))
+      .flatMap(({ files }) => files)
+      .flatMap(({ name, states }) => states.map(({ change, first, last }) => [name, change, first.id, last.id]));
+  const [old, deleted] = [
+    ["far/a", "changed", one, two],
+    ["far/Été", "deleted", one, three],
+  ];
+
+  assert.deepEqual(await list({ prefix: "far/a", exact: true }), [["far/a", "unchanged", three, three], old]);
+  assert.deepEqual(await list({ only: "changed" }), [old, deleted]);
+  assert.deepEqual(await list({ only: "deleted" }), [deleted]);
+  assert.deepEqual(await list({ prefix: "far/", words: "ete" }), [deleted]);
+  assert.ok(record()?.backups.every(({ lastRead }) => lastRead === undefined));
+
+  store.objects.delete(`backups/${two}`);
+  assert.partialDeepStrictEqual(await versions.searchPoints({ prefix: "far/b" }), {
+    points: [
+      { id: three, hasFiles: true },
+      { id: two, isDamaged: true },
+      { id: one, hasFiles: false, isDamaged: false },
+    ],
+  });
+});
+
+test("Search of the points: no name is lost or repeated where points have thousands of different names", async (t) => {
+  const { save, client, versions } = await start(t);
+  const names = Array.from({ length: 4600 }, (_, at) => `far/${String(at).padStart(4, "0")}`);
+  const put = (some: readonly string[]) => Array.fromAsync(client.putMany(some.map((name) => ({ name, source: "" }))));
+  const odd = names.filter((_, at) => at % 2 === 1);
+  await put(odd);
+  const one = await save({});
+  await put(names.filter((_, at) => at % 2 === 0));
+  await save({});
+
+  const files = (await Array.fromAsync(versions.searchPointPages())).flatMap((page) => page.files);
+
+  assert.deepEqual(
+    files.map(({ name }) => name),
+    names,
+  );
+  assert.deepEqual(
+    files.filter(({ states }) => states[0]?.first.id === one).map(({ name }) => name),
+    odd,
+  );
 });
 
 test("Past of a point: it lists folders, and what has changed since", async (t) => {

@@ -1,0 +1,36 @@
+/** Finds the recovery points on a remote that the catalog lacks, such as the later ones after a restore of an earlier time. */
+
+import type { RemoteRecord } from "../../catalog/model/remote-types.ts";
+import { isPartial } from "../../catalog/remotes/backups.ts";
+import { RemoteContext } from "../../maintenance/remote/context.ts";
+import { unknownBackups } from "../../maintenance/remote/unknown.ts";
+import { isBackupDamage, readBackupObject, readTwice } from "../../remote/backups/backup-object.ts";
+import type { ServiceOptions } from "../options.ts";
+
+export interface UnknownPoint {
+  readonly id: string;
+  readonly at: number;
+}
+
+/**
+ * Oldest first, without partial and damaged backups. It calls the remote only if a restore or an inventory has given a
+ * reason to expect any.
+ * @throws {DepositoError} the errors of `RemoteStore`
+ */
+export async function readUnknownPoints(
+  options: ServiceOptions,
+  record: RemoteRecord,
+  signal: AbortSignal,
+): Promise<readonly UnknownPoint[]> {
+  if (record.state === "lost" || record.heldUpTo === undefined) return [];
+  const { store, keys } = await options.remotes.open(record);
+  const points: UnknownPoint[] = [];
+  for (const { id } of await unknownBackups(new RemoteContext(options, record, signal), store))
+    try {
+      const cover = await readTwice(() => readBackupObject({ store, keys, id }, signal, async (read) => read));
+      if (!isPartial(cover)) points.push({ id, at: cover.at });
+    } catch (error) {
+      if (!isBackupDamage(error)) throw error;
+    }
+  return points.sort((one, other) => one.at - other.at);
+}

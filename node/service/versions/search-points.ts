@@ -1,0 +1,241 @@
+/**
+ * Finds what all recovery points have of a file or a folder, one page of names per request.
+ *
+ * It reads a *window* at a time: about `windowRows` rows of each point, from the same name on. The window ends where the
+ * first of the points stopped, so every name in it is known in all points, and memory does not grow with the folder.
+ *
+ * A search keeps no point from being thinned, or searching would keep them all.
+ */
+
+import { Pacer } from "../../base/flow/pacer.ts";
+import type { FileName } from "../../catalog/model/names.ts";
+import { sizeOf } from "../../catalog/model/seal.ts";
+import type { FileRecord } from "../../catalog/model/types.ts";
+import { readRemotes } from "../../catalog/remotes/read-remotes.ts";
+import { asBuffer, type KeyRange } from "../../catalog/tables/key-space.ts";
+import { fileRange, keyAfter, parseFileKeyName, rangeFrom } from "../../catalog/tables/keys.ts";
+import { fileOfRow, type Row, readFile } from "../../catalog/tables/read-rows.ts";
+import { shownSha256 } from "../../encryption/digests.ts";
+import { isBackupDamage, readTwice } from "../../remote/backups/backup-object.ts";
+import { type OpenedBackup, openRemoteBackup } from "../../remote/backups/open-backup.ts";
+import { RunCache } from "../../remote/backups/run-cache.ts";
+import type { ServiceOptions } from "../options.ts";
+import { readUnknownPoints, type UnknownPoint } from "../remotes/unknown-points.ts";
+import { type Grant, isListable } from "../request/grant.ts";
+import { requireAction, requireThroughout } from "../request/permissions.ts";
+import { listPoints, pointStateOf, unavailable } from "./point-reader.ts";
+
+export interface PointSearchRequest {
+  readonly grant: Grant;
+  readonly prefix: string;
+  /** Only the file whose whole name is `prefix`. */
+  readonly isExact: boolean;
+  /** Tests the part of a name that follows `prefix`. */
+  readonly matches: (path: string) => boolean;
+  /** `changed` leaves out the states that the present file has, and `deleted` the names that have a file at present. */
+  readonly only: "changed" | "deleted" | undefined;
+  readonly after: FileName | undefined;
+  readonly limit: number;
+  readonly signal: AbortSignal;
+}
+
+export interface SearchedPoint {
+  readonly id: string;
+  readonly at: number;
+  /** Whether it has a file from the start of this page on, whatever `matches` and `only` leave out. */
+  hasFiles: boolean;
+  /** Its rows could not be read, so the page may lack what only this point has. */
+  isDamaged: boolean;
+}
+
+/** The same content in points that follow each other. */
+export interface SavedState {
+  readonly sizeBytes: number;
+  readonly sha256: string;
+  /** How the file in `last` compares with the present one. */
+  readonly change: "unchanged" | "changed" | "deleted" | "lost";
+  first: SearchedPoint;
+  readonly last: SearchedPoint;
+}
+
+export interface PointSearchPage {
+  /** Newest first, as are the states. */
+  readonly points: readonly SearchedPoint[];
+  readonly files: readonly { readonly name: FileName; readonly states: readonly SavedState[] }[];
+  /** Only on the first page. */
+  readonly unknownPoints: readonly UnknownPoint[];
+  readonly next: FileName | undefined;
+}
+
+interface Source extends SearchedPoint {
+  readonly open: () => Promise<OpenedBackup>;
+  opened?: OpenedBackup;
+}
+
+/** A file's key, and its row's value in each point that has it, by the point's position. */
+interface Saved {
+  readonly key: Uint8Array;
+  readonly values: readonly (Uint8Array | undefined)[];
+}
+
+const windowRows = 1000;
+/** Hides the round trips to a distant remote. */
+const concurrentPoints = 6;
+/** So that the client sees progress, and can stop. */
+const pageMs = 2000;
+
+/** A page may be empty and still have a `next`. @throws {DepositoError} `forbidden`, `not-enough-nodes` */
+export async function searchPoints(options: ServiceOptions, request: PointSearchRequest): Promise<PointSearchPage> {
+  const { replication, remotes } = options;
+  const { grant, prefix, after, signal } = request;
+  const cache = new RunCache();
+  const points = listPoints(replication.catalog, grant).map(({ id, at, remote }): Source => {
+    const open = async () => {
+      const { store, keys } = await remotes.open(remote);
+      return await openRemoteBackup({ store, keys, id }, signal, cache);
+    };
+    return { id, at, hasFiles: false, isDamaged: false, open };
+  });
+  requireThroughout(grant, ["list"], prefix);
+  try {
+    const found = isListable(prefix) ? await findFiles(options, request, points) : { files: [], next: undefined };
+    const unknownPoints: UnknownPoint[] = [];
+    for (const remote of after === undefined ? readRemotes(replication.catalog) : [])
+      unknownPoints.push(...(await readUnknownPoints(options, remote, signal)));
+    // A point that was thinned meanwhile is not damaged.
+    const kept = new Set(listPoints(replication.catalog, grant).map(({ id }) => id));
+    return { ...found, points: points.filter(({ id }) => kept.has(id)), unknownPoints };
+  } catch (error) {
+    throw unavailable(options, error);
+  }
+}
+
+async function findFiles(
+  options: ServiceOptions,
+  request: PointSearchRequest,
+  points: readonly Source[],
+): Promise<Pick<PointSearchPage, "files" | "next">> {
+  const { clock } = options;
+  const { grant, prefix, after, limit, signal } = request;
+  const pacer = grant.pacer ?? new Pacer(clock);
+  const files: PointSearchPage["files"][number][] = [];
+  let range = fileRange(grant.clientId, prefix, after);
+  if (request.isExact)
+    range = rangeFrom({ ...range, before: fileRange(grant.clientId, prefix, prefix).from }, range.from);
+  if (Buffer.compare(range.from, range.before) >= 0) return { files, next: undefined };
+  for (const endMs = clock.monotonicMs() + pageMs; ; ) {
+    signal.throwIfAborted();
+    const { window, lastKey } = await readWindow(points, range, pacer);
+    for (const saved of window) {
+      const name = parseFileKeyName(saved.key);
+      requireAction(grant, "list", name);
+      const states = request.matches(name.slice(prefix.length)) ? statesOf(options, request, points, name, saved) : [];
+      if (states.length > 0 && files.push({ name, states }) === limit) return { files, next: name };
+      await pacer.next();
+    }
+    if (lastKey === undefined) return { files, next: undefined };
+    if (clock.monotonicMs() >= endMs) return { files, next: parseFileKeyName(lastKey) };
+    range = rangeFrom(range, keyAfter(lastKey));
+  }
+}
+
+/** `lastKey` is undefined if the window reaches to the end of the range. */
+async function readWindow(
+  points: readonly Source[],
+  range: KeyRange,
+  pacer: Pacer,
+): Promise<{ readonly window: readonly Saved[]; readonly lastKey: Uint8Array | undefined }> {
+  // In Latin-1, texts have the order of their bytes.
+  const textOf = (key: Uint8Array) => asBuffer(key).toString("latin1");
+  const byKey = new Map<string, Saved & { readonly values: Uint8Array[] }>();
+  let lastKey: Uint8Array | undefined;
+  const left = [...points.entries()];
+  const readPoints = async () => {
+    for (let next = left.shift(); next !== undefined; next = left.shift()) {
+      const [position, point] = next;
+      const rows = await readRows(point, lastKey === undefined ? range : { ...range, before: keyAfter(lastKey) });
+      await pacer.next();
+      const stop = rows.length >= windowRows ? rows.at(-1)?.key : undefined;
+      if (stop !== undefined && Buffer.compare(stop, lastKey ?? range.before) < 0) lastKey = stop;
+      // A shortened range does not show that the point has no files.
+      point.hasFiles ||= rows.length > 0 || (lastKey !== undefined && (await readRows(point, range)).length > 0);
+      for (const { key, value } of rows) {
+        const text = textOf(key);
+        const saved = byKey.get(text) ?? { key, values: [] };
+        saved.values[position] = value;
+        byKey.set(text, saved);
+      }
+    }
+  };
+  try {
+    await Promise.all(Array.from({ length: concurrentPoints }, readPoints));
+  } finally {
+    left.length = 0;
+  }
+  const end = textOf(lastKey ?? range.before);
+  const entries = [...byKey].filter(([text]) => text <= end).sort(([one], [other]) => (one < other ? -1 : 1));
+  return { window: entries.map(([, saved]) => saved), lastKey };
+}
+
+/** Returns the first rows in the range: all of them, or at least `windowRows`. A damaged point has none. */
+async function readRows(point: Source, range: KeyRange): Promise<readonly Row[]> {
+  if (point.isDamaged) return [];
+  try {
+    return await readTwice(async () => {
+      const rows: Row[] = [];
+      point.opened ??= await point.open();
+      for await (const page of point.opened.rowsIn(range)) if (rows.push(...page) >= windowRows) break;
+      return rows;
+    });
+  } catch (error) {
+    if (!isBackupDamage(error)) throw error;
+    point.isDamaged = true;
+    return [];
+  }
+}
+
+function statesOf(
+  options: ServiceOptions,
+  { grant, only }: PointSearchRequest,
+  points: readonly SearchedPoint[],
+  name: FileName,
+  { key, values }: Saved,
+): readonly SavedState[] {
+  const current = readFile(options.replication.catalog, grant.clientId, name);
+  if (only === "deleted" && current !== undefined) return [];
+  const states: SavedState[] = [];
+  let newer: { readonly value: Uint8Array; readonly state: SavedState } | undefined;
+  for (const [position, point] of points.entries()) {
+    const value = values[position];
+    if (value === undefined) {
+      if (!point.isDamaged) newer = undefined;
+      continue;
+    }
+    // Most rows are the same in the next point, and need no decoding.
+    if (newer === undefined || Buffer.compare(newer.value, value) !== 0) {
+      const state = stateOf(options, fileOfRow({ key, value }), current, point);
+      const isSame = newer?.state.sha256 === state.sha256 && newer.state.change === state.change;
+      if (!isSame) states.push(state);
+      newer = { value, state: states.at(-1) ?? state };
+    }
+    newer.state.first = point;
+  }
+  return only === "changed" ? states.filter(({ change }) => change !== "unchanged") : states;
+}
+
+function stateOf(
+  options: ServiceOptions,
+  saved: FileRecord,
+  current: FileRecord | undefined,
+  point: SearchedPoint,
+): SavedState {
+  const { type } = pointStateOf(options, saved, current);
+  const differs = current === undefined ? "deleted" : "changed";
+  return {
+    sizeBytes: sizeOf(saved),
+    sha256: shownSha256(options.clusterKeys, saved.blob),
+    change: type === "same" ? "unchanged" : type === "lost" ? type : differs,
+    first: point,
+    last: point,
+  };
+}

@@ -1,0 +1,95 @@
+/** Finds files in the backup without their dates, with `deposito history` and `deposito revert`. */
+
+import assert from "node:assert/strict";
+import { type TestContext, test } from "node:test";
+import { DepositoError } from "../../../../node/base/errors.ts";
+import { HttpClient } from "../../../api/s3/support/http-client.ts";
+import { offsite, signal, startWithRemote } from "../../../maintenance/remote/support/remote-cluster.ts";
+import { environmentOf, runCommand } from "../../../support/run-deposito.ts";
+import { jsonLines } from "../../support/cli-user.ts";
+
+async function start(t: TestContext) {
+  const far = await startWithRemote(t, { nodes: 1, settings: { keepBackups: 20 } });
+  const { cluster, service } = far;
+  const api = await HttpClient.open(cluster, 0);
+  const environment = environmentOf([`http://127.0.0.1:${api.port}`], {
+    clientId: cluster.client,
+    secret: cluster.secret,
+  });
+  const run = (...args: string[]) => runCommand(args, environment);
+  /** Changes files, and returns the time of a point that has the result. */
+  const save = async (texts: Record<string, string | undefined>) => {
+    for (const [name, text] of Object.entries(texts))
+      await (text === undefined ? far.remove(name) : cluster.deposit(0, name, Buffer.from(text)));
+    await far.untilUploaded();
+    await far.pass(2000);
+    return new Date((await service.remotes.backUp(offsite.name, signal)).at).toISOString();
+  };
+  /** Runs the command that a hint names, for real. */
+  const follow = (stderr: string) =>
+    run(...(/deposito (revert .*) --dry-run/.exec(stderr)?.[1] ?? assert.fail(stderr)).split(" "), "--force");
+  const read = async (name: string) => String(await cluster.retrieve(0, name));
+  return { ...far, run, save, follow, read };
+}
+
+test("revert --from-backup: without a time it takes the newest point with the folder, and leads to files deleted before", async (t) => {
+  const { run, save, follow, read } = await start(t);
+  await save({ "far/roof/offer": "offer", "far/roof/invoice": "invoice", "far/other": "x" });
+  const second = await save({ "far/roof/offer": undefined });
+  await save({ "far/roof/invoice": undefined });
+
+  const { code, stdout, stderr } = await run("revert", "far/roof", "--from-backup", "--json");
+
+  assert.equal(code, 0, stderr);
+  assert.partialDeepStrictEqual(jsonLines(stdout), [{ point: { at: second }, revertedNames: ["far/roof/invoice"] }]);
+  const again = await run("revert", "far/roof", "--from-backup");
+  assert.match(again.stderr, /Earlier recovery points have 1 deleted file that this one lacks/);
+  await follow(again.stderr);
+  assert.equal(await read("far/roof/offer"), "offer");
+});
+
+test("revert --from-backup: if the newest point has the file as it is, the hint names the state before", async (t) => {
+  const { run, save, follow, read } = await start(t);
+  await save({ "far/plan": "good" });
+  await save({ "far/plan": "scrambled" });
+
+  const { stderr } = await run("revert", "far/plan", "--from-backup");
+
+  assert.equal(await read("far/plan"), "scrambled");
+  await follow(stderr);
+  assert.equal(await read("far/plan"), "good");
+});
+
+test("revert --from-backup: a time that is too early or too late says so, and names a point that has the file", async (t) => {
+  const { run, save } = await start(t);
+  const early = await save({ "far/d/other": "x" });
+  const first = await save({ "far/d/a": "1" });
+  const last = await save({ "far/d/a": "2" });
+  const late = await save({ "far/d/a": undefined });
+  const revert = (name: string, time: string) => run("revert", name, "--from-backup", "--as-of", time, "--dry-run");
+
+  assert.match((await revert("far/d/a", "1971-01-01")).stderr, new RegExp(`too early.*${first}`));
+  assert.match((await revert("far/d/a", early)).stderr, new RegExp(`too early.*${first}`));
+  assert.match((await revert("far/d/a", late)).stderr, new RegExp(`too late.*${last}`));
+  assert.match((await revert("far/d/", early)).stderr, new RegExp(`too early.* 1 deleted file .*${last}`));
+  assert.match((await run("revert", "far/d/a")).stderr, new RegExp(last));
+  assert.doesNotMatch((await run("revert", "far/d/never")).stderr, /--from-backup/);
+  assert.equal((await run("revert", "far/d/never", "--from-backup")).code, 3);
+});
+
+test("history: it lists the backup's states after the versions, and still works while the backup is away", async (t) => {
+  const { run, save, store } = await start(t);
+  await save({ "far/a": "1" });
+  await save({ "far/a": "22" });
+
+  assert.match((await run("history", "far/a")).stdout, /in the backup:\n.*\n.* 2 B +unchanged\n.* 1 B +changed\n$/);
+  assert.equal(jsonLines((await run("history", "far/a", "--json")).stdout).length, 1);
+
+  store.beforeCall = () => {
+    throw new DepositoError("remote-unreachable", "away");
+  };
+  const { code, stdout, stderr } = await run("history", "far/a");
+  assert.equal(code, 0);
+  assert.match(stdout, /2 B/);
+  assert.match(stderr, /did not finish.*--from-backup/);
+});
