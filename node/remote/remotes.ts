@@ -9,7 +9,7 @@ import { type Metrics, meterOf } from "../base/telemetry/metrics.ts";
 import type { OpenRemote } from "./open-remote.ts";
 import { RemoteSecrets, remoteSecretsPurpose, type SealedRemoteSecrets } from "./secrets.ts";
 import { type RemoteError, RemoteTraffic } from "./traffic.ts";
-import type { RemoteAddress, RemoteCredentials, RemoteStore, RemoteStoreSettings } from "./types.ts";
+import type { RateLimit, RemoteAddress, RemoteCredentials, RemoteStore, RemoteStoreSettings } from "./types.ts";
 
 export interface RemotesOptions extends ClusterSecrets {
   readonly clusterId: () => ClusterId;
@@ -80,8 +80,12 @@ export class Remotes {
 
   /** Returns a store that is not in the catalog, and so is neither limited nor counted. The caller must close it. */
   connect(address: RemoteAddress, credentials: RemoteCredentials): Promise<RemoteStore> {
+    return this.#connect(address, credentials);
+  }
+
+  #connect(address: RemoteAddress, credentials: RemoteCredentials, rateLimit?: RateLimit): Promise<RemoteStore> {
     const { connect, clock, random } = this.#options;
-    return connect({ ...addressOf(address), credentials, clock, random: random.random });
+    return connect({ ...addressOf(address), credentials, clock, random: random.random, rateLimit });
   }
 
   /**
@@ -143,7 +147,7 @@ export class Remotes {
       const { OpenRemote } = await import("./open-remote.ts");
       const secrets = await this.secrets();
       const keys = secrets.openKeys(record.sealedKeys);
-      const store = await this.connect(record, secrets.openCredentials(record.sealedCredentials));
+      const store = await this.#connect(record, secrets.openCredentials(record.sealedCredentials), traffic);
       const { takeOverFrom } = record;
       return new OpenRemote({ store, traffic, keys, clusterId: clusterId(), takeOverFrom, clock, random });
     } catch (error) {

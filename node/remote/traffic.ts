@@ -1,9 +1,14 @@
-/** One node's traffic with one remote: its rate limit, its counters and its last error. */
+/**
+ * One node's traffic with one remote: its rate limit, its counters and its last error.
+ *
+ * Under a limit, a request with a body starts when the earlier ones have had their time, and the store then sends the
+ * body in pieces. So each request gets nearly the whole rate, and stays open no longer than it must.
+ */
 
 import type { Clock } from "../base/clock.ts";
 import { DepositoError, type ErrorCode } from "../base/errors.ts";
 import { unlessAborted } from "../base/flow/abort.ts";
-import type { ByteSpan, RemoteStore } from "./types.ts";
+import type { ByteSpan, RateLimit, RemoteStore } from "./types.ts";
 
 export interface RemoteError {
   /** Milliseconds since 1970. */
@@ -13,13 +18,17 @@ export interface RemoteError {
 }
 
 type Direction = "sent" | "received";
+/** `body` is for the start of requests. The others are for pieces. */
+type Budget = Direction | "body";
 /** What a call proves if it succeeds. A store that is full or read-only still serves reads. */
 type Ability = "read" | "write" | "own";
 
 /** Shorter waits are carried over, because timers are too coarse for them. */
 const minWaitMs = 20;
+const piecesPerSecond = 8;
+const minPieceBytes = 512;
 
-export class RemoteTraffic {
+export class RemoteTraffic implements RateLimit {
   /** Calls of the store. Its own retries are not counted. */
   requests = 0;
   readonly bytes: Record<Direction, number> = { sent: 0, received: 0 };
@@ -35,7 +44,7 @@ export class RemoteTraffic {
   readonly #clock: Clock;
   #maxBytesPerSecond: number | undefined;
   /** Each direction has the whole rate, so that uploads do not delay readers. */
-  #paidUntilMs: Record<Direction, number> = { sent: 0, received: 0 };
+  #paidUntilMs: Record<Budget, number> = { body: 0, sent: 0, received: 0 };
   /** Wakes the transfers that wait for the limit. */
   readonly #waiting = new Set<() => void>();
   readonly #failures = new Map<Ability, ErrorCode>();
@@ -53,9 +62,18 @@ export class RemoteTraffic {
   limitTo(maxBytesPerSecond: number | undefined): void {
     if (maxBytesPerSecond === this.#maxBytesPerSecond) return;
     this.#maxBytesPerSecond = maxBytesPerSecond;
-    this.#paidUntilMs = { sent: 0, received: 0 };
+    this.#paidUntilMs = { body: 0, sent: 0, received: 0 };
     // Under a limit that was far too low, they would wait for hours.
     for (const wake of this.#waiting) wake();
+  }
+
+  get pieceBytes(): number {
+    const rate = this.#maxBytesPerSecond || Number.POSITIVE_INFINITY;
+    return Math.max(minPieceBytes, Math.floor(rate / piecesPerSecond));
+  }
+
+  admitPiece(sizeBytes: number, signal: AbortSignal): Promise<void> {
+    return this.#admit("sent", sizeBytes, signal);
   }
 
   noteSuccess(ability: Ability): void {
@@ -77,7 +95,7 @@ export class RemoteTraffic {
   /** Returns a store whose calls are limited and counted. */
   meter(store: RemoteStore): RemoteStore {
     const send = async <Result>(bytes: Uint8Array, signal: AbortSignal, call: () => Promise<Result>) => {
-      await this.#admit("sent", bytes.length, signal);
+      await this.#admit("body", bytes.length, signal);
       // A full store may still take an empty object.
       const result = await this.#count("write", call, bytes.length === 0 ? "read" : "write");
       this.bytes.sent += bytes.length;
@@ -122,8 +140,13 @@ export class RemoteTraffic {
         this.noteSuccess("read");
         this.diskName = store.diskName;
         this.bytes.received += chunk.length;
-        await this.#admit("received", chunk.length, signal);
-        yield chunk;
+        for (let rest = chunk; rest.length > 0; ) {
+          const piece = rest.length > this.pieceBytes ? rest.subarray(0, this.pieceBytes) : rest;
+          rest = rest.subarray(piece.length);
+          await this.#admit("received", piece.length, signal);
+          // A reader may free what it gets, so a piece must not share its memory with the rest.
+          yield piece === chunk ? chunk : Buffer.from(piece);
+        }
       }
     } catch (error) {
       this.noteError("read", error);
@@ -132,13 +155,13 @@ export class RemoteTraffic {
   }
 
   /** Waits until earlier transfers are paid for, so the rate holds on average whatever the size of one transfer. */
-  async #admit(direction: Direction, sizeBytes: number, signal: AbortSignal): Promise<void> {
+  async #admit(budget: Budget, sizeBytes: number, signal: AbortSignal): Promise<void> {
     if (!this.#maxBytesPerSecond) return;
     const paidUntilMs = this.#paidUntilMs;
     const nowMs = this.#clock.monotonicMs();
-    const waitMs = Math.max(0, paidUntilMs[direction] - nowMs);
+    const waitMs = Math.max(0, paidUntilMs[budget] - nowMs);
     const costMs = (1000 * sizeBytes) / this.#maxBytesPerSecond;
-    paidUntilMs[direction] = nowMs + waitMs + costMs;
+    paidUntilMs[budget] = nowMs + waitMs + costMs;
     if (waitMs < minWaitMs) return;
     const { promise: woken, resolve: wake } = Promise.withResolvers<void>();
     const cancel = this.#clock.after(waitMs, wake);
@@ -146,12 +169,12 @@ export class RemoteTraffic {
     try {
       await unlessAborted(signal, woken);
     } catch (error) {
-      paidUntilMs[direction] -= costMs;
+      paidUntilMs[budget] -= costMs;
       throw error;
     } finally {
       cancel();
       this.#waiting.delete(wake);
     }
-    if (paidUntilMs !== this.#paidUntilMs) await this.#admit(direction, sizeBytes, signal);
+    if (paidUntilMs !== this.#paidUntilMs) await this.#admit(budget, sizeBytes, signal);
   }
 }

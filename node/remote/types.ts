@@ -39,10 +39,21 @@ export interface FolderPlace {
   readonly dataDirectory?: string;
 }
 
+/** Spreads a transfer over its time. A wait for it must not count against the deadline of a request. */
+export interface RateLimit {
+  /** The most bytes to send or read at once. Infinite while there is no limit. */
+  readonly pieceBytes: number;
+  /** Resolves when the next piece of a body may be sent. */
+  admitPiece(sizeBytes: number, signal: AbortSignal): Promise<void>;
+}
+
+export const noRateLimit: RateLimit = { pieceBytes: Number.POSITIVE_INFINITY, admitPiece: () => Promise.resolve() };
+
 export interface RemoteStoreSettings extends RemoteAddress {
   readonly credentials: RemoteCredentials;
   readonly clock: Clock;
   readonly random: Random;
+  readonly rateLimit?: RateLimit | undefined;
   /** Default: the environment of this process. */
   readonly proxyVariables?: ProxyVariables;
   /**

@@ -30,11 +30,11 @@ test("Rate limit: concurrent uploads share the rate, and idle time earns no cred
   assert.deepEqual([traffic.requests, traffic.bytes], [4, { sent: 4_000_000, received: 0 }]);
 });
 
-test("Rate limit: a download is paced chunk by chunk, and does not wait for uploads", async () => {
+test("Rate limit: a download is paced piece by piece, and does not wait for uploads", async () => {
   const { store, traffic, msOf, put } = limitedTo(100_000);
   await put();
-  // The last chunk of 50,000 bytes is paid for by the next download.
-  assert.equal(await msOf(bytesOf(store.get("a", undefined, signal))), 9500);
+  // The last piece of 12,500 bytes is paid for by the next download. The clock moves in steps of 50 ms.
+  assert.equal(await msOf(bytesOf(store.get("a", undefined, signal))), 9900);
   assert.equal(traffic.bytes.received, 1_000_000);
 });
 

@@ -16,7 +16,16 @@ import { partitionPoint } from "../../base/partition-point.ts";
 import { diskNameOf } from "../../storage/system/disk-name.ts";
 import { errnoOf, folderFiles as files, ignoring } from "../../storage/system/folder-files.ts";
 import { ownerKey } from "../layout.ts";
-import type { ByteSpan, FolderPlace, ObjectPage, RemoteStore, RemoteStoreSettings, UploadedPart } from "../types.ts";
+import {
+  type ByteSpan,
+  type FolderPlace,
+  noRateLimit,
+  type ObjectPage,
+  type RateLimit,
+  type RemoteStore,
+  type RemoteStoreSettings,
+  type UploadedPart,
+} from "../types.ts";
 import { Folder } from "./folder.ts";
 
 const chunkBytes = 1024 ** 2;
@@ -32,10 +41,17 @@ const noObject = /^(\.|(lost\+found|System Volume Information|\$RECYCLE\.BIN)$)|
 /** One of these is in a server's directory, and in a node's. */
 const signsOfData = [".deposito/server.json", "hard-state"];
 
+interface Piece {
+  readonly bytes: Uint8Array;
+  readonly at: number;
+  readonly isLast: boolean;
+}
+
 export class FolderStore implements RemoteStore {
   diskName: string | undefined;
   readonly #settings: RemoteStoreSettings;
   readonly #folder: Folder;
+  readonly #limit: RateLimit;
   /** The size of each upload's first part, which gives the offsets of the others. */
   readonly #partBytes = new Map<string, number>();
   /** The uploads that cannot fit. They fail at their first part, instead of wearing the disk at each retry. */
@@ -47,23 +63,28 @@ export class FolderStore implements RemoteStore {
   constructor(settings: RemoteStoreSettings) {
     this.#settings = settings;
     this.#folder = new Folder(settings);
+    this.#limit = settings.rateLimit ?? noRateLimit;
   }
 
   put(key: string, bytes: Uint8Array, outer: AbortSignal, options?: { readonly ifAbsent?: boolean }) {
     const folder = this.#folder;
-    return folder.run(outer, async (signal) => {
-      if (options?.ifAbsent && (await folder.ifPresent(() => files.stat(folder.pathOf(key))))) return false;
-      await this.#removeLeftovers();
-      await this.#stage(bytes, signal, (staged) => this.#publish(staged, key));
-      return true;
-    });
+    const stagedName = this.#randomName();
+    const write = (piece: Piece) =>
+      folder.run(outer, async (signal) => {
+        if (options?.ifAbsent && (await folder.ifPresent(() => files.stat(folder.pathOf(key))))) return false;
+        await this.#removeLeftovers();
+        await this.#stage(stagedName, piece, signal, (staged) => this.#publish(staged, key));
+        return true;
+      });
+    // No other call may come between the check and the write.
+    return options?.ifAbsent ? write({ bytes, at: 0, isLast: true }) : this.#inPieces(bytes, outer, write);
   }
 
   async *get(key: string, range: ByteSpan | undefined, signal: AbortSignal): AsyncGenerator<Uint8Array> {
     let at = range?.offset ?? 0;
     let end = range && range.offset + range.length;
     while (end === undefined || at < end) {
-      const length = end === undefined ? chunkBytes : Math.min(chunkBytes, end - at);
+      const length = Math.min(chunkBytes, this.#limit.pieceBytes, (end ?? Number.POSITIVE_INFINITY) - at);
       const { bytes, sizeBytes } = await this.#folder.run(signal, () => this.#read(key, at, length));
       end ??= sizeBytes;
       if (end === 0) return;
@@ -119,19 +140,22 @@ export class FolderStore implements RemoteStore {
 
   putPart(key: string, uploadId: string, number: number, bytes: Uint8Array, outer: AbortSignal): Promise<string> {
     if (number === 1) this.#partBytes.set(uploadId, bytes.length);
-    return this.#inUpload(key, uploadId, outer, async (upload, signal) => {
-      if (this.#tooLarge.has(uploadId)) throw this.#folder.tooLarge();
-      const partBytes = this.#partBytes.get(uploadId);
-      const name = `${number}-${bytes.length}`;
-      if (partBytes === undefined) {
-        await this.#stage(bytes, signal, (staged) => files.rename(staged, `${upload}/${name}`));
-        return name;
-      }
-      const offset = (number - 1) * partBytes;
-      await files.write(`${upload}/object`, bytes, signal, offset);
-      await files.write(`${upload}/${name}-${offset}`, noBytes, signal).catch(ignoring("EEXIST"));
-      return `${name}-${offset}`;
-    });
+    const [name, stagedName] = [`${number}-${bytes.length}`, this.#randomName()];
+    let partBytes: number | undefined;
+    return this.#inPieces(bytes, outer, (piece) =>
+      this.#inUpload(key, uploadId, outer, async (upload, signal) => {
+        if (this.#tooLarge.has(uploadId)) throw this.#folder.tooLarge();
+        if (piece.at === 0) partBytes = this.#partBytes.get(uploadId);
+        if (partBytes === undefined) {
+          await this.#stage(stagedName, piece, signal, (staged) => files.rename(staged, `${upload}/${name}`));
+          return name;
+        }
+        const offset = (number - 1) * partBytes;
+        await files.write(`${upload}/object`, piece.bytes, signal, offset + piece.at);
+        if (piece.isLast) await files.write(`${upload}/${name}-${offset}`, noBytes, signal).catch(ignoring("EEXIST"));
+        return `${name}-${offset}`;
+      }),
+    );
   }
 
   listParts(key: string, uploadId: string, signal: AbortSignal) {
@@ -228,11 +252,33 @@ export class FolderStore implements RemoteStore {
     return groups.flatMap((keys) => keys.filter((key) => key.startsWith(prefix))).sort();
   }
 
-  async #stage(bytes: Uint8Array, signal: AbortSignal, move: (staged: string) => Promise<void>): Promise<void> {
-    const staged = `${this.#folder.requireMarker()}/put-${this.#randomName()}`;
+  /** Each piece is a call of its own, so a wait for the limit uses up no deadline and holds up no other call. */
+  async #inPieces<Result>(
+    all: Uint8Array,
+    signal: AbortSignal,
+    write: (piece: Piece) => Promise<Result>,
+  ): Promise<Result> {
+    for (let at = 0; ; ) {
+      const bytes = all.subarray(at, at + this.#limit.pieceBytes);
+      const isLast = at + bytes.length === all.length;
+      await this.#limit.admitPiece(bytes.length, signal);
+      const result = await write({ bytes, at, isLast });
+      if (isLast) return result;
+      at += bytes.length;
+    }
+  }
+
+  /** Adds a piece to a staged file, and moves the file after the last. */
+  async #stage(
+    name: string,
+    { bytes, at, isLast }: Piece,
+    signal: AbortSignal,
+    move: (staged: string) => Promise<void>,
+  ): Promise<void> {
+    const staged = `${this.#folder.requireMarker()}/put-${name}`;
     try {
-      await files.write(staged, bytes, signal);
-      await move(staged);
+      await files.write(staged, bytes, signal, at === 0 ? undefined : at);
+      if (isLast) await move(staged);
     } catch (error) {
       await files.unlink(staged).catch(() => undefined);
       throw error;

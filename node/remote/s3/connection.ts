@@ -158,7 +158,7 @@ export class S3Connection {
   /** Sends the body, and returns the head of a response whose status is 2xx or in `alsoAccepted`. */
   async send(exchange: Exchange, request: S3Request, alsoAccepted: readonly number[] = []): Promise<IncomingMessage> {
     const { body } = request;
-    const response = await exchange.send(typeof body === "string" ? Buffer.from(body) : body);
+    const response = await exchange.send(typeof body === "string" ? Buffer.from(body) : body, this.#settings.rateLimit);
     const { statusCode: status = 0 } = response;
     if ((status >= 200 && status < 300) || alsoAccepted.includes(status)) {
       this.#throttledSinceMs = undefined;

@@ -1,13 +1,14 @@
 /**
  * One HTTP request and its response, with a deadline that grows with progress. The store has a credit of time: waiting
  * for it uses the credit up, and each byte earns some back. So a store that stalls or trickles is cut off, while a
- * transfer of any size can finish, and time spent by a slow reader does not count.
+ * transfer of any size can finish, and time spent by a slow reader or on the rate limit does not count.
  */
 
 import type { ClientRequest, IncomingMessage } from "node:http";
 import type { Clock } from "../../base/clock.ts";
 import { DepositoError } from "../../base/errors.ts";
 import { unlessAborted } from "../../base/flow/abort.ts";
+import { noRateLimit, type RateLimit } from "../types.ts";
 import { WrongSetting } from "../wrong-setting.ts";
 import { notS3, quote, TransientFailure } from "./failures.ts";
 
@@ -45,7 +46,7 @@ export class Exchange implements Disposable {
   }
 
   /** Sends the body and returns the head of the response. A store that answers early gets no more of the body. */
-  async send(body: Uint8Array = new Uint8Array(0)): Promise<IncomingMessage> {
+  async send(body: Uint8Array = new Uint8Array(0), limit: RateLimit = noRateLimit): Promise<IncomingMessage> {
     const request = this.#request;
     const unlessAnswered = (start: (done: () => void) => void) =>
       this.#wait(Promise.race([this.#response, new Promise<void>((resolve) => start(() => resolve()))]));
@@ -57,10 +58,13 @@ export class Exchange implements Disposable {
       }).finally(() => cancel());
       if (early) return early;
     }
-    for (let offset = 0; offset < body.length; offset += writeBytes) {
-      const early = await unlessAnswered((done) => request.write(body.subarray(offset, offset + writeBytes), done));
+    for (let offset = 0; offset < body.length; ) {
+      const piece = body.subarray(offset, offset + Math.min(writeBytes, limit.pieceBytes));
+      await limit.admitPiece(piece.length, this.#signal);
+      const early = await unlessAnswered((done) => request.write(piece, done));
       if (early) return early;
-      this.#addCredit(writeBytes);
+      this.#addCredit(piece.length);
+      offset += piece.length;
     }
     request.end();
     return await this.#wait(this.#response);

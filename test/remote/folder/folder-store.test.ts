@@ -10,9 +10,10 @@ import type { BlobId } from "../../../node/base/ids.ts";
 import { FolderStore } from "../../../node/remote/folder/folder-store.ts";
 import { readPacked, sealBlob } from "../../../node/remote/format/sealed-blob.ts";
 import { listObjects } from "../../../node/remote/layout.ts";
-import { isFolder } from "../../../node/remote/types.ts";
+import { isFolder, noRateLimit } from "../../../node/remote/types.ts";
 import { folderFiles } from "../../../node/storage/system/folder-files.ts";
 import { markerOf, markFolder, noFolderKey } from "../../../node/storage/system/folder-marker.ts";
+import { ManualClock } from "../../support/manual-clock.ts";
 import { bytesOf } from "../support/bytes.ts";
 import { testConformance } from "../support/conformance.ts";
 
@@ -28,8 +29,8 @@ async function start(t: TestContext) {
   const { key } = await markFolder(path);
   const address = parseRemoteAddress(`${path}/`);
   assert.ok(!("problem" in address) && isFolder(address));
-  const open = (credentials = key, clock = systemClock) =>
-    new FolderStore({ ...address, region: "", credentials, clock, random: Math.random });
+  const open = (credentials = key, clock = systemClock, rateLimit = noRateLimit) =>
+    new FolderStore({ ...address, region: "", credentials, clock, random: Math.random, rateLimit });
   const unmount = () => {
     fs.renameSync(path, join(root, "away"));
     fs.mkdirSync(path);
@@ -38,6 +39,24 @@ async function start(t: TestContext) {
 }
 
 test("RemoteStore: a folder", async (t) => testConformance(t, (await start(t)).store));
+
+test("FolderStore: a limit spreads writes and reads over pieces, and its waits use up no deadline", async (t) => {
+  const clock = new ManualClock();
+  const admitPiece = async () => clock.advance(3_600_000);
+  const store = (await start(t)).open(undefined, clock, { pieceBytes: 30, admitPiece });
+  const [write, read] = [t.mock.method(folderFiles, "write"), t.mock.method(folderFiles, "read")];
+
+  await store.put("data/a", bytes, signal);
+  const id = await store.beginUpload("data/b", signal);
+  const parts = [];
+  for (const number of [2, 1, 3])
+    parts[number - 1] = { number, etag: await store.putPart("data/b", id, number, bytes, signal) };
+  assert.equal(Math.max(...write.mock.calls.map((call) => call.arguments[1].length)), 30);
+  assert.deepEqual(await bytesOf(store.get("data/a", undefined, signal)), bytes);
+  assert.equal(read.mock.callCount(), 4);
+  await store.completeUpload("data/b", id, parts, signal);
+  assert.deepEqual(await bytesOf(store.get("data/b", undefined, signal)), Buffer.concat([bytes, bytes, bytes]));
+});
 
 test("FolderStore: every call finds an unmounted or swapped disk away, and changes nothing there", async (t) => {
   const { path, store, open, unmount } = await start(t);

@@ -13,6 +13,7 @@ import { listenOnFreePort } from "../../support/listen-on-free-port.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
 import { lacksLinux } from "../../support/needs.ts";
 import { temporaryFolder } from "../../support/serve.ts";
+import { until } from "../../support/until.ts";
 import { bytesOf, noiseBytes } from "../support/bytes.ts";
 import { settingsFor } from "../support/real-stores.ts";
 
@@ -50,6 +51,24 @@ async function scripted(t: TestContext, ...replies: Reply[]) {
   const url = `http://127.0.0.1:${await listenOnFreePort(server)}`;
   return { ...openStore(t, url), url, requests, server };
 }
+
+test("S3 client: a limited body arrives piece by piece, and the waits between them use up no deadline", async (t) => {
+  const { url, server } = await scripted(t, reply(200));
+  let arrivedBytes = 0;
+  server.on("request", (request) => request.on("data", (chunk: Buffer) => (arrivedBytes += chunk.length)));
+  let admittedBytes = 0;
+  const admitPiece = async (sizeBytes: number) => {
+    await until("the earlier pieces have arrived", () => arrivedBytes === admittedBytes);
+    clock.advance(2 * defaultS3Tuning.stallMs.PUT);
+    assert.equal(sizeBytes, 1000);
+    admittedBytes += sizeBytes;
+  };
+  const { store, clock } = openStore(t, url, { rateLimit: { pieceBytes: 1000, admitPiece } });
+
+  await store.put("a", Buffer.alloc(3000), signal);
+
+  assert.deepEqual([admittedBytes, arrivedBytes], [3000, 3000]);
+});
 
 test("S3 client: each error has its meaning, and only transient ones are retried", async (t) => {
   const { maxAttempts } = defaultS3Tuning;
