@@ -8,8 +8,15 @@ import type { ClusterSecrets, deriveKeys, EncryptionKeys } from "../base/sealing
 import { type Metrics, meterOf } from "../base/telemetry/metrics.ts";
 import type { OpenRemote } from "./open-remote.ts";
 import { RemoteSecrets, remoteSecretsPurpose, type SealedRemoteSecrets } from "./secrets.ts";
-import { type RemoteError, RemoteTraffic } from "./traffic.ts";
-import type { RateLimit, RemoteAddress, RemoteCredentials, RemoteStore, RemoteStoreSettings } from "./types.ts";
+import { type RefusedUploads, type RemoteError, RemoteTraffic } from "./traffic.ts";
+import type {
+  DiskSpace,
+  RateLimit,
+  RemoteAddress,
+  RemoteCredentials,
+  RemoteStore,
+  RemoteStoreSettings,
+} from "./types.ts";
 
 export interface RemotesOptions extends ClusterSecrets {
   readonly clusterId: () => ClusterId;
@@ -35,7 +42,9 @@ export interface RemoteCallState {
   readonly lastError: RemoteError | undefined;
   readonly backupCurrentAt: number;
   readonly isPointStalled?: boolean;
+  readonly refused?: RefusedUploads;
   readonly diskName?: string;
+  readonly space?: DiskSpace;
 }
 
 interface Entry {
@@ -127,11 +136,21 @@ export class Remotes {
     if (entry !== undefined) entry.traffic.isPointStalled = isStalled;
   }
 
+  noteRefused(id: number, refused: RefusedUploads | undefined): void {
+    const entry = this.#entries.get(id);
+    if (entry !== undefined) entry.traffic.refused = refused;
+  }
+
   /** The state of each remote that has answered this node, or has failed to. */
   states(): readonly RemoteCallState[] {
     return [...this.#entries].flatMap(([id, { traffic }]) => {
-      const { hasOutcome, failure, lastError, backupCurrentAt, isPointStalled, diskName } = traffic;
-      const optional = { ...(isPointStalled && { isPointStalled }), ...(diskName !== undefined && { diskName }) };
+      const { hasOutcome, failure, lastError, backupCurrentAt, isPointStalled, refused, diskName, space } = traffic;
+      const optional = {
+        ...(isPointStalled && { isPointStalled }),
+        ...(refused && { refused }),
+        ...(diskName !== undefined && { diskName }),
+        ...(space && { space }),
+      };
       return hasOutcome ? { id, failure, lastError, backupCurrentAt, ...optional } : [];
     });
   }

@@ -8,12 +8,21 @@
 import type { Clock } from "../base/clock.ts";
 import { DepositoError, type ErrorCode } from "../base/errors.ts";
 import { unlessAborted } from "../base/flow/abort.ts";
-import type { ByteSpan, RateLimit, RemoteStore } from "./types.ts";
+import type { BlobId } from "../base/ids.ts";
+import type { ByteSpan, DiskSpace, RateLimit, RemoteStore } from "./types.ts";
 
 export interface RemoteError {
   /** Milliseconds since 1970. */
   readonly at: number;
   readonly code: ErrorCode;
+  readonly message: string;
+}
+
+/** The files that a remote refuses although it takes others. */
+export interface RefusedUploads {
+  readonly count: number;
+  /** The first few, and the reason for the first. */
+  readonly blobIds: BlobId[];
   readonly message: string;
 }
 
@@ -39,8 +48,10 @@ export class RemoteTraffic implements RateLimit {
   backupCurrentAt = 0;
   /** Whether a recovery point is overdue, and comes no closer. */
   isPointStalled = false;
-  /** See `RemoteStore.diskName`. */
+  refused: RefusedUploads | undefined;
+  /** See `RemoteStore`. */
   diskName: string | undefined;
+  space: DiskSpace | undefined;
   readonly #clock: Clock;
   #maxBytesPerSecond: number | undefined;
   /** Each direction has the whole rate, so that uploads do not delay readers. */
@@ -139,6 +150,7 @@ export class RemoteTraffic implements RateLimit {
       for await (const chunk of store.get(key, range, signal)) {
         this.noteSuccess("read");
         this.diskName = store.diskName;
+        this.space = store.space;
         this.bytes.received += chunk.length;
         for (let rest = chunk; rest.length > 0; ) {
           const piece = rest.length > this.pieceBytes ? rest.subarray(0, this.pieceBytes) : rest;

@@ -49,6 +49,11 @@ export interface RateLimit {
 
 export const noRateLimit: RateLimit = { pieceBytes: Number.POSITIVE_INFINITY, admitPiece: () => Promise.resolve() };
 
+export interface DiskSpace {
+  readonly freeBytes: number;
+  readonly totalBytes: number;
+}
+
 export interface RemoteStoreSettings extends RemoteAddress {
   readonly credentials: RemoteCredentials;
   readonly clock: Clock;
@@ -134,6 +139,8 @@ export interface RemoteStore {
   locate?(signal: AbortSignal): Promise<FolderPlace>;
   /** The disk on which a folder was last seen. */
   readonly diskName?: string | undefined;
+  /** That disk's space after the last write or check of the owner, if its file system tells. */
+  readonly space?: DiskSpace | undefined;
   /** Releases the connections once the calls in flight have ended. */
   close(): Promise<void>;
 }

@@ -95,6 +95,7 @@ export class InProcessCluster implements TestNetwork {
   readonly calls: HolderCall[] = [];
   readonly fatal: unknown[] = [];
   readonly readFailureOffsets = new Map<NodeId, number>();
+  readonly remotes = new Map<NodeId, ReturnType<typeof createTestRemotes>>();
   readonly freeBytes = new Map<NodeId, number>();
   /** Fields of the nodes' status that differ from those of an idle node. */
   readonly statusOverrides = new Map<NodeId, Partial<NodeStatus>>();
@@ -388,6 +389,7 @@ export class InProcessCluster implements TestNetwork {
       clock,
       metrics,
     });
+    this.remotes.set(id, remotes);
     const { isRestored = false } = this.#options;
     const setAside = await SetAside.open({
       dataDir,

@@ -37,8 +37,10 @@ async function handOver(session: Session, name: string, options: HandOverOptions
   const savePoint = async (hint: string) => {
     const point = await completeBackup(session, name);
     if (point.kind !== "point") throw new CommandError("unavailable", backupStatus.noPoint(name), hint);
-    const { excluded = 0, unavailable = 0, versions = 0 } = (await operator.cluster({ signal })).backup?.missing ?? {};
-    const lacking = excluded + unavailable + versions;
+    const { backup } = await operator.cluster({ signal });
+    const { excluded = 0, unavailable = 0, versions = 0, waiting = 0 } = backup?.missing ?? {};
+    // Beside a complete point, the waiting files are those of a later backup. Otherwise the point has left them out.
+    const lacking = excluded + unavailable + versions + (backup?.state === "complete" ? 0 : waiting);
     if (lacking > 0 && !acceptDataLoss) throw new CommandError("unavailable", texts.standbyLacks(name, lacking), hint);
     return point;
   };

@@ -6,9 +6,12 @@ import { remoteStatusLabels as labels, stateLabel } from "../remote-status.ts";
 type Remote = { readonly remote: string };
 type Failing = Remote & { readonly state: RemoteStatusJson["state"]; readonly error?: string; readonly kind?: string };
 type Files = Remote & { readonly files: number };
+type Refused = Files & { readonly names?: readonly string[]; readonly error?: string };
 type Content = Remote & { readonly objects: number; readonly backups: number };
 
 const detail = (label: string, text: string | undefined) => (text === undefined ? "" : ` ${label}: ${text}`);
+const listOf = (names: readonly string[], count: number) =>
+  names.length === 0 ? "" : `: ${names.join(", ")}${count > names.length ? ", …" : ""}`;
 
 const en = {
   problems: {
@@ -28,6 +31,10 @@ const en = {
     "remote-backup-late": ({ remote }: Remote) => `The metadata backup on the remote ${remote} is overdue.`,
     "remote-point-stalled": ({ remote }: Remote) =>
       `The next recovery point on the remote ${remote} is overdue, and its uploads come no closer to it. A restore would lack the latest changes.`,
+    "remote-refuses-files": ({ remote, files, names = [], error }: Refused) =>
+      `The remote ${remote} takes other files, but its recovery points lack ${files.toLocaleString("en")} that it refuses${listOf(names, files)}.${detail("Reason", error)}`,
+    "remote-filling": ({ remote, percent }: Remote & { readonly percent: number }) =>
+      `The disk of the remote ${remote} is ${percent} % full. New files are not backed up once it is full.`,
     "remote-history-damaged": ({ remote, points }: Remote & { readonly points: number }) =>
       `${points} recovery ${points === 1 ? "point" : "points"} on the remote ${remote} may have damaged or missing files.`,
     "remote-history-unset": ({ remote }: Remote) =>
@@ -57,6 +64,8 @@ const en = {
     "free-remote-space": ({ remote = "NAME" }: Partial<Remote>) =>
       `Give the remote more space, or raise its quota. Or delete recovery points with “deposito remote forget ${remote} --before TIME”, or shorten their period with “deposito remote set ${remote} --history PERIOD”. Both spare the newest point and its deleted files: to give those up, forget that point by its id. The points of other remotes keep deleted files here too.`,
     "check-remote-uploads": () => "Check the remote's rate limit, the server's bandwidth, and its free space.",
+    "fit-refused-files": () =>
+      "Give the remote more space, or raise its size limit. The server then uploads the files by itself. To do without their copies, run “deposito rule set FOLDER/ --remote none” as their client.",
     "list-points": () => "See which points are affected.",
     "keep-history": () => "Keep 30 days, which takes more space there. To decline, give “off” as the period.",
     "take-over-remote": () => "If the other cluster is gone for good, take the remote over.",
@@ -83,6 +92,10 @@ const pt: typeof en = {
     "remote-backup-late": ({ remote }) => `O backup dos metadados no remoto ${remote} está atrasado.`,
     "remote-point-stalled": ({ remote }) =>
       `O próximo ponto de recuperação no remoto ${remote} está atrasado, e os envios não se aproximam dele. Uma restauração não teria as últimas alterações.`,
+    "remote-refuses-files": ({ remote, files, names = [], error }) =>
+      `O remoto ${remote} aceita outros arquivos, mas seus pontos de recuperação ficam sem ${files.toLocaleString("pt")} que ele recusa${listOf(names, files)}.${detail("Motivo", error)}`,
+    "remote-filling": ({ remote, percent }) =>
+      `O disco do remoto ${remote} está ${percent} % cheio. Quando encher, os arquivos novos ficam sem backup.`,
     "remote-history-damaged": ({ remote, points }) =>
       `Pode haver arquivos danificados ou ausentes em ${points} ${points === 1 ? "ponto" : "pontos"} de recuperação no remoto ${remote}.`,
     "remote-history-unset": ({ remote }) =>
@@ -112,6 +125,8 @@ const pt: typeof en = {
     "free-remote-space": ({ remote = "NOME" }) =>
       `Dê mais espaço ao remoto, ou aumente a cota dele. Ou apague pontos de recuperação com “deposito remote forget ${remote} --before HORÁRIO”, ou encurte o período com “deposito remote set ${remote} --history PERÍODO”. Ambos poupam o ponto mais recente e seus arquivos apagados: para abrir mão deles, apague esse ponto pelo id. Os pontos de outros remotos também mantêm arquivos apagados aqui.`,
     "check-remote-uploads": () => "Verifique o limite de taxa do remoto, a banda e o espaço livre do servidor.",
+    "fit-refused-files": () =>
+      "Dê mais espaço ao remoto, ou aumente o limite de tamanho dele. O servidor então envia os arquivos sozinho. Para abrir mão dessas cópias, execute “deposito rule set PASTA/ --remote none” como o cliente deles.",
     "list-points": () => "Veja quais pontos foram afetados.",
     "keep-history": () => "Mantenha 30 dias, o que ocupa mais espaço lá. Para recusar, informe “off” como período.",
     "take-over-remote": () => "Se o outro cluster não existe mais, assuma o remoto.",

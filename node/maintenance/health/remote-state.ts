@@ -26,6 +26,8 @@ export interface RemoteView {
   readonly lastError: RemoteReport["lastError"];
   readonly backupCurrentAt?: RemoteReport["backupCurrentAt"];
   readonly isPointStalled?: boolean | undefined;
+  readonly refused?: RemoteReport["refused"];
+  readonly space?: RemoteReport["space"];
   /** The node whose disk also holds this folder. */
   readonly sharesDiskWith?: NodeId | undefined;
 }
@@ -48,6 +50,8 @@ export function currentRemotes(
       lastError: report?.lastError,
       backupCurrentAt: report?.backupCurrentAt,
       ...(report?.isPointStalled && { isPointStalled: true }),
+      ...(report?.refused && { refused: report.refused }),
+      ...(report?.space && { space: report.space }),
       ...(report?.diskName !== undefined && { sharesDiskWith: nodeOnDisk(replication, gossip, report.diskName) }),
     };
   });

@@ -24,6 +24,8 @@ export class AwaitedBlobs {
   readonly uploaded: LateUpload[] = [];
   /** Counts the objects and parts that were sent for these blobs. */
   progress = 0;
+  /** Whether a blob is no longer waited for, although it was not uploaded. */
+  hasGaps = false;
   #view: CatalogView | undefined;
   /** The uploads that end before the snapshot has been read. */
   #early: LateUpload[] = [];
@@ -52,6 +54,10 @@ export class AwaitedBlobs {
   /** The file that an awaited blob belonged to in the snapshot. */
   fileOf(blobId: BlobId): FileRecord | undefined {
     return this.waiting.has(blobId) ? this.#view && readFileByBlob(this.#view, blobId) : undefined;
+  }
+
+  leaveOut(blobId: BlobId): void {
+    if (this.waiting.delete(blobId)) this.hasGaps = true;
   }
 
   noteUploads(uploads: readonly LateUpload[]): void {

@@ -9,15 +9,21 @@
 
 import { asExpectedError, DepositoError } from "../../base/errors.ts";
 import { hasFeature } from "../../catalog/model/level.ts";
-import { maxRemoteBackups, type RemoteId, type RemoteRecord } from "../../catalog/model/remote-types.ts";
+import {
+  maxRemoteBackups,
+  type RemoteId,
+  type RemoteRecord,
+  type RemoteTask,
+} from "../../catalog/model/remote-types.ts";
 import type { CatalogView } from "../../catalog/model/types.ts";
 import { type FinishedBackup, isPoint, overtakenBackups } from "../../catalog/remotes/backups.ts";
 import { readRemote, readRemoteScanDue, readRemotes } from "../../catalog/remotes/read-remotes.ts";
 import { lostKeyIds, readClusterKeys } from "../../catalog/tables/cluster-keys.ts";
 import { readMeta } from "../../catalog/tables/meta.ts";
-import { readLevel } from "../../catalog/tables/read-rows.ts";
+import { readFileByBlob, readLevel } from "../../catalog/tables/read-rows.ts";
 import { copiesOf } from "../../remote/backups/runs.ts";
 import { openProbed, requireRemote } from "../remote-ownership.ts";
+import { defaultRemoteTuning } from "../remote-tuning.ts";
 import { AwaitedBlobs } from "./awaited-blobs.ts";
 import { Chain } from "./chain.ts";
 import { ComingPoint } from "./coming-point.ts";
@@ -122,12 +128,13 @@ async function backUpChanges(job: BackupJob, awaitsUploads: boolean): Promise<Ma
     return view.close();
   });
   const fits = await blobs.find(view, remoteId);
+  for (const task of blobs.waiting.values()) if (isRefused(job, record, view, task)) blobs.leaveOut(task.blobId);
   const lacksBlobs = blobs.waiting.size + blobs.uploaded.length > 0;
 
   const run = await saveRun(job, view, chain, { ...next, id: created[0] });
   const counts = chain.copyCounts();
   const canBePoint = fits && !(isAssigningFiles(view, record) && counts.hasExcluded);
-  const summary = summarize(view, counts, canBePoint && !lacksBlobs);
+  const summary = { ...summarize(view, counts, canBePoint && !lacksBlobs), ...(blobs.hasGaps && { hasGaps: true }) };
   const runs = [...next.earlier.map((each) => ({ id: each.id, sizeBytes: each.sizeBytes, index: each.index })), run];
   const cover = { ...(await coverOf(job, view)), runs, summary, remoteIds: readRemotes(view).map((each) => each.id) };
   const sizeBytes = await saveCover(job, view, cover);
@@ -142,6 +149,20 @@ async function backUpChanges(job: BackupJob, awaitsUploads: boolean): Promise<Ma
   const made = { backup: { ...listedBackup(job), sizeBytes }, sentBytes: sizeBytes + created.length * run.sizeBytes };
   if (!awaitsUploads || !canBePoint || !lacksBlobs) return made;
   return { ...made, coming: new ComingPoint(job, { view, cover, counts, blobs, resources: resources.move() }) };
+}
+
+/**
+ * A new leader may need hours to see a huge blob refused again. So it does not wait for one that the newest point has
+ * left out already.
+ */
+function isRefused(job: BackupJob, { backups }: RemoteRecord, view: CatalogView, task: RemoteTask): boolean {
+  if (job.backupMemory.refused.has(task.remoteId, task.blobId)) return true;
+  const { hugeBytes } = { ...defaultRemoteTuning, ...job.remoteTuning };
+  const point = backups.findLast(isPoint);
+  if (!point?.summary?.hasGaps || task.sizeBytes <= hugeBytes) return false;
+  const file = readFileByBlob(view, task.blobId);
+  // With a location, the replica was damaged since.
+  return file !== undefined && file.version < point.index && file.remote?.location === undefined;
 }
 
 function chainFor({ replication, backupMemory }: BackupJob, record: RemoteRecord): Chain {

@@ -2,6 +2,7 @@
 
 import { unlessAborted } from "../../base/flow/abort.ts";
 import type { RemoteId } from "../../catalog/model/remote-types.ts";
+import { RefusedBlobs } from "../remote/refused-blobs.ts";
 import type { AwaitedBlobs } from "./awaited-blobs.ts";
 import type { Chain } from "./chain.ts";
 
@@ -9,6 +10,7 @@ export class BackupMemory {
   readonly chains = new Map<RemoteId, Chain>();
   /** One for each coming point. Only a leader has any. */
   readonly awaited = new Set<AwaitedBlobs>();
+  readonly refused = new RefusedBlobs();
   readonly #turns = new Map<RemoteId, Promise<unknown>>();
 
   /** Runs one backup to a remote at a time, since each builds on the one before. */

@@ -45,7 +45,6 @@ export class ComingPoint {
   readonly #backup: PartialBackup;
   readonly #startedMs: number;
   #nextCheckMs = 0;
-  #hasGaps = false;
   #completed: CatalogOverlay | undefined;
 
   constructor(job: BackupJob, backup: PartialBackup) {
@@ -85,8 +84,7 @@ export class ComingPoint {
       if (entry && location) this.blobs.noteUploads([{ ...entry, ...location, remoteId }]);
       const isExcluded = file !== undefined && file.remote?.id !== remoteId;
       const isLost = file !== undefined && (!hasReplica(file) || nowMs - (unreadableSinceMs ?? nowMs) >= patienceMs);
-      if (isExcluded || isLost || (isLate && remoteId !== record.id))
-        this.#hasGaps = waiting.delete(blobId) || this.#hasGaps;
+      if (isExcluded || isLost || (isLate && remoteId !== record.id)) this.blobs.leaveOut(blobId);
     }
     return true;
   }
@@ -107,7 +105,7 @@ export class ComingPoint {
       late: { backupId: id, objects: byObject.flatMap((uploads) => uploads.slice(0, 1)) },
     });
     const view = (this.#completed ??= await this.#withLocations(byObject));
-    const summary = { ...summarize(view, counts, true), hasGaps: this.#hasGaps };
+    const summary = { ...summarize(view, counts, true), hasGaps: this.blobs.hasGaps };
     const sizeBytes = await saveCover(job, view, { ...cover, summary }, view.changes());
     const { fingerprint } = listedBackup(job);
     await noteBackup(job, remoteId, {

@@ -51,7 +51,7 @@ export function applyPolicy(backups: readonly RemoteBackup[], policy: RetentionP
   const later = backups.slice(backups.findLastIndex(isFinished) + 1).filter((each) => !overtaken.includes(each));
   const kept: Record<KeepReason, readonly RemoteBackup[]> = {
     recent: [...recentBackups(backups, policy), ...later],
-    "newest-point": policy.keepsNewestPoint ? backups.filter(isPoint).slice(-1) : [],
+    "newest-point": policy.keepsNewestPoint ? newestPoints(backups) : [],
     ...historyOf(backups, policy.historyMs, now),
     read: readLately(backups, now),
   };
@@ -90,6 +90,12 @@ export function unprovenMs({ backups, agedMs = 0, historyMs = 0 }: RemoteRecord,
     ...backups.flatMap(({ lastRead: read }) => (read ? lagOf(read.at, agedMs - read.agedMs, keptAfterReadMs) : [])),
   ];
   return lags.length === 0 ? undefined : Math.max(...lags);
+}
+
+/** If the newest point has gaps, the last one without any may have the only earlier versions of those files. */
+function newestPoints(backups: readonly RemoteBackup[]): readonly RemoteBackup[] {
+  const points = backups.filter(isPoint);
+  return [...points.filter(({ summary }) => !summary?.hasGaps).slice(-1), ...points.slice(-1)];
 }
 
 /** Backups from below level 9 count as points: their time has no others. An unreadable one may return. */

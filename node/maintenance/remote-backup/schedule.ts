@@ -11,6 +11,7 @@ import { isFinished, isPartial, isPoint, isRun, mayRefer, policyOf } from "../..
 import { objectOfRow, readRemote, readRemotes, readRemoteTotals } from "../../catalog/remotes/read-remotes.ts";
 import { announcesPoints } from "../../catalog/remotes/standby.ts";
 import { rangePages } from "../../catalog/tables/range-pages.ts";
+import { readFileByBlob } from "../../catalog/tables/read-rows.ts";
 import { objectRange } from "../../catalog/tables/remote-keys.ts";
 import { newestPointKey } from "../../remote/layout.ts";
 import { noPreviousOwner } from "../../remote/owner.ts";
@@ -68,6 +69,7 @@ export class BackupSchedule {
     await completeTakeOver(options, record(), signal);
     this.#progress.note(record(), readRemoteTotals(replication.catalog, this.#remoteId), this.#coming?.blobs);
     remotes.notePointStalled(this.#remoteId, this.#progress.idleMs > 2 * this.#patienceMs(record()));
+    this.#reportRefused();
     await this.#advancePoint(record());
     // The nodes keep blobs for an awaited backup, also for one of an earlier leader.
     for (const { id, isAwaited } of record().backups)
@@ -97,6 +99,15 @@ export class BackupSchedule {
     const coming = this.#coming;
     this.#coming = undefined;
     await coming?.close();
+  }
+
+  #reportRefused(): void {
+    const { replication, remotes, backupMemory } = this.#options;
+    backupMemory.refused.retain(this.#remoteId, (blobId) => {
+      const replica = readFileByBlob(replication.catalog, blobId)?.remote;
+      return replica?.id === this.#remoteId && replica.state === "missing";
+    });
+    remotes.noteRefused(this.#remoteId, backupMemory.refused.report(this.#remoteId));
   }
 
   #patienceMs({ settings }: RemoteRecord): number {
@@ -133,7 +144,10 @@ export class BackupSchedule {
     const { lastError } = await remotes.open(record);
     const wasFull =
       lastError?.code === "remote-full" && Math.abs(clock.wallMs() - lastError.at) < this.#patienceMs(record);
-    if (this.#coming && (wasFull || this.#coming.blobs.waitingBytesFor(record.id) > 2 * missingBytes))
+    // A file that never fits leaves that error too, although the remote takes the others.
+    const state = remotes.states().find(({ id }) => id === record.id);
+    const isFull = wasFull && (state?.refused === undefined || state.failure !== undefined);
+    if (this.#coming && (isFull || this.#coming.blobs.waitingBytesFor(record.id) > 2 * missingBytes))
       await this.#giveUp();
     const { coming } = await backUp(this.#options, record.id, signal, { awaitsUploads: this.#coming === undefined });
     this.#coming ??= coming;
@@ -165,6 +179,9 @@ export class BackupSchedule {
     // Also without an interval: an operator has asked for that backup.
     if (isPartial(newest)) return true;
     if (record.settings.backupEveryMs === 0 || !storesContents(this.#options)) return false;
+    const isAllUploaded = () =>
+      readRemotes(catalog).every(({ id }) => readRemoteTotals(catalog, id).missingFiles === 0);
+    if (newest.summary?.hasGaps && isAllUploaded()) return true;
     const counted = readCountedBackup(catalog, record);
     if (typeof counted === "string") return true;
     // Below level 9, only the count shows that a backup was partial.

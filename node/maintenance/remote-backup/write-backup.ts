@@ -37,7 +37,7 @@ import { expireBackups } from "./expire.ts";
 import { supersededBackups } from "./retention.ts";
 
 export interface BackupOptions
-  extends Pick<MaintenanceOptions, "replication" | "remotes" | "clock" | "random" | "logger"> {
+  extends Pick<MaintenanceOptions, "replication" | "remotes" | "clock" | "random" | "logger" | "remoteTuning"> {
   readonly snapshotCatalog: () => Promise<CatalogSnapshot>;
   readonly backupMemory: BackupMemory;
   /** Undefined in a cluster that serves no S3, and so seals no client's secret. */

@@ -33,6 +33,7 @@ import { MultipartUploader } from "./multipart-uploader.ts";
 import { ObjectCollector } from "./object-collector.ts";
 import { OwnerProbe } from "./owner-probe.ts";
 import { confirmDamage } from "./read-object.ts";
+import type { RefusedBlobs } from "./refused-blobs.ts";
 import { RemoteScrub } from "./scrub.ts";
 import { UploadQueue } from "./upload-queue.ts";
 import { type PackItem, writePack } from "./write-pack.ts";
@@ -54,7 +55,7 @@ export async function runJobs(options: RemoteJobOptions, record: RemoteRecord, s
   const backups = new BackupSchedule(options, record.id, context.tuning);
   const definitions: readonly JobDefinition[] = [
     { name: "owner-check", step: ownerStep(context, new Drain(context, collector, options)) },
-    ...uploadJobs(context),
+    ...uploadJobs(context, options.backupMemory.refused),
     { name: "release", step: () => releaseLeaving(context) },
     { name: "garbage-collection", step: () => collector.collect() },
     { name: "inventory", step: inventoryJob(context) },
@@ -71,6 +72,7 @@ export async function runJobs(options: RemoteJobOptions, record: RemoteRecord, s
   await waitForAbort(signal);
   await Promise.all(jobs.map((job) => job.close()));
   await backups.close();
+  options.backupMemory.refused.retain(record.id, () => false);
 }
 
 type Step = JobDefinition["step"];
@@ -87,10 +89,10 @@ function ownerStep(context: RemoteContext, drain: Drain): Step {
   };
 }
 
-function uploadJobs(context: LeaderContext): readonly JobDefinition[] {
+function uploadJobs(context: LeaderContext, refused: RefusedBlobs): readonly JobDefinition[] {
   const { partBytes, hugeBytes, packBlobs } = context.tuning;
   const multipart = new MultipartUploader(context);
-  const packs = new UploadQueue(context, { minBytes: 0, maxBytes: partBytes, maxBlobs: packBlobs });
+  const packs = new UploadQueue(context, { minBytes: 0, maxBytes: partBytes, maxBlobs: packBlobs }, refused);
   const sendPack: Step = async (_, job) => {
     await packs.sendNext(job, (blobs) =>
       writePack(
@@ -105,7 +107,7 @@ function uploadJobs(context: LeaderContext): readonly JobDefinition[] {
     return 0;
   };
   const senderOf = (aboveBytes: number, maxBytes: number): Step => {
-    const queue = new UploadQueue(context, { minBytes: aboveBytes + 1, maxBytes, maxBlobs: 1 });
+    const queue = new UploadQueue(context, { minBytes: aboveBytes + 1, maxBytes, maxBlobs: 1 }, refused);
     return async (_, job) => {
       await queue.sendNext(job, async (blobs) => {
         for (const blob of blobs) await multipart.upload(blob);

@@ -2,17 +2,36 @@
  * Turns a remote's upload tasks into packs and single blobs, for the jobs that send them. Each size class has its own
  * pass over the tasks, so that no class waits for another, and a pass goes on after a failure, so that no blob is tried
  * twice before the others have had their turn. The blobs that a recovery point waits for go first.
+ *
+ * If the remote refuses a batch, a small probe tells whether the batch or the remote is the cause:
+ *
+ *   refused ─► probe ─► fails:   the remote takes nothing, and the job backs off
+ *                    └► passes:  a pack is sent in halves, and a single blob joins the `RefusedBlobs`
  */
 
-import { hasCode } from "../../base/errors.ts";
+import { asExpectedError, hasCode } from "../../base/errors.ts";
 import { sleep } from "../../base/flow/abort.ts";
 import { backoffMs } from "../../base/flow/backoff.ts";
 import type { Job } from "../../base/flow/job.ts";
 import type { BlobId } from "../../base/ids.ts";
-import type { BlobIdentity } from "../../remote/format/sealed-blob.ts";
+import { hasFeature } from "../../catalog/model/level.ts";
+import { isFinished, isPoint, stateOf } from "../../catalog/remotes/backups.ts";
+import { isStandby } from "../../catalog/remotes/standby.ts";
+import { readLevel } from "../../catalog/tables/read-rows.ts";
+import { type BlobIdentity, sealedSize } from "../../remote/format/sealed-blob.ts";
+import { reservePrefix } from "../../remote/layout.ts";
 import type { RemoteContext } from "./context.ts";
+import type { RefusedBlobs } from "./refused-blobs.ts";
 
 type Batch = readonly BlobIdentity[];
+/** Returns the blobs that no node could read. */
+type Send = (blobs: Batch) => Promise<readonly BlobId[]>;
+
+interface Postponement {
+  readonly untilMs: number;
+  readonly failures: number;
+  readonly wasRefused: boolean;
+}
 
 export interface SizeClass {
   readonly minBytes: number;
@@ -26,41 +45,105 @@ const tasksPerPoll = 2048;
 const maxPostponed = 65_536;
 /** A blob that has filled the remote waits this many times as long as its attempt took, which leaves room for others. */
 const fullBackoffFactor = 10;
+/** A probe has this share of a part, by default 1 MiB. */
+const probeShare = 1 / 8;
+/** An unfilled pack waits this many times as long if the next recovery point will send it anyway. */
+const comingPointFactor = 15;
 
 export class UploadQueue {
   readonly #context: RemoteContext;
   readonly #sizeClass: SizeClass;
+  readonly #refused: RefusedBlobs;
   readonly #inFlight = new Set<BlobId>();
-  readonly #postponed = new Map<BlobId, { readonly untilMs: number; readonly failures: number }>();
+  readonly #postponed = new Map<BlobId, Postponement>();
   #batches: AsyncGenerator<Batch, void> | undefined;
 
-  constructor(context: RemoteContext, sizeClass: SizeClass) {
+  constructor(context: RemoteContext, sizeClass: SizeClass, refused: RefusedBlobs) {
+    this.#refused = refused;
     this.#context = context;
     this.#sizeClass = sizeClass;
   }
 
-  /** Waits for the next batch and passes it to `send`, which returns the blobs that no node could read. */
-  async sendNext(job: Job, send: (blobs: Batch) => Promise<readonly BlobId[]>): Promise<void> {
+  /** Waits for the next batch and passes it to `send`, whole or in portions. */
+  async sendNext(job: Job, send: Send): Promise<void> {
     const batch = await job.idleUntil(this.#next());
-    // A batch may have waited for a free job.
-    const blobs = batch.filter(({ blobId }) => this.#context.needsUpload(blobId));
-    const { clock } = this.#context;
-    const startedMs = clock.monotonicMs();
-    let unreadable: readonly BlobId[] = [];
+    const wasRefused = ({ blobId }: BlobIdentity) => this.#postponed.get(blobId)?.wasRefused === true;
+    const [suspects, others] = [batch.filter(wasRefused), batch.filter((blob) => !wasRefused(blob))];
     try {
-      if (blobs.length > 0) unreadable = await send(blobs);
-    } catch (error) {
-      const attemptMs = clock.monotonicMs() - startedMs;
-      if (hasCode(error, "remote-full") && this.#sizeClass.maxBlobs === 1)
-        for (const { blobId } of blobs) this.#postpone(blobId, fullBackoffFactor * attemptMs);
-      if (!hasCode(error, "blob-not-found")) throw error;
-      unreadable = blobs.map(({ blobId }) => blobId);
+      await this.#send(others, send);
+      for (const blob of suspects) await this.#send([blob], send);
     } finally {
       for (const { blobId } of batch) this.#inFlight.delete(blobId);
+    }
+  }
+
+  async #send(batch: Batch, send: Send): Promise<void> {
+    // A batch may have waited for a free job.
+    const blobs = batch.filter(({ blobId }) => this.#context.needsUpload(blobId));
+    if (blobs.length === 0) return;
+    const { clock } = this.#context;
+    const startedMs = clock.monotonicMs();
+    let unreadable: readonly BlobId[];
+    try {
+      unreadable = await send(blobs);
+    } catch (error) {
+      if (hasCode(error, "remote-full") || hasCode(error, "remote-refused"))
+        return await this.#afterRefusal(blobs, send, asExpectedError(error), clock.monotonicMs() - startedMs);
+      if (!hasCode(error, "blob-not-found")) throw error;
+      unreadable = blobs.map(({ blobId }) => blobId);
     }
     for (const blobId of unreadable) {
       this.#postpone(blobId);
       for (const awaited of this.#context.awaited) awaited.noteUnreadable(blobId, clock.monotonicMs());
+    }
+  }
+
+  /** @throws `error`, unless the remote takes a probe */
+  async #afterRefusal(blobs: Batch, send: Send, error: Error, attemptMs: number): Promise<void> {
+    const { id, awaited, clock, tuning, logger } = this.#context;
+    const startedMs = clock.monotonicMs();
+    if (!(await this.#takesLessThan(blobs))) {
+      if (hasCode(error, "remote-full") && this.#sizeClass.maxBlobs === 1)
+        for (const { blobId } of blobs) this.#postpone(blobId, fullBackoffFactor * attemptMs);
+      throw error;
+    }
+    const [blob, ...more] = blobs;
+    if (blob === undefined || more.length > 0) {
+      const bySize = blobs.toSorted((one, other) => one.sizeBytes - other.sizeBytes);
+      await this.#send(bySize.slice(0, blobs.length >> 1), send);
+      return await this.#send(bySize.slice(blobs.length >> 1), send);
+    }
+    const { blobId } = blob;
+    // One refusal may be chance, such as another blob that filled the remote. But no point waits for a long retry.
+    const isLasting = this.#postponed.get(blobId)?.wasRefused || fullBackoffFactor * attemptMs > tuning.maxRetryMs;
+    // However many blobs are refused, their retries together take a small share of the time.
+    const costMs = (attemptMs + clock.monotonicMs() - startedMs) * (isLasting ? Math.max(1, this.#refused.size) : 1);
+    this.#postpone(blobId, fullBackoffFactor * costMs, true);
+    if (!isLasting) return;
+    if (!this.#refused.has(id, blobId))
+      logger.warn({ blobId, err: error }, "the remote refuses a file, but takes others");
+    if (!this.#refused.add(id, blobId, error.message)) throw error;
+    for (const each of awaited) if (each.needs(id, blobId)) each.leaveOut(blobId);
+  }
+
+  /** Whether the remote takes an object that is smaller than these blobs. Its success also ends the remote's failure. */
+  async #takesLessThan(blobs: Batch): Promise<boolean> {
+    const context = this.#context;
+    const { signal, tuning, options } = context;
+    const probeBytes = Math.ceil(probeShare * tuning.partBytes);
+    if (blobs.reduce((sum, { sizeBytes }) => sum + sealedSize(sizeBytes), 0) <= probeBytes) return false;
+    // A probe that stays behind is part of the reserve, and goes with it.
+    const key = reservePrefix + options.random.uuid();
+    try {
+      const { store } = await context.openForWriting();
+      // Random, because a store may compress.
+      await store.put(key, options.random.secret(probeBytes), signal);
+      await store.delete([key], signal);
+      return true;
+    } catch (error) {
+      signal.throwIfAborted();
+      if (!asExpectedError(error).code.startsWith("remote-")) throw error;
+      return false;
     }
   }
 
@@ -103,13 +186,29 @@ export class UploadQueue {
       if (waiting !== undefined) {
         if (batch.length > waiting.count) waiting.grewMs = nowMs;
         waiting.count = batch.length;
-        if (nowMs - waiting.grewMs >= tuning.packQuietMs || nowMs - waiting.sinceMs >= tuning.packWaitMs) {
+        const factor = this.#hasComingPoint() ? comingPointFactor : 1;
+        if (
+          nowMs - waiting.grewMs >= factor * tuning.packQuietMs ||
+          nowMs - waiting.sinceMs >= factor * tuning.packWaitMs
+        ) {
           waiting = undefined;
           yield this.#claim(batch);
         }
       }
       await sleep(clock, Math.min(tuning.pollMs * (1 + Math.floor(scanned / tasksPerPoll)), tuning.maxRetryMs), signal);
     }
+  }
+
+  /** Whether the remote is a backup whose next point will ask for its blobs, and nobody waits for an earlier one. */
+  #hasComingPoint(): boolean {
+    const record = this.#context.record();
+    const { isBackup, backups, settings } = record;
+    if (isBackup !== true || isStandby(record) || settings.backupEveryMs === 0) return false;
+    if (!hasFeature(readLevel(this.#context.options.replication.catalog), "recoveryPoints")) return false;
+    const newest = backups.findLast(isFinished);
+    // The first files make a point at once. After a partial backup that is not awaited, the backlog must shrink.
+    const hasFiles = (backups.findLast(isPoint)?.summary?.files ?? 0) > 0;
+    return hasFiles && newest !== undefined && stateOf(newest) !== "partial";
   }
 
   /** One pass, whose last batch does not wait to be filled. */
@@ -139,13 +238,13 @@ export class UploadQueue {
     return !this.#inFlight.has(blobId) && untilMs <= this.#context.clock.monotonicMs();
   }
 
-  #postpone(blobId: BlobId, minDelayMs = 0): void {
+  #postpone(blobId: BlobId, minDelayMs = 0, wasRefused = false): void {
     const { clock, tuning, logger } = this.#context;
     logger.debug({ blobId }, "a blob cannot be uploaded at the moment; retrying later");
     const failures = (this.#postponed.get(blobId)?.failures ?? 0) + 1;
     const delayMs = backoffMs({ firstMs: tuning.retryMs, maxMs: tuning.maxRetryMs }, failures);
     // Bound the map. Most entries probably belong to blobs that have been uploaded or deleted since.
     if (this.#postponed.size >= maxPostponed) this.#postponed.clear();
-    this.#postponed.set(blobId, { untilMs: clock.monotonicMs() + Math.max(delayMs, minDelayMs), failures });
+    this.#postponed.set(blobId, { untilMs: clock.monotonicMs() + Math.max(delayMs, minDelayMs), failures, wasRefused });
   }
 }

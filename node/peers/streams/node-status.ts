@@ -98,8 +98,11 @@ const remoteReport = z.object({
   backupCurrentAt: nonNegativeInt.optional(),
   /** A recovery point is overdue, and comes no closer. */
   isPointStalled: z.boolean().optional(),
+  /** The files that it refuses although it takes others: their number, the first few, and the reason for the first. */
+  refused: z.object({ count: nonNegativeInt, blobIds: z.array(idSchema(parseBlobId)), message: z.string() }).optional(),
   /** The disk of a folder. */
   diskName: z.string().optional(),
+  space: z.object({ freeBytes: nonNegativeInt, totalBytes: nonNegativeInt }).optional(),
   lastError: z.object({ at: nonNegativeInt, code: z.string(), message: z.string() }).optional(),
 });
 

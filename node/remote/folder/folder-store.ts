@@ -18,6 +18,7 @@ import { errnoOf, folderFiles as files, ignoring } from "../../storage/system/fo
 import { ownerKey } from "../layout.ts";
 import {
   type ByteSpan,
+  type DiskSpace,
   type FolderPlace,
   noRateLimit,
   type ObjectPage,
@@ -49,13 +50,14 @@ interface Piece {
 
 export class FolderStore implements RemoteStore {
   diskName: string | undefined;
+  space: DiskSpace | undefined;
   readonly #settings: RemoteStoreSettings;
   readonly #folder: Folder;
   readonly #limit: RateLimit;
   /** The size of each upload's first part, which gives the offsets of the others. */
   readonly #partBytes = new Map<string, number>();
   /** The uploads that cannot fit. They fail at their first part, instead of wearing the disk at each retry. */
-  readonly #tooLarge = new Set<string>();
+  readonly #tooLarge = new Map<string, DepositoError>();
   /** The sorted keys of an unfinished listing, so that its pages do not each read the whole folder. */
   #listing: { readonly prefix: string; readonly keys: readonly string[]; readonly atMs: number } | undefined;
   #cleanedAtMs = Number.NEGATIVE_INFINITY;
@@ -133,7 +135,12 @@ export class FolderStore implements RemoteStore {
       const upload = this.#uploadPath(key, uploadId);
       await files.makeFolder(upload);
       await files.write(`${upload}/object`, noBytes, signal);
-      if (sizeBytes > maxFatBytes && (await files.isFat(upload))) this.#tooLarge.add(uploadId);
+      if (sizeBytes > maxFatBytes && (await files.isFat(upload))) this.#tooLarge.set(uploadId, this.#folder.tooLarge());
+      else if (sizeBytes > ((await files.space(upload))?.freeBytes ?? sizeBytes))
+        this.#tooLarge.set(
+          uploadId,
+          new DepositoError("remote-full", `the disk of ${this.#folder.path} has too little free space for a file`),
+        );
       return uploadId;
     });
   }
@@ -144,7 +151,8 @@ export class FolderStore implements RemoteStore {
     let partBytes: number | undefined;
     return this.#inPieces(bytes, outer, (piece) =>
       this.#inUpload(key, uploadId, outer, async (upload, signal) => {
-        if (this.#tooLarge.has(uploadId)) throw this.#folder.tooLarge();
+        const refusal = this.#tooLarge.get(uploadId);
+        if (refusal !== undefined) throw refusal;
         if (piece.at === 0) partBytes = this.#partBytes.get(uploadId);
         if (partBytes === undefined) {
           await this.#stage(stagedName, piece, signal, (staged) => files.rename(staged, `${upload}/${name}`));
@@ -236,7 +244,7 @@ export class FolderStore implements RemoteStore {
       });
     if (read === undefined) throw new DepositoError("remote-not-found", `${folder.path} has no ${key}`);
     // The leader reads this object regularly, and a disk may return under another name.
-    if (key === ownerKey) this.diskName = await diskNameOf(path);
+    if (key === ownerKey) [this.diskName, this.space] = [await diskNameOf(path), await files.space(path)];
     return read;
   }
 
@@ -296,6 +304,7 @@ export class FolderStore implements RemoteStore {
     await files.syncFolder(dirname(path));
     // Without a journal, the old name could outlast a power cut, and removing it would free the object's blocks.
     await files.syncFolder(dirname(staged));
+    this.space = await files.space(path);
   }
 
   /** Removes what a crash or an unplugged disk has left of `#stage`. */

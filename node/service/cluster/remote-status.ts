@@ -1,10 +1,13 @@
 /** The remotes' part of the cluster status, and its gauges at `/metrics`. */
 
+import type { BlobId } from "../../base/ids.ts";
 import { type Metrics, meterOf } from "../../base/telemetry/metrics.ts";
+import { originalName } from "../../catalog/model/names.ts";
 import type { RemoteRecord, RemoteTotals } from "../../catalog/model/remote-types.ts";
 import type { CatalogView, WallMs } from "../../catalog/model/types.ts";
 import { isFinished, isPartial, isWhole } from "../../catalog/remotes/backups.ts";
 import { readRemoteTotals } from "../../catalog/remotes/read-remotes.ts";
+import { readClient, readFileByBlob } from "../../catalog/tables/read-rows.ts";
 import type { RemoteView } from "../../maintenance/health/remote-state.ts";
 import type { FilesAtStake } from "../../maintenance/health/risk-counter.ts";
 
@@ -13,6 +16,8 @@ export interface RemoteStatus extends RemoteView {
   readonly stored: FilesAtStake;
   readonly backlog: FilesAtStake;
   readonly damagedFiles: number;
+  /** The names of the first few files in `refused`, each with its client. */
+  readonly refusedNames?: readonly string[];
   /** The newest complete backup. */
   readonly lastBackup: { readonly at: WallMs; readonly ageMs: number } | undefined;
   readonly isBackupOverdue: boolean;
@@ -43,6 +48,7 @@ export function remoteStatus(catalog: CatalogView, remote: RemoteView, nowMs: Wa
     stored: { files: totals.presentFiles + totals.leavingFiles, bytes: totals.presentBytes + totals.leavingBytes },
     backlog: { files: totals.missingFiles, bytes: totals.missingBytes },
     damagedFiles: totals.damagedFiles,
+    ...(remote.refused && { refusedNames: remote.refused.blobIds.flatMap((blobId) => nameOf(catalog, blobId) ?? []) }),
     lastBackup: at === undefined ? undefined : { at, ageMs: Math.max(0, nowMs - at) },
     isBackupOverdue: isBackupOverdue(remote, at, nowMs),
     // The leader's report lags behind the catalog.
@@ -50,6 +56,12 @@ export function remoteStatus(catalog: CatalogView, remote: RemoteView, nowMs: Wa
       remote.isPointStalled && remote.record.state === "active" && newest !== undefined && isPartial(newest),
     history: describeHistory(remote.record, totals),
   };
+}
+
+function nameOf(catalog: CatalogView, blobId: BlobId): string | undefined {
+  const file = readFileByBlob(catalog, blobId);
+  if (file === undefined) return undefined;
+  return `${originalName(file.name) ?? file.name} (${readClient(catalog, file.clientId)?.label ?? file.clientId})`;
 }
 
 /** An unchanged catalog is not backed up again, so a backup counts from when the leader last found it current. */

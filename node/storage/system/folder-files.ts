@@ -30,6 +30,12 @@ export const folderFiles = {
   removeTree: (path: string) => rm(path, { recursive: true, force: true }),
   isFat: async (path: string) => (await statfs(path)).type === fatType,
 
+  /** Undefined if the file system does not tell, like some FUSE mounts. */
+  async space(path: string) {
+    const { bsize = 0, blocks = 0, bavail = 0 } = (await statfs(path).catch(() => undefined)) ?? {};
+    return blocks > 0 ? { freeBytes: bavail * bsize, totalBytes: blocks * bsize } : undefined;
+  },
+
   /** Reads up to `length` bytes. `sizeBytes` is the size of the file. */
   async read(path: string, offset = 0, length = Number.POSITIVE_INFINITY) {
     await using file = await open(path, "r");

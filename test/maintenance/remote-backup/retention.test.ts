@@ -110,6 +110,11 @@ test("Retention: a point that left out a blob does not replace the day's last wh
   assert.deepEqual(kept.slice(0, -3), [1, 3, 4]);
 });
 
+test("Retention: while points leave out a blob, the last whole one outlasts the period", () => {
+  const kept = thinned([1, 2, ...every(dayMs, 60, dayMs)], month, (at) => (at > 2 ? { hasGaps: true } : {}));
+  assert.equal(kept[0], 2);
+});
+
 const pointAt = (at: number, fields = {}) => ({
   id: `${at}`,
   index: at,

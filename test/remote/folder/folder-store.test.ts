@@ -151,6 +151,14 @@ test("FolderStore: a failed write names its cause, and neither it nor a crash le
   await assert.rejects(store.putPart("data/a", id, 1, bytes, signal), /FAT32/);
 });
 
+test("FolderStore: it knows its disk's space, and refuses a larger upload before that fills the disk", async (t) => {
+  const { store } = await start(t);
+  await store.put("data/a", bytes, signal);
+  const { totalBytes } = store.space ?? assert.fail();
+  const id = await store.beginUpload("data/b", signal, totalBytes + 1);
+  await assert.rejects(store.putPart("data/b", id, 1, bytes, signal), { code: "remote-full" });
+});
+
 test("FolderStore: an unreadable object is damaged, unless the whole disk fails", async (t) => {
   const { store } = await start(t);
   await store.put("owner", bytes, signal);

@@ -157,6 +157,12 @@ test("Problems: a remote's faults are warnings, and its backlog and foreign cont
     ),
     [{ isBackupOverdue: true, record: recordWith({ backups: [{ at: 1 }] }) }, "warning remote-backup-failing"],
     [{ isPointStalled: true }, "warning remote-point-stalled"],
+    [
+      { refused: { count: 1, blobIds: [], message: "secret" }, refusedNames: ["secret"] },
+      "warning remote-refuses-files",
+    ],
+    [{ space: { freeBytes: 16, totalBytes: 100 } }, ""],
+    [{ space: { freeBytes: 15, totalBytes: 100 } }, "info remote-filling"],
     [{ record: recordWith({ backups: [{ ...point, hasDamage: true }] }) }, "info remote-history-damaged"],
     [{ record: recordWith({ isBackup: true }) }, "info remote-history-unset"],
     [{ record: recordWith({ isBackup: true, historyMs: 0, backups: [point] }) }, ""],

@@ -22,6 +22,7 @@ export const diskProblems = problemSource(
     "uploads-refused",
     "disk-filling",
     "inodes-low",
+    "remote-filling",
     "trash-evicted",
     "disk-damages-files",
     "waiting-for-space",
@@ -34,6 +35,7 @@ export const diskProblems = problemSource(
     ...uploadsRefused(facts),
     ...damage(facts),
     ...filling(facts),
+    ...fillingRemotes(facts),
     ...evictions(facts),
     ...backgroundWork(facts),
     ...scrubTooSlow(facts),
@@ -81,20 +83,34 @@ function* filling(facts: Facts): Generator<Finding<"disk-filling" | "inodes-low"
   for (const { status } of facts.nodes) {
     if (status === undefined) continue;
     const { node, freeBytes, bytes: usedBytes, totalBytes = freeBytes + usedBytes, inodesPercent = 0 } = status;
-    const thresholdOf = (code: string) =>
-      fillingPercent[facts.listed.some((each) => each.code === code && each.subject === node) ? "end" : "start"];
     const percentWithout = (bytes: number) => Math.floor((100 * (totalBytes - bytes)) / Math.max(1, totalBytes));
     const usableBytes = usableBytesOf(freeBytes, facts.limits);
-    if (percentWithout(usableBytes) >= thresholdOf("disk-filling")) {
+    if (percentWithout(usableBytes) >= thresholdOf(facts, "disk-filling", node)) {
       const roomBytes = Math.max(0, usableBytes - headroomBytes({ freeBytes, usedBytes }));
       const values = { node, percent: Math.max(0, percentWithout(freeBytes)), roomBytes };
       yield { ...notice, code: "disk-filling", subject: node, values, steps: [stepToFree(facts, node)] };
     }
-    if (inodesPercent >= thresholdOf("inodes-low")) {
+    if (inodesPercent >= thresholdOf(facts, "inodes-low", node)) {
       const steps = [{ code: "free-inodes", values: {}, reversible: true }];
       yield { ...notice, code: "inodes-low", subject: node, values: { node, percent: inodesPercent }, steps };
     }
   }
+}
+
+/** `disk-filling` tells of a folder on a node's own disk. */
+function* fillingRemotes(facts: Facts): Generator<Finding<"remote-filling">> {
+  for (const { record, space, sharesDiskWith } of facts.remotes) {
+    if (space === undefined || sharesDiskWith !== undefined || record.state !== "active") continue;
+    const [{ name: remote }, { freeBytes, totalBytes }] = [record, space];
+    const percent = Math.floor((100 * (totalBytes - freeBytes)) / Math.max(1, totalBytes));
+    if (percent < thresholdOf(facts, "remote-filling", remote)) continue;
+    const steps = [{ code: "free-remote-space", values: { remote }, reversible: true }];
+    yield { ...notice, code: "remote-filling", subject: remote, values: { remote, percent }, steps };
+  }
+}
+
+function thresholdOf({ listed }: Facts, code: string, subject: string): number {
+  return fillingPercent[listed.some((each) => each.code === code && each.subject === subject) ? "end" : "start"];
 }
 
 function* damage({ nodes }: Facts): Generator<Finding<"disk-damages-files">> {

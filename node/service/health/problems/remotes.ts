@@ -16,6 +16,7 @@ const codes = [
   "remote-backup-failing",
   "remote-backup-late",
   "remote-point-stalled",
+  "remote-refuses-files",
   "remote-history-damaged",
   "remote-history-unset",
   "remote-contested",
@@ -114,6 +115,15 @@ function* problemsOf(status: RemoteStatus, facts: Facts): Generator<Finding<(typ
     };
   if (status.isPointStalled)
     yield { ...warning, code: "remote-point-stalled", steps: ifUp(run("check-remote-uploads", "ls")) };
+  const { refused, refusedNames: names = [] } = status;
+  if (refused !== undefined && record.state === "active")
+    yield {
+      ...warning,
+      code: "remote-refuses-files",
+      values: { remote, files: refused.count, names, error: refused.message },
+      steps: [{ code: "fit-refused-files", values: {}, reversible: true }],
+      forClients: { values: { remote, files: refused.count } },
+    };
   // No warning, because nothing repairs an old point: `status --check` would fail for the whole period.
   const points = listedBackups(record).filter((backup) => isPoint(backup) && backup.hasDamage).length;
   if (points > 0)
