@@ -26,8 +26,23 @@ const retryMs = 200;
  * @throws {DepositoError} `data-directory-foreign` if the original has peers, which would take this node for it.
  */
 export async function findOriginal(context: NodeContext, members: MemberDirectory, peers: PeerClient): Promise<void> {
-  const { formerAddress } = context;
-  if (formerAddress !== undefined) refuseIfOriginal(context, members, formerAddress, await ask(peers, formerAddress));
+  const { formerAddress, nodeId, logger } = context;
+  if (formerAddress === undefined) return;
+  const answer = await ask(peers, formerAddress);
+  if (!isOriginal(members, answer)) return;
+  logger.warn(
+    `this directory is a copy of node ${nodeId}, which is running at ${formatAddress(formerAddress)}. ` +
+      "The two do not share their files",
+  );
+  const roster = answer.roster?.members ?? [];
+  if (roster.length === 1) return;
+  if (roster.length === 0 || hasSeveralMachines(roster)) throw new OutdatedDirectoryError(nodeId, "clone");
+  // A copy of a whole store may be wanted, so this is not stored.
+  throw new DepositoError(
+    "data-directory-foreign",
+    `this is a copy of a server with several disks, and would call the disks of its original at ${formerAddress.host}: ` +
+      "stop the original, or start the copy where it cannot reach that address",
+  );
 }
 
 interface MoveParts {
@@ -39,13 +54,14 @@ interface MoveParts {
 
 /**
  * For a node with a cluster file, before it announces itself. If the file gives this node and a peer new addresses, the
- * peer's former address may belong to the original. The first start at a new address decides whether to call it:
+ * peer's former address may belong to the original. The first start at a new address decides whether to call those:
  *
- *   this node answers at its own former address ──────► this is a clone
- *   most voters are at their new addresses ───────────► no; after a move, those voters tell where the others are
- *   otherwise, the peer answers at its former address ► yes: the nodes move one at a time
+ *   this node answers at its own former address ───► this is a copy, and does not start
+ *   otherwise, a peer answers at its former address ► yes: the cluster is moving, and any peer may still be behind
+ *   nobody answers ─────────────────────────────────► no: the whole cluster has moved, or was copied
  *
- * @throws as `findOriginal`; the disk's error; the abort reason if the node is stopped
+ * @throws {DepositoError} `data-directory-foreign` while the original runs; the disk's error; the abort reason if the node
+ *   is stopped
  */
 export async function settleAddresses(context: NodeContext, parts: MoveParts): Promise<void> {
   const { roster, members, remembered } = parts;
@@ -53,49 +69,49 @@ export async function settleAddresses(context: NodeContext, parts: MoveParts): P
   if (context.hasDerivedNodes === true || self === undefined || roster.length === 1) return;
   const here = advertisedAddress(context.nodeConfig.peer);
   const hasLeftRoster = !isSameAddress(here, self.peer);
-  const readdressed = roster.filter((member) => member !== self && members.newAddressOf(member) !== undefined);
-  if (hasLeftRoster) members.ignoreRosterAddresses(readdressed);
+  const others = roster.filter((member) => member !== self);
+  const isReaddressed = (node: NodeId) => others.some((each) => each.id === node && members.hasNewAddress(each));
+  if (hasLeftRoster) members.ignoreRosterAddresses(others.filter(({ id }) => isReaddressed(id)));
   const formerAddress = remembered.own ?? self.peer;
   if (isSameAddress(here, formerAddress)) return;
-  const { stayed, arrived } = await search(context, parts, formerAddress);
-  const voters = roster.filter(({ role }) => role === "voter");
-  const hasMajority = 2 * voters.filter(({ id }) => id === self.id || arrived.has(id)).length > voters.length;
-  // A sole voter is a majority, but has nobody to tell it where the others are.
-  const isApart = hasMajority && arrived.size > 0;
-  const unchanged = remembered.addresses().filter(({ id }) => !readdressed.some((member) => member.id === id));
-  const behind = readdressed.flatMap(({ id }) => {
-    const peer = stayed.get(id);
-    return isApart || peer === undefined ? [] : [{ id, peer }];
-  });
-  await remembered.saveMove(hasLeftRoster ? here : undefined, [...unchanged, ...behind]);
+  const formerPeers = others.map((member) => ({
+    ...member,
+    peer: remembered.addresses().find(({ id }) => id === member.id)?.peer ?? member.peer,
+  }));
+  const isMoving = await search(context, parts, formerAddress, formerPeers);
+  const kept = isMoving ? formerPeers : remembered.addresses().filter(({ id }) => !isReaddressed(id));
+  await remembered.saveMove(hasLeftRoster ? here : undefined, kept);
 }
 
-/** Looks for the original, and returns the peers that answered at their former addresses and at their new ones. */
-async function search(context: NodeContext, { roster, members, remembered, peers }: MoveParts, formerAddress: Address) {
-  const { nodeId, nodeConfig, environment, stop } = context;
+/** Looks for the original, and returns whether one of `formerPeers` has answered. */
+async function search(
+  context: NodeContext,
+  { members, peers }: MoveParts,
+  formerAddress: Address,
+  formerPeers: readonly MemberInfo[],
+): Promise<boolean> {
+  const { nodeConfig, environment, stop } = context;
   const { clock } = environment;
-  const stayed = new Map<NodeId, Address>();
-  const arrived = new Set<NodeId>();
+  let hasPeerAnswered = false;
   const askOriginal = async () => {
     const answer = await ask(peers, formerAddress);
     // The former address may be another name of the present one.
-    const isSelf = typeof answer === "object" && isSameAddress(answer.self.peer, advertisedAddress(nodeConfig.peer));
-    if (!isSelf) refuseIfOriginal(context, members, formerAddress, answer);
+    if (!isOriginal(members, answer) || isSameAddress(answer.self.peer, advertisedAddress(nodeConfig.peer))) return;
+    // Not stored: the copy may be wanted, or what runs there may be a machine that this node has left behind.
+    throw new DepositoError(
+      "data-directory-foreign",
+      `node ${nodeConfig.id} still runs at its former address ${formatAddress(formerAddress)}, so one of the two is a copy: ` +
+        'stop the one that you do not need, or see "Move or copy a cluster" in docs/how-to/cluster-file.md',
+    );
   };
-  const askPeer = async (member: MemberInfo) => {
-    const isAt = async (address: Address | undefined) => {
-      const answer = address && (await ask(peers, address));
-      return answer === "starting" || answer?.self.incarnation === member.incarnation;
-    };
-    const former = remembered.addresses().find(({ id }) => id === member.id)?.peer ?? member.peer;
-    const [hasStayed, hasArrived] = await Promise.all([isAt(former), isAt(members.newAddressOf(member))]);
-    if (hasStayed) stayed.set(member.id, former);
-    if (hasArrived) arrived.add(member.id);
+  const askPeer = async ({ peer, incarnation }: MemberInfo) => {
+    const answer = await ask(peers, peer);
+    if (answer === "starting" || answer?.self.incarnation === incarnation) hasPeerAnswered = true;
   };
   for (const untilMs = clock.monotonicMs() + searchMs; ; await sleep(clock, retryMs, stop)) {
-    await Promise.all([askOriginal(), ...roster.filter(({ id }) => id !== nodeId).map(askPeer)]);
+    await Promise.all([askOriginal(), ...formerPeers.map(askPeer)]);
     stop.throwIfAborted();
-    if (stayed.size === 0 || clock.monotonicMs() >= untilMs) return { stayed, arrived };
+    if (!hasPeerAnswered || clock.monotonicMs() >= untilMs) return hasPeerAnswered;
   }
 }
 
@@ -108,19 +124,6 @@ function ask(peers: PeerClient, address: Address): Promise<Answer> {
     .catch((error: unknown) => (asExpectedError(error).code === "peer-refused" ? "starting" : undefined));
 }
 
-function refuseIfOriginal({ logger }: NodeContext, { self }: MemberDirectory, address: Address, answer: Answer): void {
-  if (typeof answer !== "object" || answer.self.incarnation !== self.incarnation) return;
-  logger.warn(
-    `this directory is a copy of node ${self.nodeId}, which is running at ${formatAddress(address)}. ` +
-      "The two do not share their files",
-  );
-  const members = answer.roster?.members ?? [];
-  if (members.length === 1) return;
-  if (members.length === 0 || hasSeveralMachines(members)) throw new OutdatedDirectoryError(self.nodeId, "clone");
-  // A copy of a whole store may be wanted, so this is not stored.
-  throw new DepositoError(
-    "data-directory-foreign",
-    `this is a copy of a store with several disks or nodes, and would call those of its original at ${address.host}: ` +
-      "stop the original, or start the copy where it cannot reach that address",
-  );
+function isOriginal({ self }: MemberDirectory, answer: Answer): answer is Hello {
+  return typeof answer === "object" && answer.self.incarnation === self.incarnation;
 }

@@ -20,7 +20,10 @@ async function blankNodes(t: TestContext): Promise<Nodes> {
 
 /** Starts `nodes` with a cluster file that lists `file`, each on a machine of its own. */
 function serve(file: Nodes, nodes: readonly InProcessServer[] = file): void {
-  for (const node of nodes) node.serve({}, { nodes: file.map(({ self }) => ({ ...self, machine: self.id })) });
+  for (const node of nodes) {
+    node.failure = undefined;
+    node.serve({}, { nodes: file.map(({ self }) => ({ ...self, machine: self.id })) });
+  }
 }
 
 async function untilUp(nodes: readonly InProcessServer[]): Promise<void> {
@@ -53,7 +56,7 @@ async function copyOf(t: TestContext, nodes: Nodes): Promise<Nodes> {
 
 async function assertRefused(copy: InProcessServer): Promise<void> {
   await until("the copy has ended", async () => copy.failure !== undefined || copy.logged.includes("serving"));
-  assert.match(copy.failure ?? "it serves", /is a copy of a node that runs elsewhere/);
+  assert.match(copy.failure ?? "it serves", /is a copy/);
 }
 
 async function countCalls(t: TestContext, { host, port }: Address): Promise<() => number> {
@@ -126,20 +129,63 @@ test("New addresses: a copy that began while its original was stopped never call
   assert.equal(atOriginal(), 0);
 });
 
-test("New addresses: a copy of most voters leaves out the one node of its original that runs", async (t) => {
+test("New addresses: a refused copy starts once its original has stopped", async (t) => {
   const original = await stoppedCluster(t);
   const copy = await copyOf(t, original);
-  const started = copy.slice(0, 2);
-  serve(original, [original[2]]);
-  await until("n3 serves", async () => original[2].logged.includes("serving"));
-  const atCopy = await countCalls(t, copy[2].peer);
+  serve(original);
+  await untilUp(original);
+  serve(copy);
+  for (const node of copy) await assertRefused(node);
+  await stop(original);
 
-  serve(copy, started);
+  serve(copy);
 
-  await untilUp(started);
-  const before = atCopy();
-  await until("the copy has looked for n3 several times", async () => atCopy() >= before + 20);
-  assert.equal((await original[2].request("GET", "/readyz")).status, 503);
+  await untilUp(copy);
+});
+
+test("New addresses: a copy that keeps restarting does not take the place of an original that pauses", async (t) => {
+  const original = await stoppedCluster(t);
+  const copy = await copyOf(t, original);
+  serve(original);
+  await untilUp(original);
+  for (let starts = 0; starts < 10; starts++) {
+    serve(copy, [copy[0]]);
+    await assertRefused(copy[0]);
+  }
+  await original[0].stop();
+
+  serve(copy, [copy[0]]);
+
+  await until("the copy has ended", () => copy[0].failure !== undefined);
+  serve(original, [original[0]]);
+  await untilUp(original);
+});
+
+test("New addresses: most voters move in one step with the final file, and find the node that stays", async (t) => {
+  const old = await stoppedCluster(t);
+  const moved = await copyOf(t, old);
+  serve(old, [old[2]]);
+  await until("n3 serves", async () => old[2].logged.includes("serving"));
+
+  serve(moved, moved.slice(0, 2));
+
+  await untilUp([moved[0], moved[1], old[2]]);
+});
+
+test("New addresses: a node that was down while the others moved one at a time is found at its former address", async (t) => {
+  const [old, moved] = [await stoppedCluster(t), await blankNodes(t)];
+  serve(old, old.slice(0, 2));
+  await untilUp(old.slice(0, 2));
+  for (const at of [0, 1] as const) {
+    await old[at].stop();
+    cpSync(old[at].directory, moved[at].directory, { recursive: true });
+    serve(moved, [moved[at]]);
+    await untilUp([...moved.slice(0, at + 1), ...old.slice(at + 1, 2)]);
+  }
+
+  serve(old, [old[2]]);
+
+  await untilUp([moved[0], moved[1], old[2]]);
 });
 
 test("New addresses: nodes move one at a time with the final file, and a moved node may restart meanwhile", async (t) => {

@@ -61,9 +61,9 @@ export class MemberDirectory implements PeerDirectory, AddressBook {
     );
   }
 
-  /** The member's configured address, unless that is the one in the roster. */
-  newAddressOf({ id, peer }: Pick<MemberInfo, "id" | "peer">): Address | undefined {
-    return this.#options.configured.find((each) => each.id === id && !isSameAddress(each.peer, peer))?.peer;
+  /** Whether the member is configured with another address than the one in the roster. */
+  hasNewAddress({ id, peer }: Pick<MemberInfo, "id" | "peer">): boolean {
+    return this.#options.configured.some((each) => each.id === id && !isSameAddress(each.peer, peer));
   }
 
   /** If this node is a copy, its original is at these addresses. They are called only if announced or remembered. */
