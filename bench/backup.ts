@@ -10,6 +10,7 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { integerOption, readOptions } from "../scripts/options.ts";
 import { type Cost, measureChanges, measureResticChanges } from "./backup/changes.ts";
+import { measureHistoryCheck } from "./backup/check-history.ts";
 import { largeFiles, measureExport, smallFiles } from "./backup/export.ts";
 import { measureHistory, measureResticHistory } from "./backup/history.ts";
 import { measureMemory, measureResticMemory } from "./backup/memory.ts";
@@ -17,8 +18,8 @@ import { sum } from "./usage.ts";
 
 const usage = `node bench/backup.ts [OPTIONS]: needs minio and restic on the path
 
-  --only PART     changes, history, memory or export (default: all)
-  --files COUNT   the stored files (default: 10000 and 100000 for changes, 1000000 for memory, 100000 for export)
+  --only PART     changes, history, check, memory or export (default: all)
+  --files COUNT   the stored files (default: 10000 and 100000 for changes, 1000000 for memory, 100000 for the others)
   --mib SIZE      the total size of the large files of export (default: 4096)
   --days COUNT    the simulated days of the history (default: 40)
   --keep DIR      keeps what the parts memory and export have set up there, and uses it again
@@ -29,9 +30,15 @@ const files = integerOption(usage, "files", values.files, { from: 10 });
 const mib = integerOption(usage, "mib", values.mib, { from: 1 }) ?? 4096;
 const days = integerOption(usage, "days", values.days, { from: 1 }) ?? 40;
 const limits = { sentBytes: 100_000, timesFileSize: 70, memoryBytes: 256 << 20, timesRestic: 1.5 };
-const parts = { changes: printChanges, history: printHistory, memory: printMemory, export: printExport };
+const parts = {
+  changes: printChanges,
+  history: printHistory,
+  check: printCheck,
+  memory: printMemory,
+  export: printExport,
+};
 if (values.only !== undefined && !Object.hasOwn(parts, values.only))
-  fail("--only must be changes, history, memory or export");
+  fail("--only must be changes, history, check, memory or export");
 for (const program of ["minio", "restic"])
   if (spawnSync(program, ["--help"]).error !== undefined) fail(`${program} is not on the path`);
 
@@ -73,6 +80,18 @@ async function printHistory(): Promise<void> {
   print("deposito", ours);
   print("restic", await measureResticHistory(workDir, ours.points));
   if (ours.times > limits.timesFileSize) process.exitCode = 1;
+}
+
+async function printCheck(): Promise<void> {
+  printHead(["files", "points", "files that only points have", "`remote verify`", "peak of anonymous memory"]);
+  const [count, points] = [files ?? 100_000, 54];
+  const { historyFiles, wallMs, peakBytes } = await measureHistoryCheck(workDir, count, points);
+  printRow([
+    ...[count, points, historyFiles].map((each) => each.toLocaleString("en-US")),
+    `${(wallMs / 1000).toFixed(1)} s`,
+    `${Math.round(peakBytes / 2 ** 20)} MiB`,
+  ]);
+  if (peakBytes > limits.memoryBytes) process.exitCode = 1;
 }
 
 async function printMemory(): Promise<void> {

@@ -79,6 +79,17 @@ export const englishRemotes = {
   damagedHint: "the cluster uploads them again from its nodes; deposito status --files lists those that it cannot",
   verifiedBackups: (name: string, backups: number, damaged: number) =>
     `${name}: checked ${counted(backups, "backup", "backups")}; ${damaged === 0 ? "0 damaged" : `${damaged} of their objects damaged or missing`}`,
+  verifiedHistory: (name: string, files: number, size: string) =>
+    `${name}: checked ${filesEn(files)} that only backups have, ${size}`,
+  losses: (files: number, points: number) =>
+    `${filesEn(files)} cannot come back from ${counted(points, "recovery point", "recovery points")}:`,
+  lossColumns: ["file", "points", "first", "last", "client"],
+  lossKinds: { version: "earlier version", upload: "part of an upload" },
+  moreLosses: (files: number) => `and ${filesEn(files)} more`,
+  lossesHint: (name: string) =>
+    `the other files of those points still come back; deposito remote points ${name} marks the points`,
+  skippedRemote: (name: string, other: string) =>
+    `Backups on ${other} could not be read, so the files on ${name} that only they need were not checked. To see why: deposito remote verify ${other}`,
   damagedBackups: (name: string) => `${name}: objects of backups were damaged or missing there`,
   damagedBackupsHint: (name: string) =>
     `the cluster repairs metadata from its second copy; deposito remote points ${name} shows what is left, and deposito remote backup ${name} writes a new backup`,
@@ -241,6 +252,16 @@ export const portugueseRemotes: typeof englishRemotes = {
   damagedHint: "o cluster os envia de novo a partir dos nós; deposito status --files lista os que não puder enviar",
   verifiedBackups: (name, backups, damaged) =>
     `${name}: ${counted(backups, "backup verificado", "backups verificados")}; ${counted(damaged, "objeto", "objetos")} com dano`,
+  verifiedHistory: (name, files, size) =>
+    `${name}: ${counted(files, "arquivo verificado", "arquivos verificados")} que só os backups têm, ${size}`,
+  losses: (files, points) =>
+    `${counted(files, "arquivo não pode", "arquivos não podem")} voltar de ${counted(points, "ponto", "pontos")} de recuperação:`,
+  lossColumns: ["arquivo", "pontos", "primeiro", "último", "cliente"],
+  lossKinds: { version: "versão anterior", upload: "parte de um envio" },
+  moreLosses: (files) => `e mais ${counted(files, "arquivo", "arquivos")}`,
+  lossesHint: (name) => `os outros arquivos desses pontos ainda voltam; deposito remote points ${name} marca os pontos`,
+  skippedRemote: (name, other) =>
+    `Não foi possível ler backups em ${other}, então os arquivos em ${name} de que só eles precisam não foram verificados. Para ver o motivo: deposito remote verify ${other}`,
   damagedBackups: (name) => `${name}: havia objetos de backups danificados ou ausentes lá`,
   damagedBackupsHint: (name) =>
     `o cluster repara os metadados com a segunda cópia; deposito remote points ${name} mostra o que resta, e deposito remote backup ${name} grava um novo backup`,

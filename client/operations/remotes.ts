@@ -24,6 +24,7 @@ import type { ClusterStatusJson } from "../wire.ts";
 const path = "/v1/cluster/remotes";
 const pathOf = (name: string, suffix = "") => `${path}/${encodeURIComponent(name)}${suffix}`;
 const pollMs = 500;
+const maxNamedFiles = 100;
 const remote = { name: "string", state: "string" } as const;
 
 export type RemoteVerification = Omit<VerificationPage, "next">;
@@ -88,15 +89,11 @@ export class Remotes {
     name: string,
     { signal, onProgress }: Abortable & { readonly onProgress?: (soFar: RemoteVerification) => void } = {},
   ): Promise<RemoteVerification> {
-    const total = { files: 0, bytes: 0, damagedFiles: 0, backups: 0, damagedBackups: 0 };
+    let total: RemoteVerification = { files: 0, bytes: 0, damagedFiles: 0 };
     for (let query = ""; ; ) {
       const request = { method: "POST", path: pathOf(name, `/verify${query}`), signal };
       const page = await this.#connection.requestJson<VerificationPage>(request, { damagedFiles: "number" });
-      total.files += page.files;
-      total.bytes += page.bytes;
-      total.damagedFiles += page.damagedFiles;
-      total.backups += page.backups ?? 0;
-      total.damagedBackups += page.damagedBackups ?? 0;
+      total = withPage(total, page);
       if (page.next === null) return total;
       onProgress?.({ ...total });
       query = `?after=${encodeURIComponent(page.next)}`;
@@ -209,4 +206,25 @@ function followUploads(
   const { files, bytes, backlog } = status;
   onProgress?.({ files, totalFiles: files + backlog.files, bytes, totalBytes: bytes + backlog.bytes });
   return status;
+}
+
+function withPage(total: RemoteVerification, page: VerificationPage): RemoteVerification {
+  const sum = (field: Exclude<keyof RemoteVerification, "damagedPoints" | "losses" | "skippedRemotes">) =>
+    (total[field] ?? 0) + (page[field] ?? 0);
+  const points = [...(total.damagedPoints ?? []), ...(page.damagedPoints ?? [])];
+  return {
+    files: sum("files"),
+    bytes: sum("bytes"),
+    damagedFiles: sum("damagedFiles"),
+    backups: sum("backups"),
+    damagedBackups: sum("damagedBackups"),
+    historyFiles: sum("historyFiles"),
+    historyBytes: sum("historyBytes"),
+    damagedPoints: [...new Map(points.map((point) => [point.id, point])).values()].sort((one, other) =>
+      one.at.localeCompare(other.at),
+    ),
+    lostFiles: sum("lostFiles"),
+    losses: [...(total.losses ?? []), ...(page.losses ?? [])].slice(0, maxNamedFiles),
+    skippedRemotes: [...new Set([...(total.skippedRemotes ?? []), ...(page.skippedRemotes ?? [])])],
+  };
 }

@@ -178,6 +178,34 @@ export const remoteVerificationPage = z
     damagedBackups: count
       .optional()
       .meta({ description: "The damaged or missing objects that backups need. It can exceed `backups`" }),
+    historyFiles: count.optional().meta({
+      description:
+        "The deleted and replaced files that were checked for the backups. Older nodes omit this and the next five fields",
+    }),
+    historyBytes: count.optional(),
+    damagedPoints: z
+      .array(z.object({ remote: z.string(), id: z.string(), at: z.iso.datetime() }))
+      .optional()
+      .meta({ description: "The backups, on any remote, that lack files because of the damage" }),
+    lostFiles: count.optional().meta({ description: "The files and versions that those backups lack" }),
+    losses: z
+      .array(
+        z.object({
+          clientId: z.string(),
+          kind: z.enum(["file", "version", "upload"]).meta({
+            description: "In the newest of its backups: a current file, a noncurrent version, or a part of an upload",
+          }),
+          name: z.string().meta({ description: "As that backup has it. It may be empty for an upload" }),
+          points: count.meta({ description: "How many backups lack it" }),
+          firstAt: z.iso.datetime().meta({ description: "The time of the oldest of them" }),
+          lastAt: z.iso.datetime().meta({ description: "The time of the newest of them" }),
+        }),
+      )
+      .optional()
+      .meta({ description: "The first 100 of those files" }),
+    skippedRemotes: z.array(z.string()).optional().meta({
+      description: "Other remotes with backups that could not be read. Files that only those need were not checked",
+    }),
     next,
   })
   .meta({ id: "RemoteVerificationPage" });

@@ -141,6 +141,30 @@ test("Remote restore: a backup keeps its files through deletion and repacking, u
   await assertFiles(await restoreAndStart(t, store, "one", live.key), ["files/new", "packed/0"]);
 });
 
+test("Remote restore: a rehearsal tells what the owner has deleted since from what the remote has lost", async (t) => {
+  const store = await startStore(t);
+  const live = await startWithRemote(t, store, { keepBackups: 1 });
+  const keysOf = async (folder: string) => (await store.list(`one/${folder}/`)).map(({ name }) => name);
+  await putAndUpload(live, ["files/stays"]);
+  const [staying = assert.fail()] = await keysOf("data");
+  await putAndUpload(live, ["files/goes"]);
+  await live.operator.remotes.backUp("one");
+  const before = await keysOf("data");
+  const { operator } = await restoreAndStart(t, store, "one", live.key, ["--read-only", "--on-demand"]);
+  await live.client.remove("files/goes");
+  // A take-over calls for a new base.
+  await live.operator.remotes.set("one", { takeOver: true });
+  await until("the owner has deleted the point, its run and one object", async () => {
+    await live.operator.remotes.backUp("one");
+    return (await keysOf("data")).filter((key) => before.includes(key)).length === 1;
+  });
+  await live.server.stop();
+
+  assert.partialDeepStrictEqual(await operator.remotes.verify("one"), { files: 1, damagedFiles: 0, damagedBackups: 0 });
+  await store.client.remove(staying);
+  assert.equal((await operator.remotes.verify("one")).damagedFiles, 1);
+});
+
 test("Remote restore: --on-demand serves the files without refilling the disk, says so, and a take-over refills", async (t) => {
   const store = await startStore(t);
   const lost = await start(await InProcessServer.create(t), rootVariables());

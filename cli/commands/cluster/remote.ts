@@ -32,6 +32,7 @@ import { withFolder } from "./remote-folder.ts";
 import { addRemoteHandOver } from "./remote-hand-over.ts";
 import { addRemotePoints, backupsCutOff, confirmDeletion, noteCutOff } from "./remote-points.ts";
 import { addRemoteRemove } from "./remote-remove.ts";
+import { verify } from "./remote-verify.ts";
 
 interface SettingOptions extends CommonOptions {
   readonly region?: string;
@@ -306,30 +307,6 @@ async function print(session: Session, remotes: readonly RemoteJson[], cluster?:
     ].join(", "),
   ]);
   output.result(remotes, await output.table(texts.columns, rows));
-}
-
-async function verify(session: Session, name: string): Promise<void> {
-  const { output, signal } = session;
-  const { remotes: texts, locale } = output.texts;
-  const { remotes } = session.operator();
-  const remote = (await remotes.list({ signal })).find((each) => each.name.toLowerCase() === name.toLowerCase());
-  const transfer = (await output.openProgress(1, undefined)).start(name);
-  const onProgress = ({ files, bytes }: { readonly files: number; readonly bytes: number }) => {
-    transfer.update(bytes, Math.max(bytes, remote?.stored.bytes ?? 0));
-    transfer.phase(texts.checked(files));
-  };
-  onProgress({ files: 0, bytes: 0 });
-  const result = await remotes.verify(name, { signal, onProgress });
-  output.closeProgress();
-  const { files, bytes, damagedFiles, backups = 0, damagedBackups = 0 } = result;
-  output.result(result, [
-    texts.verified(name, files, sizeText(bytes, locale), damagedFiles),
-    ...(backups > 0 ? [texts.verifiedBackups(name, backups, damagedBackups)] : []),
-  ]);
-  if (result.damagedFiles > 0)
-    throw new CommandError("different", texts.damaged(name, result.damagedFiles), texts.damagedHint);
-  if (damagedBackups > 0)
-    throw new CommandError("different", texts.damagedBackups(name), texts.damagedBackupsHint(name));
 }
 
 interface PruneOptions extends CommonOptions {

@@ -67,6 +67,7 @@ const en = {
     "fit-refused-files": () =>
       "Give the remote more space, or raise its size limit. The server then uploads the files by itself. To do without their copies, run “deposito rule set FOLDER/ --remote none” as their client.",
     "list-points": () => "See which points are affected.",
+    "name-lost-files": () => "See which files they lack. This reads the whole remote.",
     "keep-history": () => "Keep 30 days, which takes more space there. To decline, give “off” as the period.",
     "take-over-remote": () => "If the other cluster is gone for good, take the remote over.",
     "verify-remote": () => "Check its other replicas.",
@@ -128,6 +129,7 @@ const pt: typeof en = {
     "fit-refused-files": () =>
       "Dê mais espaço ao remoto, ou aumente o limite de tamanho dele. O servidor então envia os arquivos sozinho. Para abrir mão dessas cópias, execute “deposito rule set PASTA/ --remote none” como o cliente deles.",
     "list-points": () => "Veja quais pontos foram afetados.",
+    "name-lost-files": () => "Veja quais arquivos faltam neles. Isso lê o remoto inteiro.",
     "keep-history": () => "Mantenha 30 dias, o que ocupa mais espaço lá. Para recusar, informe “off” como período.",
     "take-over-remote": () => "Se o outro cluster não existe mais, assuma o remoto.",
     "verify-remote": () => "Verifique as outras réplicas dele.",

@@ -7,6 +7,7 @@
 
 import { type BlobId, type LogIndex, logIndex } from "../../base/ids.ts";
 import type { CommandOf } from "../commands/command-types.ts";
+import type { CheckedObject } from "../commands/remote-commands.ts";
 import { hasFeature } from "../model/level.ts";
 import {
   maxRemoteBackups,
@@ -29,10 +30,13 @@ import { readObject, readRemotes } from "../remotes/read-remotes.ts";
 import { changeObject, putRemote } from "../remotes/write-remotes.ts";
 import type { Draft } from "../tables/draft.ts";
 
+/** Every change of a remote writes all its backups, so their rows must stay small. */
+const maxDamagedObjects = 16;
+
 type Note = CommandOf<"note-backup">;
 
 export function decideNoteBackup(draft: Draft, index: LogIndex, remote: RemoteRecord, note: Note): Outcome {
-  const { begin, plan, finish, run, late, expire = [], contents, lostObject } = note;
+  const { begin, plan, finish, run, late, expire = [], contents, lostObject, checked } = note;
   const kept = remote.backups.filter(({ id }) => !expire.includes(id));
   if (finish !== undefined && !kept.some(({ id }) => id === finish.id)) return refuseExpiredBackup();
   if (overtakenBackups(kept).some(({ id }) => id === finish?.id)) return refuseOvertakenBackup();
@@ -68,12 +72,13 @@ export function decideNoteBackup(draft: Draft, index: LogIndex, remote: RemoteRe
     ...remote,
     ...aged,
     backups,
-    ...(hasPoints && (note.damaged ?? lostObject) !== undefined && { damagedAt: index }),
+    ...(hasPoints && (note.damaged ?? lostObject ?? checked?.damagedIn[0]) !== undefined && { damagedAt: index }),
   };
   putRemote(draft, remote.id, changed);
   if (hasPoints && note.damaged === undefined) forgetBackupContents(draft, remote, expire);
   if (contents !== undefined) putBackupContents(draft, changed, contents);
   if (lostObject !== undefined) markDamage(draft, remote.id, lostObject);
+  if (checked !== undefined) markChecked(draft, checked);
   return { type: "done" };
 }
 
@@ -134,8 +139,29 @@ function addRun(draft: Draft, index: LogIndex, name: ObjectName, at: WallMs): vo
 export function markDamage(draft: Draft, remoteId: RemoteId, objectId: ObjectId): void {
   const object = hasFeature(draft.cluster.level, "recoveryPoints") ? readObject(draft, remoteId, objectId) : undefined;
   if (object === undefined) return;
-  const mark = (backup: RemoteBackup): RemoteBackup =>
-    mayRefer(backup, object) ? { ...backup, hasDamage: true } : backup;
+  changeBackups(draft, (backup) => (mayRefer(backup, object) ? withDamage(draft, backup, objectId) : backup));
+}
+
+function markChecked(draft: Draft, { objectId, damagedIn, intactIn }: CheckedObject): void {
+  changeBackups(draft, (backup) => {
+    if (damagedIn.includes(backup.id)) return withDamage(draft, backup, objectId);
+    const left = backup.damagedObjects?.filter((each) => each !== objectId);
+    if (left === undefined || !intactIn.includes(backup.id)) return backup;
+    return left.length > 0
+      ? { ...backup, damagedObjects: left }
+      : { ...backup, hasDamage: undefined, damagedObjects: undefined };
+  });
+}
+
+function withDamage(draft: Draft, backup: RemoteBackup, objectId: ObjectId): RemoteBackup {
+  const known = backup.hasDamage ? backup.damagedObjects : [];
+  const all = known && [...new Set([...known, objectId])];
+  const isKept =
+    hasFeature(draft.cluster.level, "checkedHistory") && all !== undefined && all.length <= maxDamagedObjects;
+  return { ...backup, hasDamage: true, damagedObjects: isKept ? all : undefined };
+}
+
+function changeBackups(draft: Draft, change: (backup: RemoteBackup) => RemoteBackup): void {
   for (const remote of readRemotes(draft))
-    putRemote(draft, remote.id, { ...remote, backups: remote.backups.map(mark) });
+    putRemote(draft, remote.id, { ...remote, backups: remote.backups.map(change) });
 }

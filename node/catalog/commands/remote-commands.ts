@@ -84,6 +84,13 @@ interface ByOperator {
   readonly storesResponse?: true | undefined;
 }
 
+/** The backups, on any remote, in which a check of an object has found a file damaged, or all files intact again. */
+export interface CheckedObject {
+  readonly objectId: ObjectId;
+  readonly damagedIn: readonly string[];
+  readonly intactIn: readonly string[];
+}
+
 export type RemoteCommand =
   /** The remote's id is the command's log index. */
   | ({
@@ -174,6 +181,8 @@ export type RemoteCommand =
       readonly givenUp?: string | undefined;
       /** An object that only backups need, and that the remote lacks. */
       readonly lostObject?: ObjectId | undefined;
+      /** Replaces `lostObject` from level 10. */
+      readonly checked?: CheckedObject | undefined;
       /** Those of the backup that `finish` names. */
       readonly contents?: BackupContents | undefined;
       readonly expire?: readonly string[] | undefined;
@@ -308,6 +317,11 @@ export const remoteCommandLayouts = {
       lostObject: pointExtra(11, objectId),
       agedByMs: { number: 12, level: featureLevels.historyEvidence, ...integer },
       read: { number: 13, level: featureLevels.historyEvidence, ...backupAt },
+      checked: {
+        number: 14,
+        level: featureLevels.checkedHistory,
+        ...rowOf<CheckedObject>({ objectId, damagedIn: repeated(remoteText), intactIn: repeated(remoteText) }),
+      },
     },
   },
 } as const;

@@ -231,6 +231,8 @@ export const featureLevels = {
   idleActions: 9,
   /** A remote records how long the cluster has run, and which of its points are being read. */
   historyEvidence: 10,
+  /** A check marks only the backups that damage costs a file, and a later check ends those marks. */
+  checkedHistory: 10,
 } as const satisfies Readonly<Record<string, number>>;
 
 export type Feature = keyof typeof featureLevels;

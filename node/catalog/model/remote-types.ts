@@ -78,6 +78,8 @@ export interface RemoteBackup {
   readonly isAwaited?: true | undefined;
   /** An object that it may refer to was found damaged or gone. */
   readonly hasDamage?: true | undefined;
+  /** Those objects. Undefined below level 10, and if they are too many: `hasDamage` then stays for good. */
+  readonly damagedObjects?: readonly ObjectId[] | undefined;
   /** The remote's `agedMs` when the backup began. Undefined below level 10. */
   readonly agedMs?: number | undefined;
   /** When a client last read files from it, to within an hour. */

@@ -118,7 +118,10 @@ export const summaryField = rowOf<BackupSummary>({
   hasGaps: optional(bool),
 });
 
-type BackupExtras = Pick<RemoteBackup, "summary" | "isAwaited" | "hasDamage" | "agedMs" | "lastRead">;
+type BackupExtras = Pick<
+  RemoteBackup,
+  "summary" | "isAwaited" | "hasDamage" | "damagedObjects" | "agedMs" | "lastRead"
+>;
 const backupLayout: Layout<Omit<RemoteBackup, keyof BackupExtras>> = {
   id: remoteText,
   index: logIndex,
@@ -133,6 +136,7 @@ const backupExtras = new OptionalFields<BackupExtras>({
   hasDamage: { number: 3, level: featureLevels.recoveryPoints, ...verbatim(flagOf) },
   agedMs: { number: 4, level: featureLevels.historyEvidence, ...integer },
   lastRead: { number: 5, level: featureLevels.historyEvidence, ...rowOf<Moment>({ at: integer, agedMs: integer }) },
+  damagedObjects: { number: 6, level: featureLevels.checkedHistory, ...repeated(objectIdField) },
 });
 
 export const markField = rowOf<RemoteMark>({

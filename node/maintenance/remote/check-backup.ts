@@ -11,16 +11,14 @@ import {
   isUnreadable,
   mayRefer,
 } from "../../catalog/remotes/backups.ts";
-import { readRemotes } from "../../catalog/remotes/read-remotes.ts";
 import { backupKey, isBackupDamage, listBackupObjects, readTwice } from "../../remote/backups/backup-object.ts";
 import { openRemoteBackup } from "../../remote/backups/open-backup.ts";
 import { copiesOf, type Run, repairCopy, verifyCopy } from "../../remote/backups/runs.ts";
-import { dataKey } from "../../remote/layout.ts";
 import { unlessForeign } from "../../remote/owner.ts";
 import { keptBackups, reasonsToKeep } from "../remote-backup/retention.ts";
 import { storesEvidence } from "../remote-ownership.ts";
-import { reportCheck } from "./check-object.ts";
 import type { RemoteContext } from "./context.ts";
+import { isAbsent, isDeletedByOwner, mayBeThinned } from "./rehearsal.ts";
 
 /**
  * Reads the backup's own object, and also all its rows if `readsRuns` says so. Returns false if the backup is needed and
@@ -45,16 +43,14 @@ export async function checkBackup(
     await context.barrier();
     // A backup that a newer one has replaced is deleted before it expires.
     if (keptBackups(context.record(), context.clock.wallMs()).every((backup) => backup.id !== id)) return true;
-    const isGone =
-      hasCode(error, "remote-not-found") &&
-      (await store.list(backupKey(id), undefined, context.signal)).objects.length === 0;
+    const isGone = hasCode(error, "remote-not-found") && (await isAbsent(store, backupKey(id), context.signal));
     const note = { type: "note-backup", remoteId: context.id } as const;
     // A restored catalog lists the backups of its time, some of which its predecessor has thinned since.
     // The restore's hold keeps their objects, in case they return.
     const { backups, heldUpTo } = context.record();
     const inherited = backups.filter((each) => isFinished(each) && each.fingerprint === undefined).slice(0, -1);
     const isThinned = inherited.some((each) => each.id === id && each !== backups.findLast(isPoint));
-    if (isGone && isThinned && heldUpTo !== undefined) {
+    if (isGone && ((isThinned && heldUpTo !== undefined) || (await mayBeThinned(context, id)))) {
       context.logger.info({ backup: id }, "a backup from before the restore is no longer on the remote");
       await context.propose({ ...note, expire: [id] });
       return true;
@@ -126,7 +122,7 @@ export async function checkRun(context: RemoteContext, object: RemoteObject): Pr
     readTwice(() => verifyCopy(remote, copy, signal)).catch((error: unknown) => {
       if (!isBackupDamage(error)) throw error;
     });
-  let isIntact = (await intactSize(objectId)) !== undefined;
+  let isIntact = (await intactSize(objectId)) !== undefined || (await isDeletedByOwner(context, object));
   if (!isIntact) {
     const [runId, second] = copiesOf(objectId);
     const id = objectId === runId ? second : runId;
@@ -141,37 +137,7 @@ export async function checkRun(context: RemoteContext, object: RemoteObject): Pr
       if (owned !== undefined) await readTwice(() => repairCopy(owned, objectId, { id, sizeBytes }, signal));
     }
   }
-  await reportCheck(context, object, [], []);
+  const at = context.clock.wallMs();
+  await context.propose({ type: "report-remote", remoteId: context.id, lost: [], found: [], verified: [objectId], at });
   return isIntact;
-}
-
-/** Whether only points need this object of blobs. Without a history, points with known damage are soon replaced. */
-export function isOnlyInHistory({ options: { replication } }: RemoteContext, object: RemoteObject): boolean {
-  if (object.state !== "stored" || object.liveBlobs > 0 || isRun(object)) return false;
-  return readRemotes(replication.catalog).some(({ backups, historyMs = 0 }) =>
-    backups.some((backup) => isPoint(backup) && (historyMs > 0 || !backup.hasDamage) && mayRefer(backup, object)),
-  );
-}
-
-/**
- * Asks for the last byte of such an object, and records if it is gone. No more can be checked, because the keys of its
- * blobs need ids that only the backups have.
- * @throws the errors of `RemoteStore` and of `propose`
- */
-export async function checkHistoryObject(context: RemoteContext, object: RemoteObject): Promise<boolean> {
-  const { objectId, sizeBytes } = object;
-  const { store } = await context.open();
-  try {
-    await readTwice(() =>
-      Array.fromAsync(store.get(dataKey(objectId), { offset: sizeBytes - 1, length: 1 }, context.signal)),
-    );
-    return true;
-  } catch (error) {
-    if (!isBackupDamage(error)) throw error;
-    const backups = readRemotes(context.options.replication.catalog).flatMap((remote) => remote.backups);
-    if (backups.every((backup) => backup.hasDamage || !mayRefer(backup, object))) return false;
-    context.logger.warn({ objectId }, "the remote has lost files of earlier recovery points");
-    await context.propose({ type: "note-backup", remoteId: context.id, lostObject: objectId });
-    return false;
-  }
 }

@@ -1,4 +1,4 @@
-/** Checks a stored object against the catalog, and records what was found. The scrub, the inventory and `remote verify` share it. */
+/** Checks a stored object against the catalog and the backups, and records what was found. The scrub, the inventory and `remote verify` share it. */
 
 import type { RemoteObject } from "../../catalog/model/remote-types.ts";
 import { isDamagedOnRemote } from "../../catalog/placement/remote-replica.ts";
@@ -6,13 +6,24 @@ import { entryOfRow } from "../../catalog/remotes/read-remotes.ts";
 import { rangePages } from "../../catalog/tables/range-pages.ts";
 import { readFileByBlob } from "../../catalog/tables/read-rows.ts";
 import { entryRange } from "../../catalog/tables/remote-keys.ts";
-import type { PackedBlob } from "../../remote/format/sealed-blob.ts";
+import { type PackedBlob, plainSize, sealedSize } from "../../remote/format/sealed-blob.ts";
 import type { RemoteContext } from "./context.ts";
+import { type Losses, reportHistory } from "./history-damage.ts";
+import type { HistoryReader } from "./history-reader.ts";
 import { confirmDamage, rangesOf, type Slice } from "./read-object.ts";
+import { isDeletedByOwner } from "./rehearsal.ts";
 
 export interface LiveBlob extends PackedBlob {
   /** Whether the catalog lists it as lost. */
   readonly isDamaged: boolean;
+}
+
+/** What a check of an object must read. */
+export interface NeededBlobs {
+  /** By offset. */
+  readonly all: readonly PackedBlob[];
+  /** Those that files refer to. Only backups need the others. */
+  readonly live: readonly LiveBlob[];
 }
 
 /** Few requests for a large blob, but short enough that an interrupted one wastes little. */
@@ -31,6 +42,22 @@ export async function liveBlobsOf(context: RemoteContext, { objectId }: RemoteOb
   return blobs;
 }
 
+/** @throws the errors of `RemoteStore` and of `propose` */
+export async function neededBlobsOf(
+  context: RemoteContext,
+  history: HistoryReader,
+  object: RemoteObject,
+): Promise<NeededBlobs> {
+  const live = await liveBlobsOf(context, object);
+  if (live.reduce((sum, { sizeBytes }) => sum + sealedSize(sizeBytes), 0) >= object.sizeBytes)
+    return { all: live, live };
+  const offsets = new Set(live.map(({ offset }) => offset));
+  const dead = (await history.allEntries(object))
+    .filter(({ offset }) => !offsets.has(offset))
+    .map(({ blobId, offset, sealedBytes }) => ({ blobId, offset, sizeBytes: plainSize(sealedBytes) }));
+  return { all: [...live, ...dead].sort((one, other) => one.offset - other.offset), live };
+}
+
 /** The requests that read all of `entries`. There are several only for a single large blob. */
 export function slicesOf(
   { tuning }: RemoteContext,
@@ -45,12 +72,33 @@ export function slicesOf(
 }
 
 /** Reads the object up to its first damage, and records the result. */
-export async function checkObject(context: RemoteContext, object: RemoteObject): Promise<void> {
-  const blobs = await liveBlobsOf(context, object);
+export async function checkObject(context: RemoteContext, history: HistoryReader, object: RemoteObject): Promise<void> {
+  const blobs = await neededBlobsOf(context, history, object);
   let damaged: readonly PackedBlob[] = [];
-  for (const slice of slicesOf(context, object, blobs))
+  for (const slice of slicesOf(context, object, blobs.all))
     if (damaged.length === 0) damaged = await confirmDamage(context, slice);
-  await reportCheck(context, object, blobs, damaged);
+  await finishCheck(context, history, object, blobs, damaged);
+}
+
+/**
+ * Records a complete check in the files and in the backups. Returns what the damage costs the backups, or undefined if
+ * the object is gone for a good reason.
+ */
+export async function finishCheck(
+  context: RemoteContext,
+  history: HistoryReader,
+  object: RemoteObject,
+  { live }: NeededBlobs,
+  damaged: readonly PackedBlob[],
+): Promise<Losses | undefined> {
+  const isDeleted = damaged.length > 0 && (await isDeletedByOwner(context, object, history.cache.pages));
+  await reportCheck(context, object, isDeleted ? [] : live, damaged);
+  const idsOf = (blobs: readonly PackedBlob[]) => new Set(blobs.map(({ blobId }) => blobId));
+  const losses = await reportHistory(context, history, object, {
+    damaged: idsOf(isDeleted ? [] : damaged),
+    live: idsOf(live),
+  });
+  return isDeleted ? undefined : losses;
 }
 
 /** Records a complete check of `blobs`, of which `damaged` failed. */

@@ -13,16 +13,10 @@ import type { Run } from "../../remote/backups/runs.ts";
 import { dataKey } from "../../remote/layout.ts";
 import type { RemoteStore } from "../../remote/types.ts";
 import { storesEvidence } from "../remote-ownership.ts";
-import {
-  checkBackup,
-  checkHistoryObject,
-  checkRun,
-  isKeptRun,
-  isOnlyInHistory,
-  retryUnreadable,
-} from "./check-backup.ts";
+import { checkBackup, checkRun, isKeptRun, retryUnreadable } from "./check-backup.ts";
 import { checkObject, liveBlobsOf } from "./check-object.ts";
 import type { RemoteContext } from "./context.ts";
+import { backupsNeeding, HistoryReader } from "./history-reader.ts";
 import { type DataPage, readDataPage, unknownBackups, unknownUploads } from "./unknown.ts";
 
 /** A hostile store can invent keys forever. */
@@ -79,9 +73,10 @@ async function takeInventory(context: RemoteContext): Promise<void> {
   // The objects that those backups may need must be held before the long part begins.
   if (backups > 0) await noteUnknown(context, since, { objects: 0, bytes: 0, ...context.record().unknown, backups });
   const unknown = { objects: 0, bytes: 0, backups };
+  const history = new HistoryReader(context);
   for await (const page of compareObjects(context, store)) {
     for (const object of page.absent)
-      await (isRun(object) ? checkRun : object.liveBlobs > 0 ? checkObject : checkHistoryObject)(context, object);
+      await (isRun(object) ? checkRun(context, object) : checkObject(context, history, object));
     unknown.objects += page.unknown.length;
     unknown.bytes += page.unknown.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
   }
@@ -124,13 +119,20 @@ export async function* compareObjects(context: RemoteContext, store: RemoteStore
       const sizeBytes = sizes.get(dataKey(object.objectId));
       // A restored catalog lacks the size of its own run.
       if (sizeBytes === object.sizeBytes || (sizeBytes !== undefined && object.sizeBytes === 0)) continue;
-      if (object.liveBlobs === 0 || (await liveBlobsOf(context, object)).some(({ isDamaged }) => !isDamaged))
-        yield { unknown: [], absent: [object] };
+      if (!(await isKnownLoss(context, object))) yield { unknown: [], absent: [object] };
     }
     if (next === undefined) return;
     after = next;
   }
   throw new DepositoError("remote-damaged", `the remote's listing did not end after ${maxPages} pages`);
+}
+
+async function isKnownLoss(context: RemoteContext, object: RemoteObject): Promise<boolean> {
+  if (object.liveBlobs > 0) return (await liveBlobsOf(context, object)).every(({ isDamaged }) => isDamaged);
+  // Without a history, points with known damage are soon replaced.
+  return (
+    !isRun(object) && backupsNeeding(context, object).every(({ hasDamage, remote }) => hasDamage && !remote.historyMs)
+  );
 }
 
 async function* neededObjects(context: RemoteContext): AsyncGenerator<RemoteObject, void> {
@@ -139,5 +141,5 @@ async function* neededObjects(context: RemoteContext): AsyncGenerator<RemoteObje
 
 /** Whether a file or a backup counts on the object. */
 export function isNeeded(context: RemoteContext, object: RemoteObject): boolean {
-  return object.liveBlobs > 0 || isKeptRun(context, object) || isOnlyInHistory(context, object);
+  return object.liveBlobs > 0 || isKeptRun(context, object) || backupsNeeding(context, object).length > 0;
 }

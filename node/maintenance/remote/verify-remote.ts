@@ -1,9 +1,12 @@
 /**
- * Reads and authenticates every backup and replica on a remote, for `remote verify`. Any node can do it. The work is cut into
- * pages, so that no request of the operator runs for hours. It keeps to the rate limit, but not to the scrub's budget.
+ * Reads and authenticates every backup on a remote, and every blob that a file or a backup needs,
+ * for `remote verify`. Any node can do it. The work is cut into pages, so that no request of the operator runs for
+ * hours. It keeps to the rate limit, but not to the scrub's budget.
  */
 
 import { DepositoError, hasCode } from "../../base/errors.ts";
+import type { ClientId } from "../../base/ids.ts";
+import type { FileName } from "../../catalog/model/names.ts";
 import type { ObjectId, RemoteObject, RemoteRecord } from "../../catalog/model/remote-types.ts";
 import { defaultBackupOf, isRun, isUnreadable } from "../../catalog/remotes/backups.ts";
 import type { PackedBlob } from "../../remote/format/sealed-blob.ts";
@@ -11,9 +14,11 @@ import { ownerKey } from "../../remote/layout.ts";
 import { unlessForeign } from "../../remote/owner.ts";
 import type { MaintenanceOptions } from "../options.ts";
 import { keptBackups } from "../remote-backup/retention.ts";
-import { checkBackup, checkHistoryObject, checkRun, retryUnreadable } from "./check-backup.ts";
-import { liveBlobsOf, reportCheck, slicesOf } from "./check-object.ts";
+import { checkBackup, checkRun, retryUnreadable } from "./check-backup.ts";
+import { finishCheck, neededBlobsOf, slicesOf } from "./check-object.ts";
 import { RemoteContext } from "./context.ts";
+import type { Losses } from "./history-damage.ts";
+import { HistoryCache, HistoryReader, type PlacedBackup } from "./history-reader.ts";
 import { isNeeded } from "./inventory.ts";
 import { confirmDamage } from "./read-object.ts";
 import { idInKey } from "./unknown.ts";
@@ -26,9 +31,31 @@ export interface VerifiedPage {
   /** The first page checks the retained backups. */
   readonly backups: number;
   readonly damagedBackups: number;
+  /** The blobs that only backups need, and whose check ended in this page. */
+  readonly historyFiles: number;
+  readonly historyBytes: number;
+  /** The backups, on any remote, that lack files because of the damage. */
+  readonly damagedPoints: readonly PlacedBackup[];
+  /** How many files they lack, and the first of those. */
+  readonly lostFiles: number;
+  readonly losses: readonly LostFile[];
+  /** Other remotes with backups that could not be read. The blobs that only those need were not checked. */
+  readonly skippedRemotes: readonly string[];
   /** Pass it as `after` for the next page. Undefined after the last. */
   readonly next: string | undefined;
 }
+
+interface LostFile {
+  readonly clientId: ClientId;
+  /** As the newest of `backups` has it. */
+  readonly name: FileName;
+  /** Oldest first. */
+  readonly backups: readonly PlacedBackup[];
+}
+
+const maxNamedFiles = 100;
+/** What a node's last page has read of the backups, until the next page takes it. */
+const caches = new WeakMap<MaintenanceOptions, HistoryCache>();
 
 /** An object, and how many of its slices have been found intact. */
 interface Cursor {
@@ -51,7 +78,16 @@ export async function verifyRemote(
   const cursor = after === undefined ? undefined : parseCursor(after);
   const endMs = clock.monotonicMs() + tuning.verifyPageMs;
   const backups = cursor === undefined ? keptBackups(record, clock.wallMs()) : [];
-  const totals = { files: 0, bytes: 0, damagedFiles: 0, backups: backups.length, damagedBackups: 0 };
+  const totals = {
+    files: 0,
+    bytes: 0,
+    damagedFiles: 0,
+    backups: backups.length,
+    damagedBackups: 0,
+    historyFiles: 0,
+    historyBytes: 0,
+    lostFiles: 0,
+  };
   if (cursor === undefined) await verifyOwner(context);
   if (cursor === undefined) {
     await retryUnreadable(context, endMs);
@@ -61,32 +97,67 @@ export async function verifyRemote(
   const chosen = defaultBackupOf(record);
   for (const backup of backups)
     if (!(await checkBackup(context, backup, () => backup === chosen))) totals.damagedBackups += 1;
+  const history = new HistoryReader(context, caches.get(options) ?? new HistoryCache());
+  caches.delete(options);
+  const damagedPoints = new Map<string, PlacedBackup>();
+  const named: LostFile[] = [];
+  const pageUpTo = (next: string | undefined): VerifiedPage => {
+    if (next !== undefined) caches.set(options, history.cache);
+    return {
+      ...totals,
+      damagedBackups: totals.damagedBackups + history.damagedBackups,
+      damagedPoints: [...damagedPoints.values()],
+      losses: named,
+      skippedRemotes: [...history.skippedRemotes],
+      next,
+    };
+  };
   let hasRead = false;
   for await (const object of objectsFrom(context, cursor?.objectId)) {
-    if (object.liveBlobs === 0) {
-      if (hasRead && clock.monotonicMs() >= endMs) return { ...totals, next: `${object.objectId}.0` };
-      hasRead = true;
-      if (!(await (isRun(object) ? checkRun : checkHistoryObject)(context, object))) totals.damagedBackups += 1;
+    if (hasRead && clock.monotonicMs() >= endMs) return pageUpTo(`${object.objectId}.0`);
+    hasRead = true;
+    if (isRun(object)) {
+      if (!(await checkRun(context, object))) totals.damagedBackups += 1;
       continue;
     }
-    const blobs = await liveBlobsOf(context, object);
-    let slices = object.objectId === cursor?.objectId ? cursor.slices : 0;
+    const blobs = await neededBlobsOf(context, history, object);
+    const first = object.objectId === cursor?.objectId ? cursor.slices : 0;
     let damaged: readonly PackedBlob[] = [];
-    for (const slice of slicesOf(context, object, blobs).slice(slices)) {
-      if (hasRead && clock.monotonicMs() >= endMs) return { ...totals, next: `${object.objectId}.${slices}` };
-      hasRead = true;
+    for (const [at, slice] of slicesOf(context, object, blobs.all).slice(first).entries()) {
+      if (at > 0 && clock.monotonicMs() >= endMs) return pageUpTo(`${object.objectId}.${first + at}`);
       damaged = await confirmDamage(context, slice);
       if (damaged.length > 0) break;
-      slices += 1;
     }
-    await reportCheck(context, object, blobs, damaged);
-    totals.files += blobs.length;
-    totals.bytes += blobs.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
-    totals.damagedFiles += damaged.length;
+    const losses = await finishCheck(context, history, object, blobs, damaged);
+    if (losses === undefined) continue;
+    const live = new Set(blobs.live.map(({ blobId }) => blobId));
+    totals.files += live.size;
+    totals.bytes += bytesOf(blobs.live);
+    totals.damagedFiles += damaged.filter(({ blobId }) => live.has(blobId)).length;
+    totals.historyFiles += blobs.all.length - live.size;
+    totals.historyBytes += bytesOf(blobs.all) - bytesOf(blobs.live);
+    if (losses.keys().some((blobId) => !live.has(blobId))) totals.damagedBackups += 1;
+    totals.lostFiles += losses.size;
+    for (const costed of losses.values()) for (const backup of costed) damagedPoints.set(backup.id, backup);
+    named.push(...(await nameFiles(history, losses, maxNamedFiles - named.length)));
   }
   // A remote without replicas must answer too, or a dead one would pass.
   if (!hasRead) await (await context.open()).store.list(ownerKey, undefined, signal);
-  return { ...totals, next: undefined };
+  return pageUpTo(undefined);
+}
+
+function bytesOf(blobs: readonly PackedBlob[]): number {
+  return blobs.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+}
+
+async function nameFiles(history: HistoryReader, losses: Losses, limit: number): Promise<readonly LostFile[]> {
+  const files: LostFile[] = [];
+  for (const [blobId, backups] of losses.entries().take(limit)) {
+    const newest = backups.at(-1);
+    const row = newest && (await history.blobIn(newest, blobId));
+    if (row !== undefined) files.push({ clientId: row.clientId, name: row.name, backups });
+  }
+  return files;
 }
 
 /** While `owner` is damaged, there is neither a backup nor a restore. @throws {DepositoError} if it cannot be repaired */

@@ -61,11 +61,13 @@ const coverSchema = z.object({
 export type BackupCover = z.infer<typeof coverSchema>;
 
 /** One backup's object, and what is needed to reach it. */
-export interface BackupObject {
-  readonly store: RemoteStore;
+export interface BackupObject<Store = RemoteStore> {
+  readonly store: Store;
   readonly keys: Keyring;
   readonly id: string;
 }
+
+export type ReadableBackup = BackupObject<Pick<RemoteStore, "get">>;
 
 /** Precedes the keys of the late rows. Release 0.8.0 would otherwise fail to decode them before it checks the level. */
 export const lateRowPrefix = 0xfe;
@@ -124,7 +126,7 @@ export async function writeBackupObject(
  * @throws {DepositoError} `remote-damaged`, `backup-damaged`, and the errors of `RemoteStore`.
  */
 export async function readBackupObject<Result>(
-  object: BackupObject,
+  object: ReadableBackup,
   signal: AbortSignal,
   consume: (cover: BackupCover, file: AsyncIterable<Uint8Array>) => Promise<Result>,
 ): Promise<Result> {
@@ -137,7 +139,7 @@ export async function readBackupObject<Result>(
   return await consume(cover, file());
 }
 
-export function backupObjectReader({ store, keys, id }: BackupObject, signal: AbortSignal): ByteReader {
+export function backupObjectReader({ store, keys, id }: ReadableBackup, signal: AbortSignal): ByteReader {
   return new ByteReader(openStream(keys, backupKey(id), store.get(backupKey(id), undefined, signal)));
 }
 

@@ -7,9 +7,9 @@ import { allRowsRange } from "../../catalog/tables/keys.ts";
 import type { Row } from "../../catalog/tables/read-rows.ts";
 import {
   type BackupCover,
-  type BackupObject,
   backupObjectReader,
   lateRowPrefix,
+  type ReadableBackup,
   readBackupObject,
   readCover,
 } from "./backup-object.ts";
@@ -20,6 +20,8 @@ export interface OpenedBackup {
   readonly cover: BackupCover;
   /** The size of all files. Unknown for a backup from below level 9. */
   readonly fileBytes?: number;
+  /** The rows that lie over the runs. */
+  readonly late: readonly Row[];
   /** Yields the same rows each time, even if the backup has become a point meanwhile. */
   readonly read: ReadRows;
   /** Yields authentic rows. A backup from below level 9 has no index, and is read from its start. */
@@ -31,7 +33,7 @@ export interface OpenedBackup {
  * @throws {DepositoError} as `readBackupObject` does, and so do `read` and `rowsIn`
  */
 export async function openRemoteBackup(
-  object: BackupObject,
+  object: ReadableBackup,
   signal: AbortSignal,
   cache?: RunCache,
 ): Promise<OpenedBackup> {
@@ -41,6 +43,7 @@ export async function openRemoteBackup(
   if (runs === undefined)
     return {
       cover,
+      late: [],
       read: (onRows) => readBackupObject(object, signal, (_, file) => readBackup(file, onRows)),
       rowsIn: (range) => scanFile(object, range, signal),
     };
@@ -54,6 +57,7 @@ export async function openRemoteBackup(
     mergeRuns([...readers.map((run) => run.rowsIn(range)), [rowsWithin(late, range)]]);
   return {
     cover,
+    late,
     fileBytes: header.totals.bytes,
     rowsIn,
     read: (onRows) => verifyRows(header, rowsIn(allRowsRange), onRows),
@@ -61,7 +65,7 @@ export async function openRemoteBackup(
 }
 
 async function* scanFile(
-  object: BackupObject,
+  object: ReadableBackup,
   range: KeyRange,
   signal: AbortSignal,
 ): AsyncGenerator<readonly Row[], void> {

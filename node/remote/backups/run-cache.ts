@@ -54,10 +54,10 @@ export class RunPage {
   }
 }
 
-export class RunCache {
+export class RunCache<Page extends { readonly sizeBytes: number } = RunPage> {
   readonly #maxBytes: number;
   /** The least recently used first. */
-  readonly #pages = new Map<string, RunPage>();
+  readonly #pages = new Map<string, Page>();
   #sizeBytes = 0;
 
   constructor(maxBytes = memoryBudgets().runCacheBytes) {
@@ -65,7 +65,7 @@ export class RunCache {
   }
 
   /** Returns the page that begins at `start` of the run, and calls `read` unless it has that page. */
-  async page(runId: string, start: number, read: () => Promise<RunPage>): Promise<RunPage> {
+  async page(runId: string, start: number, read: () => Promise<Page>): Promise<Page> {
     const name = `${runId} ${start}`;
     const page = this.#pages.get(name) ?? (await read());
     this.#drop(name);

@@ -24,7 +24,7 @@ import { checkedStream, openSpan, openStream, streamSealer } from "../format/sea
 import { dataKey } from "../layout.ts";
 import type { ByteSpan, RemoteStore } from "../types.ts";
 import { abortUploads, uploadStream } from "../upload-stream.ts";
-import { type BackupObject, isBackupDamage } from "./backup-object.ts";
+import { type BackupObject, isBackupDamage, type ReadableBackup } from "./backup-object.ts";
 import { type RunCache, RunPage } from "./run-cache.ts";
 
 interface StoredCopy {
@@ -42,7 +42,7 @@ interface Page {
   readonly end: number;
 }
 
-type Source = Pick<BackupObject, "store" | "keys"> & { readonly cache?: RunCache | undefined };
+type Source = Pick<ReadableBackup, "store" | "keys"> & { readonly cache?: RunCache | undefined };
 
 /** Compressing a page holds the event loop for a few milliseconds. */
 const pageBytes = 128 << 10;
@@ -191,7 +191,7 @@ export async function verifyCopy({ store, keys }: Source, copy: ObjectId, signal
  * @throws {DepositoError} the errors of `RemoteStore`
  */
 export async function repairCopy(
-  source: Source,
+  source: Pick<BackupObject, "store" | "keys">,
   copy: ObjectId,
   intact: StoredCopy,
   signal: AbortSignal,

@@ -42,6 +42,11 @@ export function sealedSize(sizeBytes: number): number {
   return sizeBytes + blockCount(sizeBytes) * tagBytes;
 }
 
+/** The inverse of `sealedSize`. */
+export function plainSize(sealedBytes: number): number {
+  return sealedBytes - Math.ceil(sealedBytes / sealedBlockBytes) * tagBytes;
+}
+
 /**
  * Yields the sealed blob from block `fromBlock` on, in chunks of any size. `chunks` must be the blob's verified bytes
  * from that block on. The caller may stop early.

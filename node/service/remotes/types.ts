@@ -5,6 +5,7 @@ import type { RemoteId, RemoteRecord, RemoteSettings } from "../../catalog/model
 import type { FinishedBackup } from "../../catalog/remotes/backups.ts";
 import type { FilesAtStake } from "../../maintenance/health/risk-counter.ts";
 import type { PrunedPage, PruneRequest } from "../../maintenance/remote/prune.ts";
+import type { VerifiedPage } from "../../maintenance/remote/verify-remote.ts";
 import type { KeepReason } from "../../maintenance/remote-backup/retention.ts";
 import type { Deletion, RemoteCredentials } from "../../remote/types.ts";
 import type { History } from "../cluster/remote-status.ts";
@@ -110,12 +111,7 @@ export interface ForgetRequest {
   readonly signal: AbortSignal;
 }
 
-export interface VerifiedPage extends FilesAtStake {
-  readonly damagedFiles: number;
-  readonly backups: number;
-  readonly damagedBackups: number;
-  readonly next: string | undefined;
-}
+export type { VerifiedPage };
 
 /**
  * All but the first two are for operators, and pass the read barrier. Names ignore case. Operations throw

@@ -56,15 +56,17 @@ test("Remotes: every command about remotes, and every rule that names one, needs
   for (const command of [...remoteCommands.flatMap((each) => fc.sample(each, 3)), ...rules])
     assert.equal(
       levelOfCommand(command),
-      isPoint(command)
-        ? 9
-        : "isBackup" in command || "contents" in command
-          ? 8
-          : isProof(command)
-            ? 6
-            : isEvidence(command)
-              ? 5
-              : 4,
+      ["agedByMs", "read", "checked"].some((field) => field in command)
+        ? 10
+        : isPoint(command)
+          ? 9
+          : "isBackup" in command || "contents" in command
+            ? 8
+            : isProof(command)
+              ? 6
+              : isEvidence(command)
+                ? 5
+                : 4,
       command.type,
     );
 });

@@ -107,6 +107,7 @@ export const remoteCommands: readonly fc.Arbitrary<Command>[] = [
       late: record({ backupId: text, objects: few(record({ remoteId, objectId: uuid })) }),
       givenUp: text,
       lostObject: uuid,
+      checked: record({ objectId: uuid, damagedIn: few(text), intactIn: few(text) }),
       agedByMs: integer,
       read: record({ id: text, at: integer }),
       contents: record({

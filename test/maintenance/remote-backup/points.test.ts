@@ -128,6 +128,18 @@ test("Runs: a backup sends what has changed, and a restore reads few runs howeve
   assert.equal(Object.keys(await far.restore()).length, 200 - 18);
 });
 
+test("Points: a check finds damage in a blob that only a point's late rows name", async (t) => {
+  const far = await start(t);
+  const id = await far.replaceAwaitedFile();
+  far.store.beforeCall = undefined;
+  await far.cluster.until(() => far.backups().some((each) => each.id === id && isPoint(each)), "it is a point");
+  await far.untilUploaded();
+  const current = (await far.cluster.record(0, "far/dump")).remote?.location?.objectId;
+  for (const key of far.dataKeys()) if (key !== `data/${current}`) far.store.objects.get(key)?.fill(0, 100, 120);
+
+  assert.partialDeepStrictEqual((await far.verify()).losses, [{ name: "far/dump", backups: [{ id }] }]);
+});
+
 test("Runs: any one damaged object of rows costs no point, and is written again", async (t) => {
   const far = await start(t);
   await far.save("far/a");

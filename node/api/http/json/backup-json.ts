@@ -1,8 +1,9 @@
-/** The `backup` field of the cluster's status and of a bucket, and a remote's list of backups. */
+/** The `backup` field of the cluster's status and of a bucket, a remote's list of backups, and their check. */
 
 import type { BackupStatusJson } from "../../../../client/wire/remote-status.ts";
-import type { BackupListJson, ListedBackup } from "../../../../client/wire/remotes.ts";
-import type { BackupList, BackupStatus } from "../../../service/remotes/types.ts";
+import type { BackupListJson, ListedBackup, VerificationPage } from "../../../../client/wire/remotes.ts";
+import { isHidden, originalName, sortedTargetIn } from "../../../catalog/model/names.ts";
+import type { BackupList, BackupStatus, VerifiedPage } from "../../../service/remotes/types.ts";
 import { isoTime } from "../../iso-time.ts";
 
 export function backupKind({ summary }: BackupList["backups"][number]): ListedBackup["kind"] {
@@ -30,6 +31,33 @@ export function backupListJson({ name, backups, defaultId, reasons, expiringIds 
     };
   });
   return { name, backups: listed };
+}
+
+export function verificationJson({
+  damagedPoints,
+  losses,
+  skippedRemotes,
+  next,
+  ...counts
+}: VerifiedPage): VerificationPage {
+  return {
+    ...counts,
+    damagedPoints: damagedPoints.map(({ remote, id, at }) => ({ remote: remote.name, id, at: isoTime(at) })),
+    losses: losses.map(({ clientId, name, backups }) => {
+      const times = backups.map(({ at }) => at);
+      const original = originalName(name);
+      return {
+        clientId,
+        kind: isHidden(name) ? (original === undefined ? "upload" : "version") : "file",
+        name: isHidden(name) ? (original ?? sortedTargetIn(name) ?? "") : name,
+        points: backups.length,
+        firstAt: isoTime(Math.min(...times)),
+        lastAt: isoTime(Math.max(...times)),
+      };
+    }),
+    skippedRemotes: [...skippedRemotes],
+    next: next ?? null,
+  };
 }
 
 export function backupField(status: BackupStatus | undefined): { readonly backup?: BackupStatusJson } {

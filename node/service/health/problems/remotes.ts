@@ -132,7 +132,7 @@ function* problemsOf(status: RemoteStatus, facts: Facts): Generator<Finding<(typ
       code: "remote-history-damaged",
       isNotified: true,
       values: { remote, points },
-      steps: [run("list-points", `points ${remote}`)],
+      steps: [run("list-points", `points ${remote}`), ...ifUp(run("name-lost-files", `verify ${remote}`))],
     };
   const isOwnBackup = record.isBackup && record.state === "active" && !record.isReadOnly && state !== "foreign";
   if (isOwnBackup && record.historyMs === undefined && hasFeature(facts.level, "recoveryPoints"))

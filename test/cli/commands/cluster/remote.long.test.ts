@@ -155,6 +155,12 @@ test("remote: verify tells intact, damaged and unreadable apart by its exit code
     damagedFiles: 0,
     backups: 0,
     damagedBackups: 0,
+    historyFiles: 0,
+    historyBytes: 0,
+    damagedPoints: [],
+    lostFiles: 0,
+    losses: [],
+    skippedRemotes: [],
   });
   api.cluster.remote.faults.set("down", 1);
   const down = await operate("verify vault");
@@ -176,6 +182,24 @@ test("remote: verify exits with 7 if a backup is gone", async () => {
     [code, stdout.endsWith("offsite: checked 1 backup; 1 of their objects damaged or missing\n")],
     [7, true],
   );
+});
+
+test("remote: verify names the deleted file that a point has lost", async () => {
+  const { api, remotes, operate } = await start();
+  const placed = await PlacedFiles.addRemote(api.cluster);
+  const { objectId, files } = await placed.deposit(2, 100);
+  const { name } = files[0] ?? assert.fail();
+  api.cluster.remote.faults.delete("nearly-full");
+  await remotes.backUp("vault");
+  api.cluster.remote.faults.set("nearly-full", 1);
+  await api.cluster.deposit(0, name, Buffer.from("garbage"));
+  placed.flip(objectId, 0);
+
+  const { code, stdout } = await operate("verify vault");
+
+  assert.equal(code, 7);
+  assert.match(stdout, /checked 1 file that only backups have, 100 B\n/);
+  assert.match(stdout, new RegExp(`1 file cannot come back from 1 recovery point:\\n.*\\n${name} +1 `));
 });
 
 test("remote: a take-over names the unknown backups, and prune deletes them only with --force", async () => {

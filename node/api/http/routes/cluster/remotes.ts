@@ -38,7 +38,7 @@ import type { ApiOptions } from "../../../options.ts";
 import { sendJson } from "../../../response.ts";
 import { sendSlowly } from "../../../transfer/slow-response.ts";
 import { clientRoute, operatorRoute } from "../../declare-route.ts";
-import { backupKind, backupListJson } from "../../json/backup-json.ts";
+import { backupKind, backupListJson, verificationJson } from "../../json/backup-json.ts";
 import { jsonResponse } from "../../openapi/common-schemas.ts";
 import { pathSegment } from "../../path-parameters.ts";
 import type { Route } from "../../route.ts";
@@ -185,8 +185,7 @@ export function remoteRoutes({ service, config }: ApiOptions): readonly Route[] 
         { 200: jsonResponse("What this request checked", remoteVerificationPage) },
         async ({ exchange, query: { after }, remoteName }) => {
           await sendSlowly(exchange, async (signal): Promise<VerificationPage> => {
-            const page = await service.remotes.verify(remoteName, after, signal);
-            return { ...page, next: page.next ?? null };
+            return verificationJson(await service.remotes.verify(remoteName, after, signal));
           });
         },
       ),

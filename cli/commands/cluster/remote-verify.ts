@@ -1,0 +1,56 @@
+/** `deposito remote verify`: checks a remote, and says what its damage costs. */
+
+import { timeWithSeconds } from "../../../client/display/format.ts";
+import { sizeText } from "../../../client/display/sizes.ts";
+import type { RemoteVerification } from "../../../client/index.ts";
+import { CommandError } from "../../errors/command-error.ts";
+import type { Session } from "../../session.ts";
+
+export async function verify(session: Session, name: string): Promise<void> {
+  const { output, signal } = session;
+  const { remotes: texts, locale } = output.texts;
+  const { remotes } = session.operator();
+  const remote = (await remotes.list({ signal })).find((each) => each.name.toLowerCase() === name.toLowerCase());
+  const totalBytes = (remote?.stored.bytes ?? 0) + (remote?.history?.bytes ?? 0);
+  const transfer = (await output.openProgress(1, undefined)).start(name);
+  const onProgress = ({ files, bytes, historyFiles = 0, historyBytes = 0 }: RemoteVerification) => {
+    transfer.update(bytes + historyBytes, Math.max(bytes + historyBytes, totalBytes));
+    transfer.phase(texts.checked(files + historyFiles));
+  };
+  onProgress({ files: 0, bytes: 0, damagedFiles: 0 });
+  const result = await remotes.verify(name, { signal, onProgress });
+  output.closeProgress();
+  const { files, bytes, damagedFiles, backups = 0, damagedBackups = 0, historyFiles = 0, historyBytes = 0 } = result;
+  output.result(result, [
+    texts.verified(name, files, sizeText(bytes, locale), damagedFiles),
+    ...(historyFiles > 0 ? [texts.verifiedHistory(name, historyFiles, sizeText(historyBytes, locale))] : []),
+    ...(backups > 0 ? [texts.verifiedBackups(name, backups, damagedBackups)] : []),
+    ...(await lossLines(session, result)),
+  ]);
+  for (const other of result.skippedRemotes ?? []) output.note(texts.skippedRemote(name, other));
+  if (damagedFiles > 0) throw new CommandError("different", texts.damaged(name, damagedFiles), texts.damagedHint);
+  if (damagedBackups === 0) return;
+  const [point] = result.damagedPoints ?? [];
+  const hint = point === undefined ? texts.damagedBackupsHint(name) : texts.lossesHint(point.remote);
+  throw new CommandError("different", texts.damagedBackups(name), hint);
+}
+
+async function lossLines(
+  { output }: Session,
+  { lostFiles = 0, losses = [], damagedPoints = [] }: RemoteVerification,
+): Promise<readonly string[]> {
+  const { remotes: texts } = output.texts;
+  if (lostFiles === 0) return [];
+  const rows = losses.map(({ clientId, kind, name, points, firstAt, lastAt }) => [
+    kind === "file" ? name : `${name} (${texts.lossKinds[kind]})`,
+    points,
+    timeWithSeconds(firstAt),
+    timeWithSeconds(lastAt),
+    clientId,
+  ]);
+  return [
+    texts.losses(lostFiles, damagedPoints.length),
+    ...[await output.table(texts.lossColumns, rows)].flat(),
+    ...(lostFiles > losses.length ? [texts.moreLosses(lostFiles - losses.length)] : []),
+  ];
+}
