@@ -10,14 +10,11 @@ import { Choice, Field } from "../components/form-fields.tsx";
 import { bytes, dateTime } from "../format.ts";
 import { dismissBatch } from "../state/files/batch.ts";
 import { restoreTrash } from "../state/files/top-folders.ts";
-import { restoreFromPoint } from "../state/history/from-backup.ts";
+import { restoreFromPoint, waitForTyping } from "../state/history/from-backup.ts";
 import { outcomeOf } from "../state/history/past.ts";
 import { transferClient } from "../state/session.ts";
 import { text } from "../text/text.ts";
 import { OutcomeList, type RestoreDialogProps } from "./restore-dialog.tsx";
-
-/** A dry run reads from the remote, so it waits until the user has stopped typing. */
-const typingMs = 400;
 
 type Results = readonly PointRevertResult[];
 type PointDialogProps = Omit<RestoreDialogProps, "notes"> & { readonly point: string };
@@ -40,7 +37,7 @@ export function PointDialog({ timeMs, point, folder, targets, onRestored, onClos
   const request = { point, folder, targets, into, keepAdded: keepAdded || !mayDelete };
   const key = `${failures} ${keepAdded} ${into}`;
   const query = useQuery(key, async (signal) => {
-    if (into !== undefined) await new Promise((resolve) => setTimeout(resolve, typingMs));
+    if (into !== undefined) await waitForTyping(signal);
     return api && (await restoreFromPoint(api, { ...request, signal }));
   });
   const plan = query.key === key && query.error === undefined ? query.data : undefined;

@@ -27,7 +27,8 @@ export const historyEn = {
   },
   trash: {
     title: "Trash",
-    search: "Search the trash",
+    search: "Search deleted files",
+    noMatch: "Nothing in the trash matches.",
     empty: "No deleted files here.",
     truncated: (shown: number) =>
       `Only the first ${count(shown)} deleted files are shown and acted on. For the others, open the trash of a subfolder.`,
@@ -58,6 +59,19 @@ export const historyEn = {
     missing: "Is a file missing?",
     open: "Look in the backup",
     askAdministrator: "Is a file missing? If the server has a backup, an administrator can look there.",
+    matches: {
+      title: "Only in the backup",
+      lastPoint: "Last backed up",
+      searching: "Searching the backup…",
+      none: "No other deleted file in the backup matches.",
+      upTo: (name: string) => `The backup was searched up to ${name}.`,
+      more: "Search further",
+      restore: (name: string) => `Restore ${name}`,
+      lost: "Content lost",
+      damaged: (points: number) => `Damaged recovery points that could not be searched: ${count(points)}.`,
+      unknown: (points: number) =>
+        `Recovery points that this server does not know, and cannot search: ${count(points)}. “deposito remote points” lists them, and “deposito export” saves their files.`,
+    },
     source: "Source",
     history: "Trash and earlier versions",
     point: (time: string) => `Backup of ${time}`,

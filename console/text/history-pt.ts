@@ -30,7 +30,8 @@ export const historyPt: HistoryText = {
   },
   trash: {
     title: "Lixeira",
-    search: "Buscar na lixeira",
+    search: "Buscar arquivos excluídos",
+    noMatch: "Nada na lixeira corresponde à busca.",
     empty: "Não há arquivos excluídos aqui.",
     truncated: (shown) =>
       `Apenas os primeiros ${count(shown)} arquivos excluídos são exibidos e afetados. Para os demais, abra a lixeira de uma subpasta.`,
@@ -61,6 +62,19 @@ export const historyPt: HistoryText = {
     missing: "Falta algum arquivo?",
     open: "Procurar no backup",
     askAdministrator: "Falta algum arquivo? Se o servidor tem um backup, um administrador pode procurar nele.",
+    matches: {
+      title: "Só no backup",
+      lastPoint: "Último backup",
+      searching: "Buscando no backup…",
+      none: "Nenhum outro arquivo excluído no backup corresponde à busca.",
+      upTo: (name) => `A busca no backup foi até ${name}.`,
+      more: "Continuar a busca",
+      restore: (name) => `Restaurar ${name}`,
+      lost: "Conteúdo perdido",
+      damaged: (points) => `Pontos de recuperação danificados que a busca pulou: ${count(points)}.`,
+      unknown: (points) =>
+        `Pontos de recuperação que este servidor não conhece, e nos quais não pode buscar: ${count(points)}. “deposito remote points” os lista, e “deposito export” salva os arquivos deles.`,
+    },
     source: "Origem",
     history: "Lixeira e versões anteriores",
     point: (time) => `Backup de ${time}`,

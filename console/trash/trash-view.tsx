@@ -1,4 +1,7 @@
-/** The Trash page: the deleted files of a folder that are still kept. They can be viewed, restored or deleted for good. */
+/**
+ * The Trash page: the deleted files of a folder that are still kept. They can be viewed, restored or deleted for good.
+ * An administrator's search also covers the backup.
+ */
 
 import { useMemo, useState } from "preact/hooks";
 import type { Action } from "../../client/base/rights.ts";
@@ -14,7 +17,7 @@ import { SearchField } from "../components/search-field.tsx";
 import { Time } from "../components/time.tsx";
 import { VersionViewer } from "../files/details/version-viewer.tsx";
 import { bytes, dateTime } from "../format.ts";
-import { BackupNote } from "../past/backup-note.tsx";
+import { BackupNote, usePoints } from "../past/backup-note.tsx";
 import { may } from "../state/access/own-key.ts";
 import { lockEndMs } from "../state/files/lock-end.ts";
 import { mayWithin } from "../state/files/own-folders.ts";
@@ -24,6 +27,7 @@ import { replaceRoute, route, trashLink } from "../state/route.ts";
 import { client, owner } from "../state/session.ts";
 import { take } from "../state/take.ts";
 import { text } from "../text/text.ts";
+import { BackupMatches } from "./backup-matches.tsx";
 import { type Column, PickTable } from "./pick-table.tsx";
 import { RetentionNote } from "./retention-note.tsx";
 
@@ -52,6 +56,7 @@ function TrashFolder({ folder, file }: { readonly folder: string; readonly file:
   const rows = useMemo(() => trashRows(deleted ?? [], folder, search), [deleted, search]);
   const { trash: strings, files, loading } = text.value;
   const viewed = deleted?.find(({ name }) => name === (opened ?? file));
+  const searchesBackup = usePoints().length > 0 && search.trim() !== "";
   const closeViewer = () => {
     setOpened(undefined);
     replaceRoute(trashLink(folder));
@@ -76,7 +81,9 @@ function TrashFolder({ folder, file }: { readonly folder: string; readonly file:
       {isTruncated && <p class="history-note warning">{strings.truncated(maxTrashFiles)}</p>}
       {deleted === undefined && error === undefined && <p class="loading">{loading}</p>}
       {deleted !== undefined && rows.length === 0 && (
-        <p class="history-empty">{search.trim() === "" ? strings.empty : files.noMatch(search)}</p>
+        <p class={searchesBackup ? "history-note" : "history-empty"}>
+          {searchesBackup ? strings.noMatch : search.trim() === "" ? strings.empty : files.noMatch(search)}
+        </p>
       )}
       {rows.length > 0 && (
         <>
@@ -92,6 +99,9 @@ function TrashFolder({ folder, file }: { readonly folder: string; readonly file:
             onOpen={setOpened}
           />
         </>
+      )}
+      {searchesBackup && (
+        <BackupMatches key={`${finishedJobs.value} ${search}`} folder={folder} search={search} trashed={rows} />
       )}
       {viewed !== undefined && (
         <VersionViewer

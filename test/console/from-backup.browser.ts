@@ -10,11 +10,13 @@ test("Console: files come back from the backup", async (t) => {
   const [store, { api }] = await Promise.all([startServer(t, { DEPOSITO_BUCKETS: "lent" }), startServer(t)]);
   const login = { endpoints: [api], clientId: root.id, secret: root.secret };
   const [client, { remotes }] = [new DepositoClient(login), new OperatorClient(login)];
-  for (const name of ["docs/tax/a", "docs/tax/b", "gone/c"]) await client.put(name, "old");
+  const scans = Array.from({ length: 130 }, (_, at) => `scans/2026/Scan ${100 + at}.pdf`);
+  const saved = ["docs/tax/a", "docs/tax/b", "gone/c", ...scans];
+  await Array.fromAsync(client.putMany(saved.map((name) => ({ name, source: "old" }))));
   const credentials = { accessKeyId: root.id, secretAccessKey: root.secret };
   await remotes.add({ name: "far", address: `http://127.0.0.1:${store.s3Port}/lent`, credentials, backup: true });
   await remotes.completeBackup("far");
-  for (const name of ["docs/tax/a", "docs/tax/b", "gone/c"]) await client.remove(name);
+  for (const name of saved) await client.remove(name);
   await client.createBucket("docs");
   const user = await ConsoleUser.open(await openBrowser(t), api);
   const { page } = user;
@@ -96,6 +98,36 @@ test("Console: files come back from the backup", async (t) => {
     await dialog.getByLabel("Make the files public").check();
     await restore();
     assert.deepEqual(await contents("site/"), ["site/a=old"]);
+  });
+
+  await t.test("one search finds deleted files in the trash and in the backup, a hundred at a time", async () => {
+    await client.rules.set({ folder: "scans/", keepVersionsDays: 7 });
+    await client.put("scans/2026/Scan 100.pdf", "new");
+    await client.remove("scans/2026/Scan 100.pdf");
+    await page.setViewportSize({ width: 1280, height: 800 });
+    await page.goto(`${api}/console#/trash/`);
+    const search = page.getByLabel("Search deleted files");
+    const inBackup = page.getByRole("table", { name: "Only in the backup" }).getByRole("rowheader");
+    await search.fill("scan pdf");
+    await page.getByRole("table", { name: "Trash" }).getByText("Scan 100.pdf").waitFor();
+    await button("Search further").waitFor();
+    assert.equal(await inBackup.count(), 99);
+    await button("Search further").click();
+    await inBackup.getByText("Scan 229.pdf").waitFor();
+    assert.equal(await inBackup.count(), 129);
+
+    await search.fill("scan 10");
+    await button("Restore scans/2026/Scan 101.pdf").waitFor();
+    await look("search");
+    await page.emulateMedia({ colorScheme: "dark" });
+    await look("search-dark");
+    await page.setViewportSize({ width: 375, height: 740 });
+    await look("search-phone");
+    await button("Restore scans/2026/Scan 101.pdf").click();
+    await dialog.getByRole("button", { name: "Restore", exact: true }).click();
+    await page.getByText("1 file restored").waitFor();
+    await inBackup.getByText("Scan 101.pdf").waitFor({ state: "detached" });
+    assert.deepEqual(await contents("scans/"), ["scans/2026/Scan 101.pdf=old"]);
   });
   user.assertNoErrors();
 });

@@ -80,7 +80,7 @@ test("Console: trash, earlier versions and time travel", async (t) => {
     assert.equal(await downloaded(page), names[0]);
     await page.keyboard.press("Escape");
     await dialog.waitFor({ state: "hidden" });
-    await page.getByLabel("Search the trash").clear();
+    await page.getByLabel("Search deleted files").clear();
     await page.getByRole("link", { name: "old/", exact: true }).press("Enter");
     // The rows are deep/, <b>.txt and the invoice: the last deletion comes first.
     await page.getByLabel("Select deep/").waitFor();
