@@ -74,6 +74,7 @@ export const englishFromBackup = {
   changes: { unchanged: "unchanged", changed: "changed", deleted: "deleted", lost: "content lost" },
   listHint: (command: string) => `To restore, give the time of a point: ${command}`,
   nothingElse: "The backup has no such files in this folder.",
+  earlierState: (time: string, command: string) => `The backup of ${time} has an earlier state: ${command}`,
   hint: (time: string, command: string) => `The backup of ${time} has it: ${command}`,
   askAdministrator: (command: string) => `If the server has a backup, an administrator can try: ${command}`,
 };
@@ -140,6 +141,7 @@ export const portugueseFromBackup: typeof englishFromBackup = {
   changes: { unchanged: "sem alteração", changed: "alterado", deleted: "excluído", lost: "conteúdo perdido" },
   listHint: (command) => `Para restaurar, informe o horário de um ponto: ${command}`,
   nothingElse: "O backup não tem arquivos assim nesta pasta.",
+  earlierState: (time, command) => `O backup de ${time} tem um estado anterior: ${command}`,
   hint: (time, command) => `O backup de ${time} o contém: ${command}`,
   askAdministrator: (command) => `Se o servidor tem um backup, um administrador pode tentar: ${command}`,
 };

@@ -118,6 +118,9 @@ export const englishRemotes = {
     hasDamage: "may have damaged files",
     needsKey: (names: readonly string[]) => `needs the key ${names.join(" or ")}`,
     none: (name: string) => `There is no backup yet. To make one: deposito remote backup ${name} --wait`,
+    unknown: (count: number) =>
+      `The remote has ${counted(count, "more recovery point", "more recovery points")} that this cluster does not know, as after a restore of an earlier time:`,
+    unknownUnread: "The remote may have more points that this cluster does not know, but it cannot be read now.",
     idsOrTime: "give either the ids of backups or --before",
     listHint: (name: string) => `deposito remote points ${name} lists them`,
     wouldDelete: (count: number) => `would delete ${counted(count, "backup", "backups")}`,
@@ -290,6 +293,9 @@ export const portugueseRemotes: typeof englishRemotes = {
     hasDamage: "pode ter arquivos danificados",
     needsKey: (names) => `precisa da chave ${names.join(" ou ")}`,
     none: (name) => `Ainda não há backup. Para fazer um: deposito remote backup ${name} --wait`,
+    unknown: (count) =>
+      `O remoto tem mais ${counted(count, "ponto de recuperação", "pontos de recuperação")} que este cluster não conhece, como após a restauração de um momento anterior:`,
+    unknownUnread: "O remoto pode ter mais pontos que este cluster não conhece, mas não pode ser lido agora.",
     idsOrTime: "informe ou os ids dos backups ou --before",
     listHint: (name) => `deposito remote points ${name} mostra a lista`,
     wouldDelete: (count) => `apagaria ${counted(count, "backup", "backups")}`,

@@ -25,8 +25,13 @@ export function restoreNotes(locale: string, address = ""): readonly string[] {
 }
 
 /** It has no `--take-over`, so that somebody who tries it out is stopped while the cluster makes backups. */
-export function restoreCommand({ address, region, addressing, hasCaCertificate }: RemoteJson): string {
-  const command = `deposito restore DIR --from-remote ${shellQuote(address)}`;
+export function restoreCommand(remote: RemoteJson): string {
+  return `deposito restore DIR ${sourceFlags(remote)}`;
+}
+
+/** The options with which `restore` and `export` reach the remote. */
+export function sourceFlags({ address, region, addressing, hasCaCertificate }: RemoteJson): string {
+  const command = `--from-remote ${shellQuote(address)}`;
   if (isFolderAddress(address)) return command;
   return [
     `${command} --region ${shellQuote(region)}`,

@@ -135,6 +135,15 @@ export class Remotes {
     return (await this.#connection.requestJson<BackupListJson>(request, { backups: "list" })).backups;
   }
 
+  /**
+   * Lists the recovery points on the remote that the cluster does not know, as after a restore of an earlier time. It
+   * fails at once if the remote is away. Older nodes list none.
+   */
+  async unknownPoints(name: string, { signal }: Abortable = {}): Promise<NonNullable<BackupListJson["unknownPoints"]>> {
+    const request = { method: "GET", path: pathOf(name, "/backups?unknown=true"), signal, mayRetry: () => false };
+    return (await this.#connection.requestJson<BackupListJson>(request, { backups: "list" })).unknownPoints ?? [];
+  }
+
   /** Deletes backups for good, and returns them. To delete exactly what a dry run has shown, pass its ids. */
   async forget(
     name: string,

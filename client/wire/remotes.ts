@@ -258,7 +258,17 @@ const listedBackup = z
 export type ListedBackup = z.infer<typeof listedBackup>;
 
 export const backupList = z
-  .object({ name, backups: z.array(listedBackup).meta({ description: "From oldest to newest" }) })
+  .object({
+    name,
+    backups: z.array(listedBackup).meta({ description: "From oldest to newest" }),
+    unknownPoints: z
+      .array(listedBackup.pick({ id: true, at: true }))
+      .optional()
+      .meta({
+        description:
+          "With `unknown`: the recovery points there that the cluster does not know, oldest first. Only `deposito export` and `deposito restore` read them",
+      }),
+  })
   .meta({ id: "BackupList" });
 export type BackupListJson = z.infer<typeof backupList>;
 

@@ -2,7 +2,9 @@
 
 import type { Command } from "commander";
 import { timeWithSeconds } from "../../../client/display/format.ts";
+import { sourceFlags } from "../../../client/display/restore-command.ts";
 import type { ListedBackup, RemoteEdit } from "../../../client/index.ts";
+import { attempt } from "../../attempt.ts";
 import { clusterCommand } from "../../cluster-command.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import { parseTime } from "../../options/time.ts";
@@ -23,7 +25,10 @@ export function addRemotePoints(remote: Command): void {
       .description(
         "Lists the remote's backups, oldest first. deposito restore chooses one with --as-of TIME or --backup ID.",
       ),
-  ).run(list);
+  ).run(async (session, name: string) => {
+    await list(session, name);
+    await noteUnknownPoints(session, name);
+  });
   const command = remote
     .command("forget <name> [ids...]")
     .summary("delete recovery points")
@@ -63,6 +68,23 @@ async function list(session: Session, name: string): Promise<void> {
   });
   if (output.isJson) for (const backup of backups) output.result(backup, "");
   else output.result(backups, await output.table(texts.columns, rows));
+}
+
+async function noteUnknownPoints(session: Session, name: string): Promise<void> {
+  const { output } = session;
+  const { points: texts } = output.texts.remotes;
+  const { remotes } = session.operator();
+  const error = await attempt(session, async ({ signal }) => {
+    const points = await remotes.unknownPoints(name, { signal });
+    if (points.length === 0) return;
+    const remote = (await remotes.list({ signal })).find((each) => each.name.toLowerCase() === name.toLowerCase());
+    if (remote === undefined) return;
+    const command = `deposito export ${sourceFlags(remote)} --backup ID --to DIR`;
+    output.note(texts.unknown(points.length));
+    for (const { id, at } of points) output.note(`  ${id}  ${timeWithSeconds(at)}`);
+    output.note(output.texts.fromBackup.exportHint(command));
+  });
+  if (error !== undefined) output.note(texts.unknownUnread);
 }
 
 async function forget(session: Session, name: string, ids: string[], options: ForgetOptions): Promise<void> {

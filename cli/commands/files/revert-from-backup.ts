@@ -100,7 +100,8 @@ async function newestPointWith(session: Session, name: string): Promise<Recovery
   if (point === undefined) {
     const [message, hint] =
       page.points.length === 0 ? [texts.noPoints, texts.noPointsHint] : [texts.inNoPoint(name), texts.checkName];
-    throw new CommandError("notFound", message, [hint, ...unsearchedLines(session, name, page)].join("\n"));
+    for (const line of unsearchedLines(session, name, page)) output.note(line);
+    throw new CommandError("notFound", message, hint);
   }
   output.note(texts.newestWith(name, timeWithSeconds(point.at)));
   const newer = page.points.filter(({ at }) => at > point.at);

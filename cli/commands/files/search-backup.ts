@@ -6,29 +6,13 @@ import { shellQuote } from "../../../client/display/shell-quote.ts";
 import { sizeText } from "../../../client/display/sizes.ts";
 import { DepositoProblem } from "../../../client/errors.ts";
 import type { PointSearchOptions, PointSearchPage, RecoveryPoint, SavedFile } from "../../../client/index.ts";
+import { attempt } from "../../attempt.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import { toFolderPrefix } from "../../options/common-options.ts";
 import { isFolderName } from "../../options/option-rules.ts";
 import type { Session } from "../../session.ts";
 
 type Scope = Pick<PointSearchOptions, "prefix" | "exact" | "only">;
-
-/** A search that only adds to a command's result gives up after this time, because the remote may hang. */
-const patienceMs = 5000;
-
-/** Runs a search that the command can do without. Returns the error, if there is one. */
-async function attempt(
-  session: Session,
-  search: (options: Pick<PointSearchOptions, "signal" | "retry">) => Promise<void>,
-): Promise<unknown> {
-  try {
-    await search({ signal: AbortSignal.any([session.signal, AbortSignal.timeout(patienceMs)]), retry: false });
-    return undefined;
-  } catch (error) {
-    if (session.signal.aborted) throw error;
-    return error;
-  }
-}
 
 function slugOf(error: unknown): string | undefined {
   return error instanceof DepositoProblem ? error.slug : undefined;
@@ -95,17 +79,15 @@ export function unsearchedLines(
 /** Says where the name is, after the point for `asOf` has turned out to lack it. */
 export async function hintForTime(session: Session, name: string, asOf: Date, fallback: string): Promise<string> {
   const texts = session.output.texts.fromBackup;
-  let lines = [fallback];
+  let hint = fallback;
   await attempt(session, async (options) => {
     const page = await findName(session, name, options);
     const point = nearestPoint(page, asOf);
     const side = point && (Date.parse(point.at) > asOf.getTime() ? texts.timeTooEarly : texts.timeTooLate);
-    lines = [
-      point && side ? side(timeWithSeconds(point.at), revertCommand(name, point.at)) : texts.inNoPointHint,
-      ...unsearchedLines(session, name, page, asOf),
-    ];
+    hint = point && side ? side(timeWithSeconds(point.at), revertCommand(name, point.at)) : texts.inNoPointHint;
+    for (const line of unsearchedLines(session, name, page, asOf)) session.output.note(line);
   });
-  return lines.join("\n");
+  return hint;
 }
 
 /**
@@ -162,7 +144,8 @@ export async function suggestBackup(session: Session, name: string, asOf?: Date)
   const error = await attempt(session, async (options) => {
     const page = await findName(session, name, options);
     const point = asOf === undefined ? newestChange(page.files) : nearestPoint(page, asOf);
-    if (point !== undefined) output.note(texts.hint(timeWithSeconds(point.at), revertCommand(name, point.at)));
+    const hint = asOf === undefined ? texts.earlierState : texts.hint;
+    if (point !== undefined) output.note(hint(timeWithSeconds(point.at), revertCommand(name, point.at)));
     else for (const line of unsearchedLines(session, name, page, asOf)) output.note(line);
   });
   if (error !== undefined) await noteFailedSearch(session, name, error, asOf);

@@ -72,6 +72,7 @@ const en = {
     "take-over-remote": () => "If the other cluster is gone for good, take the remote over.",
     "verify-remote": () => "Check its other replicas.",
     "back-up-to-remote": () => "Write a backup now. If that fails, the command names the cause.",
+    "list-unknown-points": () => "List the unknown recovery points. “deposito export” saves their files.",
     "preview-remote-prune": () => "See what pruning would delete.",
   },
 };
@@ -134,6 +135,8 @@ const pt: typeof en = {
     "take-over-remote": () => "Se o outro cluster não existe mais, assuma o remoto.",
     "verify-remote": () => "Verifique as outras réplicas dele.",
     "back-up-to-remote": () => "Grave um backup agora. Se falhar, o comando indica a causa.",
+    "list-unknown-points": () =>
+      "Liste os pontos de recuperação desconhecidos. “deposito export” salva os arquivos deles.",
     "preview-remote-prune": () => "Veja o que a limpeza apagaria.",
   },
 };

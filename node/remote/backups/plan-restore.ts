@@ -139,8 +139,10 @@ function* byPreference(newestFirst: readonly Candidate[], asOfMs: number | undef
     const covers = ofCluster.map((each) => each.cover);
     const whole = covers.filter((each) => !isPartial(each));
     const point = asOfMs === undefined ? undefined : choosePoint(whole, { asOfMs });
-    // Only where no point has anything to give, a partial backup is better than nothing.
-    const cover = point !== undefined && point.summary?.files !== 0 ? point : defaultBackup(covers.toReversed());
+    const fallback = defaultBackup(covers.toReversed());
+    // Only where the point has no file to give, a partial backup is better than nothing.
+    const isWorse = point?.summary?.files === 0 && fallback !== undefined && isPartial(fallback);
+    const cover = point === undefined || isWorse ? fallback : point;
     if (cover === undefined) return;
     yield* left.filter((each) => each.cover === cover);
     left = left.filter((each) => each.cover !== cover);

@@ -40,6 +40,12 @@ export function remoteOperations(options: ServiceOptions & BackupOptions): Remot
       return await inStep("prune", () => pruneRemote(options, remote, request));
     },
     backups: async (name, retention) => (await import("./history.ts")).listBackups(options, name, retention),
+    async unknownPoints(name, signal) {
+      const record = findRemote(replication.catalog, name);
+      const { readUnknownPoints } = await import("./unknown-points.ts");
+      const { inStep } = await import("./try-store.ts");
+      return await inStep("list the unknown points", () => readUnknownPoints(options, record, signal));
+    },
     forget: async (name, request) => (await import("./history.ts")).forgetBackups(options, name, request),
     async backUp(name, signal) {
       await replication.barrier();

@@ -91,6 +91,9 @@ export interface Retention {
   readonly keepBackups: number | undefined;
 }
 
+/** A recovery point on a remote that the catalog lacks. */
+export type UnknownPoint = Pick<FinishedBackup, "id" | "at">;
+
 export interface BackupList {
   readonly name: string;
   /** From oldest to newest. */
@@ -141,6 +144,8 @@ export interface RemoteOperations {
   /** Deletes a page of what the catalog does not know. */
   prune(name: string, request: PruneRequest): Promise<PrunedPage>;
   backups(name: string, retention: Retention): Promise<BackupList>;
+  /** @throws `remote-unusable` */
+  unknownPoints(name: string, signal: AbortSignal): Promise<readonly UnknownPoint[]>;
   /** Returns the backups that it has removed. @throws `precondition-failed` */
   forget(name: string, request: ForgetRequest): Promise<BackupList>;
   /** `sizeBytes` is what this backup has added to the remote. */

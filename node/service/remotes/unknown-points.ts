@@ -6,11 +6,7 @@ import { RemoteContext } from "../../maintenance/remote/context.ts";
 import { unknownBackups } from "../../maintenance/remote/unknown.ts";
 import { isBackupDamage, readBackupObject, readTwice } from "../../remote/backups/backup-object.ts";
 import type { ServiceOptions } from "../options.ts";
-
-export interface UnknownPoint {
-  readonly id: string;
-  readonly at: number;
-}
+import type { UnknownPoint } from "./types.ts";
 
 /**
  * Oldest first, without partial and damaged backups. It calls the remote only if a restore or an inventory has given a

@@ -20,7 +20,8 @@ import { isBackupDamage, readTwice } from "../../remote/backups/backup-object.ts
 import { type OpenedBackup, openRemoteBackup } from "../../remote/backups/open-backup.ts";
 import { RunCache } from "../../remote/backups/run-cache.ts";
 import type { ServiceOptions } from "../options.ts";
-import { readUnknownPoints, type UnknownPoint } from "../remotes/unknown-points.ts";
+import type { UnknownPoint } from "../remotes/types.ts";
+import { readUnknownPoints } from "../remotes/unknown-points.ts";
 import { type Grant, isListable } from "../request/grant.ts";
 import { requireAction, requireThroughout } from "../request/permissions.ts";
 import { listPoints, pointStateOf, unavailable } from "./point-reader.ts";

@@ -267,3 +267,14 @@ test("Restore plan: a time chooses the point before it, and names a nearer parti
 
   assert.partialDeepStrictEqual(await plan({ asOfMs: partial.at }), { id: point.id, nearerId: partial.id });
 });
+
+test("Restore plan: a point's own time chooses it, as in a revert, also after the clock was set back", async (t) => {
+  const { cluster, options, backUp, plan } = await clusterWithRemote(t);
+  const before = await backUp();
+  t.mock.method(options.clock, "wallMs", () => before.at - 3_600_000);
+  await cluster.node(0).service.rules.set(cluster.grant, "a/", { restorableMs: 86_400_000 });
+  const after = await backUp();
+
+  for (const { id, at } of [before, after]) assert.equal((await plan({ asOfMs: at })).id, id);
+  assert.equal((await plan()).id, after.id);
+});

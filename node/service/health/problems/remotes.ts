@@ -159,7 +159,10 @@ function* problemsOf(status: RemoteStatus, facts: Facts): Generator<Finding<(typ
       ...info,
       code: "remote-unknown-content",
       values: { remote, objects: unknown.objects, backups: unknown.backups },
-      steps: ifUp(run("preview-remote-prune", `prune ${remote} --dry-run`)),
+      steps: [
+        ...(unknown.backups > 0 ? ifUp(run("list-unknown-points", `points ${remote}`)) : []),
+        ...ifUp(run("preview-remote-prune", `prune ${remote} --dry-run`)),
+      ],
       forClients: false,
     };
   if (backlog.files > 0) yield { ...info, code: "remote-backlog", values: { remote, files: backlog.files } };

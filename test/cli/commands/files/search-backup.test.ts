@@ -3,7 +3,8 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { DepositoError } from "../../../../node/base/errors.ts";
-import { HttpClient } from "../../../api/s3/support/http-client.ts";
+import { logIndex } from "../../../../node/base/ids.ts";
+import { HttpClient, operatorToken } from "../../../api/s3/support/http-client.ts";
 import { offsite, signal, startWithRemote } from "../../../maintenance/remote/support/remote-cluster.ts";
 import { environmentOf, runCommand } from "../../../support/run-deposito.ts";
 import { jsonLines } from "../../support/cli-user.ts";
@@ -16,7 +17,7 @@ async function start(t: TestContext) {
     clientId: cluster.client,
     secret: cluster.secret,
   });
-  const run = (...args: string[]) => runCommand(args, environment);
+  const run = (...args: string[]) => runCommand(args, { ...environment, DEPOSITO_ADMIN_TOKEN: operatorToken });
   /** Changes files, and returns the time of a point that has the result. */
   const save = async (texts: Record<string, string | undefined>) => {
     for (const [name, text] of Object.entries(texts))
@@ -92,4 +93,34 @@ test("history: it lists the backup's states after the versions, and still works 
   assert.equal(code, 0);
   assert.match(stdout, /2 B/);
   assert.match(stderr, /did not finish.*--from-backup/);
+});
+
+test("A point that the cluster does not know is named, with the export that reads it", async (t) => {
+  const { run, save, replication, record, id: remoteId } = await start(t);
+  await save({ "far/plan": "good" });
+  const later = await save({ "far/invoice": "paid" });
+  const { id } = record()?.backups.at(-1) ?? assert.fail();
+  await replication.propose({ type: "note-backup", remoteId, expire: [id] });
+  const [since, unknown] = [logIndex(replication.applied), { objects: 0, bytes: 0, backups: 1 }];
+  await replication.propose({ type: "note-unknown", remoteId, since, unknown });
+
+  for (const args of [["far/invoice"], ["far/invoice", "--as-of", later], ["far/plan", "--as-of", later]])
+    assert.match((await run("revert", "--from-backup", ...args)).stderr, new RegExp(`deposito export .*${id}`));
+  assert.match((await run("remote", "points", offsite.name)).stderr, new RegExp(`${id}.*deposito export`, "s"));
+});
+
+test("revert --from-backup: a server that cannot search still takes a time, and says that it needs one", async (t) => {
+  const { run, save, service } = await start(t);
+  const time = await save({ "far/a": "1" });
+  await save({ "far/a": undefined });
+  t.mock.method(service.versions, "searchPoints", () => {
+    throw new DepositoError("no-such-route", "no such route");
+  });
+
+  assert.match((await run("revert", "far/a", "--from-backup")).stderr, /too old.*--as-of/s);
+  assert.partialDeepStrictEqual(await run("revert", "far/a", "--from-backup", "--as-of", time), {
+    code: 0,
+    stderr: "",
+  });
+  assert.partialDeepStrictEqual(await run("history", "far/a"), { code: 0, stderr: "" });
 });

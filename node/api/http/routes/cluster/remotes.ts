@@ -29,14 +29,14 @@ import {
   remoteVerificationPage,
   type VerificationPage,
 } from "../../../../../client/wire/remotes.ts";
-import { editQuery } from "../../../../../client/wire.ts";
+import { editQuery, flag } from "../../../../../client/wire.ts";
 import { DepositoError } from "../../../../base/errors.ts";
 import type { ConnectionChange, RemoteSummary, SettingsChange } from "../../../../service/remotes/types.ts";
 import type { AuditChange } from "../../../../service/request/audit-changes.ts";
 import type { Exchange } from "../../../exchange.ts";
 import type { ApiOptions } from "../../../options.ts";
 import { sendJson } from "../../../response.ts";
-import { sendSlowly } from "../../../transfer/slow-response.ts";
+import { disconnectSignal, sendSlowly } from "../../../transfer/slow-response.ts";
 import { clientRoute, operatorRoute } from "../../declare-route.ts";
 import { backupKind, backupListJson, verificationJson } from "../../json/backup-json.ts";
 import { jsonResponse } from "../../openapi/common-schemas.ts";
@@ -67,7 +67,11 @@ const previewed = z
   .meta({
     description: "Marks the backups that this value of the setting would delete. It changes nothing",
   });
-const backupsQuery = z.object({ historySeconds: previewed, keepBackups: previewed });
+const backupsQuery = z.object({
+  historySeconds: previewed,
+  keepBackups: previewed,
+  unknown: flag("Also read `unknownPoints` from the remote"),
+});
 
 export function remoteRoutes({ service, config }: ApiOptions): readonly Route[] {
   return [
@@ -210,12 +214,15 @@ export function remoteRoutes({ service, config }: ApiOptions): readonly Route[] 
       ),
     operatorRoute("listRemoteBackups", "get", `${onePath}/backups`)
       .describe("List a remote's recovery points and other backups")
-      .problems("remote-unknown")
+      .problems("remote-unknown", "remote-unusable")
       .query(backupsQuery)
       .parameter(remoteParameter)
-      .json(200, "The finished backups", backupList, async ({ query, remoteName }) => {
+      .json(200, "The finished backups", backupList, async ({ exchange, query, remoteName }) => {
         const retention = { historyMs: historyOf(query).historyMs, keepBackups: query.keepBackups };
-        return backupListJson(await service.remotes.backups(remoteName, retention));
+        const list = backupListJson(await service.remotes.backups(remoteName, retention));
+        if (!query.unknown) return list;
+        const unknown = await service.remotes.unknownPoints(remoteName, disconnectSignal(exchange));
+        return { ...list, unknownPoints: unknown.map(({ id, at }) => ({ id, at: new Date(at).toISOString() })) };
       }),
     operatorRoute("forgetRemoteBackups", "post", `${onePath}/forget`)
       .describe("Delete backups for good, except the newest. The files that only they need follow after about an hour")
