@@ -7,7 +7,7 @@
 import { asExpectedError, DepositoError, hasCode } from "../base/errors.ts";
 import { DigestVerifier, matchesDigest, schemeOf } from "../base/hash/blob-digest.ts";
 import type { BlobId } from "../base/ids.ts";
-import type { ObjectId, RemoteId } from "../catalog/model/remote-types.ts";
+import type { RemoteId, RemoteLocation } from "../catalog/model/remote-types.ts";
 import type { BlobInfo, FileRecord } from "../catalog/model/types.ts";
 import { isDamagedOnRemote } from "../catalog/placement/remote-replica.ts";
 import { readObject, readRemote } from "../catalog/remotes/read-remotes.ts";
@@ -18,10 +18,8 @@ import type { MaintenanceOptions } from "./options.ts";
 export type RemoteReplicaOptions = Pick<MaintenanceOptions, "replication" | "remotes" | "clock" | "logger">;
 
 /** Where a remote has a blob. */
-export interface RemoteBlob extends BlobInfo {
+export interface RemoteBlob extends BlobInfo, RemoteLocation {
   readonly remoteId: RemoteId;
-  readonly objectId: ObjectId;
-  readonly offset: number;
   /** It was reported lost, and is read only in the hope that the remote has recovered. */
   readonly isLost: boolean;
 }

@@ -53,6 +53,7 @@ import {
   writeTargetOf,
 } from "./make-current.ts";
 import { refuseOverQuota } from "./quota.ts";
+import { finishRestore } from "./restored-files.ts";
 
 /**
  * Decides a deposit. Refusals that do not depend on the existing file come before the preconditions (RFC 9110 §13.2.1).
@@ -61,8 +62,10 @@ import { refuseOverQuota } from "./quota.ts";
  */
 export function decideDeposit(draft: Draft, context: FileContext, deposit: Deposit): Outcome {
   const outcome = decideFile(draft, context, withValidConsent(draft, context.index, deposit));
-  if (outcome.type === "deposited") markUploadCompleted(draft, context.index, deposit);
-  return outcome;
+  if (outcome.type !== "deposited") return outcome;
+  markUploadCompleted(draft, context.index, deposit);
+  const record = finishRestore(draft, context.index, deposit, outcome.record);
+  return record === outcome.record ? outcome : { ...outcome, record };
 }
 
 function decideFile(draft: Draft, context: FileContext, deposit: Deposit): Outcome {

@@ -111,7 +111,7 @@ function storeObject(
   for (const entry of written) {
     const file = readFileByBlob(draft, entry.blobId);
     if (file === undefined || !awaits(file, remoteId, entry)) continue;
-    const location = { objectId, offset: entry.offset };
+    const location = { objectId, offset: entry.offset, ...(entry.sealedId && { sealedId: entry.sealedId }) };
     const remote = replicaByRule(
       draft,
       { ...targetOf(record), state: "present", location },

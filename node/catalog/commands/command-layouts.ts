@@ -52,7 +52,8 @@ import { type FileName, levelOfName, maxNameBytes } from "../model/names.ts";
 import { permissions } from "../model/rights.ts";
 import { sealField } from "../model/seal.ts";
 import { provenByField } from "../model/secret-fingerprint.ts";
-import type { FileAttributes, Imported } from "../model/types.ts";
+import type { FileAttributes, FileDates, Imported } from "../model/types.ts";
+import { savedCopyField } from "../remotes/remote-codec.ts";
 import { chosenKeyFields, userKeyFields } from "../tables/access-keys.ts";
 import { fileRefField } from "../tables/bucket-totals.ts";
 import { clusterKeysFields } from "../tables/cluster-keys.ts";
@@ -246,6 +247,12 @@ const layouts: { readonly [T in Command["type"]]: CommandLayout<Extract<Command,
       isLimited: { number: 15, level: featureLevels.bucketOptions, ...flag },
       via: { number: 16, level: featureLevels.events, ...choice(["copy", "form"]) },
       request: { number: 17, ...request },
+      dates: {
+        number: 18,
+        level: featureLevels.faithfulReverts,
+        ...rowOf<FileDates>({ createdAt: at, modifiedAt: at }),
+      },
+      savedCopy: { number: 19, level: featureLevels.faithfulReverts, ...savedCopyField },
     },
   },
   edit: {

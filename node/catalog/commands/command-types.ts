@@ -19,8 +19,9 @@ import type { WebhookCommand } from "../events/webhook-types.ts";
 import type { BucketChange, BucketSettings } from "../folders/folder.ts";
 import type { KeptPeriod } from "../folders/kept-periods.ts";
 import type { FileName, PublicName } from "../model/names.ts";
+import type { SavedCopy } from "../model/remote-types.ts";
 import type { SecretFingerprint } from "../model/secret-fingerprint.ts";
-import type { BlobInfo, FileAttributes, Imported, MemberInfo, Seal, WallMs } from "../model/types.ts";
+import type { BlobInfo, FileAttributes, FileDates, Imported, MemberInfo, Seal, WallMs } from "../model/types.ts";
 import type { MemberSettings } from "../placement/members.ts";
 import type { AccessKey, KeyId } from "../tables/access-keys.ts";
 import type { ClusterKeysRow } from "../tables/cluster-keys.ts";
@@ -234,6 +235,10 @@ export type Command =
       readonly aclOf?: BlobId | undefined;
       /** The version comes from another store, and keeps its id and time (`versions/imported-entries.ts`). */
       readonly imported?: Imported | undefined;
+      /** The dates that the file had in a recovery point (`apply/restored-files.ts`). */
+      readonly dates?: FileDates | undefined;
+      /** The blob's bytes were read from there and authenticated, so they need no upload. */
+      readonly savedCopy?: SavedCopy | undefined;
     } & FileRequest)
   | ({
       readonly type: "edit";

@@ -233,6 +233,8 @@ export const featureLevels = {
   historyEvidence: 10,
   /** A check marks only the backups that damage costs a file, and a later check ends those marks. */
   checkedHistory: 10,
+  /** What returns from a recovery point keeps its dates, its place on the remote, and its bucket's protections. */
+  faithfulReverts: 10,
 } as const satisfies Readonly<Record<string, number>>;
 
 export type Feature = keyof typeof featureLevels;

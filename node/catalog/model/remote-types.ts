@@ -19,6 +19,15 @@ export type ObjectId = Brand<string, "ObjectId">;
 export interface RemoteLocation {
   readonly objectId: ObjectId;
   readonly offset: number;
+  /** The id that the blob's key derives from, if that is an earlier blob's (`apply/restored-files.ts`). */
+  readonly sealedId?: BlobId | undefined;
+}
+
+/** Where a deposit has just read its bytes. */
+export interface SavedCopy extends RemoteLocation {
+  readonly remoteId: RemoteId;
+  readonly sealedId: BlobId;
+  readonly sealedBytes: number;
 }
 
 /** A remote as a file's record names it. The record repeats `isBackup`, so that its placement needs no other row. */
@@ -221,11 +230,12 @@ export interface RemoteObject {
   readonly deadAtIndex?: LogIndex | undefined;
   readonly createdAt: number;
   readonly verifiedAt?: number | undefined;
+  /** It has regained an entry. Without this flag, its entries have only shrunk since it was stored. */
+  readonly isRevived?: true | undefined;
 }
 
 /** A blob in an object that a file refers to. */
-export interface ObjectEntry {
-  readonly offset: number;
+export interface ObjectEntry extends Omit<RemoteLocation, "objectId"> {
   readonly blobId: BlobId;
   readonly sealedBytes: number;
 }

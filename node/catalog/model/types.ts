@@ -162,6 +162,8 @@ export interface FileRecord {
   readonly staleUpTo?: WallMs | undefined;
   /** When the file last changed for readers, if that was not at `updatedAt`; see `modifiedAtOf`. */
   readonly modifiedAt?: WallMs | undefined;
+  /** The version came from a recovery point with its dates, so `modifiedAt` does not say since when it is current. */
+  readonly isBackdated?: true | undefined;
   readonly attributes?: FileAttributes | undefined;
   /**
    * When identical bytes were last deposited again. Set where a folder rule depends on the age of files, and by
@@ -213,6 +215,12 @@ export type ImportedId = BlobId | "null";
 export interface Imported {
   readonly id: ImportedId;
   readonly at: WallMs;
+}
+
+/** The dates that readers see of a file. */
+export interface FileDates {
+  readonly createdAt: WallMs;
+  readonly modifiedAt: WallMs;
 }
 
 /** A position in the version history of a name. */

@@ -48,6 +48,7 @@ import {
   type RemoteSettings,
   type RemoteTotals,
   remoteStates,
+  type SavedCopy,
   type ScrubPosition,
   standbyStates,
   type UnknownContent,
@@ -179,7 +180,7 @@ const remoteExtras = new OptionalFields<RemoteExtras>({
 
 export const remotesRow = repeated<RemoteRecord>(rowWithExtras(remoteLayout, remoteExtras));
 
-export const objectRow = rowOf<Omit<RemoteObject, "remoteId" | "objectId">>({
+const objectLayout: Layout<Omit<RemoteObject, "remoteId" | "objectId" | "isRevived">> = {
   keyNumber: integer,
   sizeBytes: integer,
   state: choice(objectStates),
@@ -191,9 +192,26 @@ export const objectRow = rowOf<Omit<RemoteObject, "remoteId" | "objectId">>({
   deadAtIndex: optional(logIndex),
   createdAt: integer,
   verifiedAt: optional(integer),
-});
+};
+export const objectRow = rowWithExtras(
+  objectLayout,
+  new OptionalFields<Pick<RemoteObject, "isRevived">>({
+    isRevived: { number: 1, level: featureLevels.faithfulReverts, ...verbatim(flagOf) },
+  }),
+);
 
-export const entryRow = rowOf<Omit<ObjectEntry, "offset">>({ blobId: blobIdField, sealedBytes: integer });
+export const entryRow = rowWithExtras<Pick<ObjectEntry, "blobId" | "sealedBytes">, Pick<ObjectEntry, "sealedId">>(
+  { blobId: blobIdField, sealedBytes: integer },
+  new OptionalFields({ sealedId: { number: 1, level: featureLevels.faithfulReverts, ...blobIdField } }),
+);
+
+export const savedCopyField = rowOf<SavedCopy>({
+  remoteId: remoteIdField,
+  objectId: objectIdField,
+  offset: integer,
+  sealedId: blobIdField,
+  sealedBytes: integer,
+});
 
 export const totalsRow = rowOf<RemoteTotals>({
   presentFiles: integer,
@@ -222,7 +240,7 @@ const replicaCodes = ["missing", "present", "leaving", "missing damaged", "leavi
 /** Added to the state code of a copy on the backup. */
 const backupCodeOffset = 16;
 
-/** `[id, state code]`, followed by the object and the offset if the replica has a location. */
+/** `[id, state code]`, followed by the object, the offset and any `sealedId` if the replica has a location. */
 export const remoteReplicaField: Field<RemoteReplica> = {
   write(replica) {
     const { id, location } = replica;
@@ -230,7 +248,9 @@ export const remoteReplicaField: Field<RemoteReplica> = {
     const code =
       (replica.isBackup ? backupCodeOffset : 0) +
       replicaCodes.indexOf(isDamaged ? `${replica.state} damaged` : replica.state);
-    return location === undefined ? [id, code] : [id, code, uuidField(location.objectId), location.offset];
+    if (location === undefined) return [id, code];
+    const fields = [id, code, uuidField(location.objectId), location.offset];
+    return location.sealedId === undefined ? fields : [...fields, uuidField(location.sealedId)];
   },
   read(value) {
     const [remoteId, code] = listOf(value);
@@ -239,8 +259,12 @@ export const remoteReplicaField: Field<RemoteReplica> = {
     const state = choiceOf(integerOf(code) - (isBackup ? backupCodeOffset : 0), replicaCodes);
     if (listOf(value).length === 2 && (state === "missing" || state === "missing damaged"))
       return { ...target, state: "missing", damaged: state !== "missing" };
-    const [, , objectId, offset] = fieldsOf(value, 4);
-    const location = { objectId: objectIdField.read(objectId), offset: integerOf(offset) };
+    const [, , objectId, offset, sealedId] = fieldsOf(value, listOf(value).length === 5 ? 5 : 4);
+    const location = {
+      objectId: objectIdField.read(objectId),
+      offset: integerOf(offset),
+      ...(sealedId !== undefined && { sealedId: blobIdField.read(sealedId) }),
+    };
     if (state === "present") return { ...target, state, location };
     if (state === "leaving") return { ...target, state, location };
     if (state === "leaving damaged") return { ...target, state: "leaving", location, damaged: true };

@@ -76,7 +76,10 @@ const hasSealField = (cursor: RowCursor): boolean => fileExtras.find("seal", cur
 const hasMovedFromField = (cursor: RowCursor): boolean => fileExtras.find("movedFrom", cursor);
 const hasImportedIdField = (cursor: RowCursor): boolean => fileExtras.find("importedId", cursor);
 const hasHistoryFields = (cursor: RowCursor): boolean =>
-  fileExtras.hasAny(["origin", "earlier", "ended", "renewedAt", "s3Version", "namedAt", "staleUpTo"], cursor);
+  fileExtras.hasAny(
+    ["origin", "earlier", "ended", "renewedAt", "s3Version", "namedAt", "staleUpTo", "isBackdated"],
+    cursor,
+  );
 /** The encoded optional fields of most files: only `hasDefaultCount`. */
 const onlyDefaultCount = Buffer.of(0x92, 3, 0xc3);
 
@@ -179,6 +182,10 @@ export class ListedFile implements FileRecord {
 
   get staleUpTo(): WallMs | undefined {
     return this.#optional(hasHistoryFields) === true ? this.#decoded.staleUpTo : undefined;
+  }
+
+  get isBackdated(): true | undefined {
+    return this.#optional(hasHistoryFields) === true ? this.#decoded.isBackdated : undefined;
   }
 
   get renewedAt(): WallMs | undefined {

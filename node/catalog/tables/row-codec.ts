@@ -126,6 +126,7 @@ export const fileExtras = new OptionalFields<
     | "movedFrom"
     | "importedId"
     | "staleUpTo"
+    | "isBackdated"
   > &
     Pick<FileBlob, "seal" | "plainId">
 >({
@@ -155,6 +156,7 @@ export const fileExtras = new OptionalFields<
   seal: { number: 16, level: featureLevels.encryption, ...sealField },
   plainId: { number: 17, level: featureLevels.encryption, write: uuidField, read: idOf },
   staleUpTo: { number: 18, level: featureLevels.presentTimes, ...integer },
+  isBackdated: { number: 19, level: featureLevels.faithfulReverts, ...verbatim(flagOf) },
 });
 
 export function encodeClient(client: ClientRecord): Uint8Array {

@@ -3,7 +3,7 @@
  * clock has left times that contradict the order of the log, the log decides.
  */
 import { modifiedAtOf, originOf } from "../model/record-updates.ts";
-import type { DeleteMarker, WallMs } from "../model/types.ts";
+import type { DeleteMarker, FileRecord, WallMs } from "../model/types.ts";
 import { endedBy } from "./expiry.ts";
 import { type HistoryEntry, namedAtOf } from "./history-entries.ts";
 
@@ -38,15 +38,18 @@ export class PointInTimeFinder {
     const namedAt = entry.type === "version" ? namedAtOf(entry.record) : entry.namedAt;
     this.#hadFile ||= namedAt !== undefined && namedAt <= at;
     if (entry.type === "marker") return true;
-    // Identical bytes keep their origin when they are uploaded again, even an origin in the future.
-    const start =
-      entry.type === "version" ? Math.min(originOf(entry.record).at, modifiedAtOf(entry.record)) : entry.since;
+    const start = entry.type === "version" ? startOf(entry.record) : entry.since;
     const earlier = entry.type === "version" ? entry.record.earlier : undefined;
     const wasCurrent = start <= at || earlier?.some(({ from, to }) => from <= at && at < to) === true;
     // A version that S3 made current again overlaps the entries in between, so the newest entry wins.
     if (wasCurrent && entry.position > (this.#found?.position ?? -1)) this.#found = entry;
     return true;
   }
+}
+
+/** Identical bytes keep their origin when they are uploaded again, even an origin in the future. */
+function startOf(record: FileRecord): WallMs {
+  return Math.min(originOf(record).at, record.isBackdated ? record.updatedAt : modifiedAtOf(record));
 }
 
 /**

@@ -34,10 +34,16 @@ export async function liveBlobsOf(context: RemoteContext, { objectId }: RemoteOb
   const { replication } = context.options;
   const blobs: LiveBlob[] = [];
   for await (const rows of rangePages(replication, entryRange(context.id, objectId)))
-    for (const { blobId, offset } of rows.map(entryOfRow)) {
+    for (const { blobId, offset, sealedId } of rows.map(entryOfRow)) {
       const file = readFileByBlob(replication.catalog, blobId);
       if (file?.remote?.location?.objectId !== objectId) continue;
-      blobs.push({ blobId, offset, sizeBytes: file.blob.sizeBytes, isDamaged: isDamagedOnRemote(file.remote) });
+      blobs.push({
+        blobId,
+        offset,
+        sealedId,
+        sizeBytes: file.blob.sizeBytes,
+        isDamaged: isDamagedOnRemote(file.remote),
+      });
     }
   return blobs;
 }

@@ -63,7 +63,7 @@ async function findDamage(
       }
     else
       for (const entry of entries) {
-        const location = { objectId, offset: entry.offset };
+        const location = { ...entry, objectId };
         for await (const chunk of remote.readBlob(location, keyNumber, entry, range, reader.signal)) {
           await reader.pace(chunk.length);
           freeBuffer(chunk);

@@ -24,10 +24,12 @@ export interface BlobLocation {
   readonly objectId: string;
   /** Where the sealed blob starts in the object. */
   readonly offset: number;
+  /** The id that the blob was sealed under, if it has another one now. A revert gives saved bytes a new id. */
+  readonly sealedId?: BlobId | undefined;
 }
 
 /** A blob at an offset of a given object. */
-export type PackedBlob = BlobIdentity & Pick<BlobLocation, "offset">;
+export type PackedBlob = BlobIdentity & Omit<BlobLocation, "objectId">;
 
 export interface UnpackedBlob<Entry> {
   readonly entry: Entry;
@@ -59,7 +61,7 @@ export async function* sealBlob(
   chunks: Chunks,
   fromBlock = 0,
 ): AsyncGenerator<Uint8Array> {
-  const key = blobKeys(masterKey, objectId)(blob);
+  const key = blobKeys(masterKey, objectId)(blob.blobId, blob.sizeBytes);
   const last = blockCount(blob.sizeBytes) - 1;
   await using reader = new ByteReader(chunks);
   for (let number = fromBlock; number <= last; number++) {
@@ -94,7 +96,7 @@ export async function* readSealed(
   const sealedStart = first * sealedBlockBytes;
   const sealedEnd = Math.min(endBlock * sealedBlockBytes, sealedSize(blob.sizeBytes));
   const span = { offset: location.offset + sealedStart, length: sealedEnd - sealedStart };
-  const key = blobKeys(masterKey, location.objectId)(blob);
+  const key = blobKeys(masterKey, location.objectId)(location.sealedId ?? blob.blobId, blob.sizeBytes);
   await using reader = new ByteReader(store.get(dataKey(location.objectId), span, signal));
   for (let number = first; number < endBlock; number++) {
     const plain = await readBlock(reader, key, blob, number);
@@ -155,7 +157,7 @@ async function* readGroup<Entry extends PackedBlob>(
     invariant(entry.offset >= position, () => `blobs overlap at ${entry.offset} of object ${objectId}`);
     await reader.skip(entry.offset - position);
     position = entry.offset + sealedSize(entry.sizeBytes);
-    const key = keyOf(entry);
+    const key = keyOf(entry.sealedId ?? entry.blobId, entry.sizeBytes);
     const blocks: (Buffer | undefined)[] = [];
     while (blocks.length < blockCount(entry.sizeBytes)) blocks.push(await readBlock(reader, key, entry, blocks.length));
     yield { entry, chunks: blocks.every((block) => block !== undefined) ? blocks : undefined };
@@ -167,9 +169,9 @@ async function readBlock(reader: ByteReader, key: CipherKey, blob: BlobIdentity,
   return openBlock(key, number, number === blockCount(blob.sizeBytes) - 1, sealed);
 }
 
-function blobKeys(masterKey: Uint8Array, objectId: string): (blob: BlobIdentity) => CipherKey {
+function blobKeys(masterKey: Uint8Array, objectId: string): (blobId: BlobId, sizeBytes: number) => CipherKey {
   const derive = keyDeriver(masterKey, objectId);
-  return ({ blobId, sizeBytes }) => derive(`blob ${blobId} ${sizeBytes}`);
+  return (blobId, sizeBytes) => derive(`blob ${blobId} ${sizeBytes}`);
 }
 
 function blockCount(sizeBytes: number): number {

@@ -185,7 +185,7 @@ export class PendingDeposit {
   /** Builds the `deposit` command. `catalog/commands/command-types.ts` explains each field. */
   command(bytes: BytesFields): CommandOf<"deposit"> {
     const { grant, name, metadata, computedAttributes, completes, keepsNoncurrent, version } = this.request;
-    const { isNew, isRevert, via, imported, aclOf, aclAsOf } = version ?? {};
+    const { isNew, isRevert, via, imported, aclOf, aclAsOf, dates } = version ?? {};
     const defaultReplicas = parseReplicaCount(this.#options.defaultReplicas);
     invariant(defaultReplicas !== undefined, () => `default replica count ${this.#options.defaultReplicas}`);
     const contentType = metadata.contentType ?? this.#typeToSet();
@@ -216,6 +216,7 @@ export class PendingDeposit {
       imported,
       ...(via !== undefined && this.#hasFeature("events") && { via }),
       ...(aclAsOf !== undefined && this.#hasFeature("datedAcls") && { aclAsOf, aclOf }),
+      ...(dates && this.#hasFeature("faithfulReverts") && { dates, savedCopy: this.request.reusable?.savedCopy?.() }),
       ...bytes,
     };
   }

@@ -5,7 +5,8 @@ import type { BlobId, LogIndex, Sha256 } from "../../base/ids.ts";
 import type { CompletedUpload, Preconditions } from "../../catalog/commands/command-types.ts";
 import type { FileMetadata } from "../../catalog/model/file-metadata.ts";
 import type { FileName } from "../../catalog/model/names.ts";
-import type { FileAttributes, FileRecord, Imported, Seal } from "../../catalog/model/types.ts";
+import type { SavedCopy } from "../../catalog/model/remote-types.ts";
+import type { FileAttributes, FileDates, FileRecord, Imported, Seal } from "../../catalog/model/types.ts";
 import type { FileEncryption } from "../../encryption/types.ts";
 import type { FileExtent } from "../../storage/types.ts";
 import type { DepositResult, RemoveRequest, RemoveResult, RequestContext } from "../types.ts";
@@ -64,7 +65,7 @@ export interface IncomingBody {
 }
 
 /**
- * Where nodes already have the body's bytes, so that they need not be sent or written again. The stage that writes the
+ * Where nodes or a remote already have the body's bytes, so that they need not be sent or written again. The stage that writes the
  * replicas reads these fields, unless `mayReuseBlobs` forbids that.
  */
 interface ReusableBytes {
@@ -77,6 +78,8 @@ interface ReusableBytes {
   readonly parts?: readonly FileRecord[] | undefined;
   /** The local file extent that already holds the first bytes of the body. */
   readonly spool?: FileExtent | undefined;
+  /** Where on a remote the whole body was read, if it was. Called when the deposit is proposed. */
+  readonly savedCopy?: (() => SavedCopy | undefined) | undefined;
 }
 
 /** How the deposited version comes about. `PendingDeposit.command` passes it on to the catalog. */
@@ -89,6 +92,8 @@ interface VersionOrigin {
   readonly via?: "copy" | "form" | undefined;
   /** See `imported` in the `deposit` command. Only the importer sets it: a client must not choose a version's time. */
   readonly imported?: Imported | undefined;
+  /** The dates of a file that returns from a recovery point. */
+  readonly dates?: FileDates | undefined;
   /** The version from which a copy inherits its public ACL, if the request itself does not ask for one. */
   readonly aclOf?: BlobId | undefined;
   /** The log entry as of which a public ACL in `metadata` holds. `deposit` sets it when the request arrives. */

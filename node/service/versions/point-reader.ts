@@ -7,7 +7,7 @@ import { mergeRuns } from "../../backup/merge.ts";
 import { DepositoError } from "../../base/errors.ts";
 import { isSameForReaders } from "../../catalog/model/attributes.ts";
 import type { FileName } from "../../catalog/model/names.ts";
-import type { RemoteBackup, RemoteRecord } from "../../catalog/model/remote-types.ts";
+import type { RemoteBackup, RemoteRecord, SavedCopy } from "../../catalog/model/remote-types.ts";
 import { sizeOf } from "../../catalog/model/seal.ts";
 import type { CatalogReader, CatalogView, FileRecord } from "../../catalog/model/types.ts";
 import { hasReplica } from "../../catalog/placement/remote-replica.ts";
@@ -16,12 +16,13 @@ import { readObject, readRemotes } from "../../catalog/remotes/read-remotes.ts";
 import type { KeyRange } from "../../catalog/tables/key-space.ts";
 import { afterFilePrefix, fileRange, parseFileKeyName, rangeFrom } from "../../catalog/tables/keys.ts";
 import { rangePages } from "../../catalog/tables/range-pages.ts";
-import { fileOfRow, type Row, readVersionByBlob } from "../../catalog/tables/read-rows.ts";
+import { fileOfRow, type Row, readFileByBlob, readVersionByBlob } from "../../catalog/tables/read-rows.ts";
 import { shownAttributes, shownSha256, staysMasked } from "../../encryption/digests.ts";
 import { notePointRead } from "../../maintenance/remote-backup/expire.ts";
 import { isRemoteLoss, type RemoteBlob, readRemoteReplica, remoteBlobOf } from "../../maintenance/remote-replicas.ts";
 import { isBackupDamage, readTwice } from "../../remote/backups/backup-object.ts";
 import { openRemoteBackup } from "../../remote/backups/open-backup.ts";
+import { sealedSize } from "../../remote/format/sealed-blob.ts";
 import type { ServiceOptions } from "../options.ts";
 import { type Grant, isListable } from "../request/grant.ts";
 import { requireAction, requireFullAccess, requireThroughout } from "../request/permissions.ts";
@@ -160,18 +161,25 @@ function savedReplica({ replication }: ServiceOptions, saved: FileRecord): Remot
   return replica && readObject(replication.catalog, replica.remoteId, replica.objectId) && replica;
 }
 
-/** Yields the blob of a point's file from its remote. @throws {DepositoError} `file-lost`, `not-enough-nodes` */
+/**
+ * Yields the blob of a point's file from its remote. Returns where it has read all of it, if that is certain.
+ * @throws {DepositoError} `file-lost`, `not-enough-nodes`
+ */
 export async function* readSaved(
   options: ServiceOptions,
   saved: FileRecord,
   signal: AbortSignal,
-): AsyncGenerator<Uint8Array, void> {
+): AsyncGenerator<Uint8Array, SavedCopy | undefined> {
   const lost = (cause?: unknown) => new DepositoError("file-lost", "the backup lacks the file's content", { cause });
   const replica = savedReplica(options, saved);
   if (replica === undefined) throw lost();
+  const { remoteId, objectId, offset, blobId, sealedId = blobId, sizeBytes } = replica;
+  // A read that fails continues wherever the blob's present file has it.
+  const mayMove = readFileByBlob(options.replication.catalog, blobId) !== undefined;
   try {
-    const blocks = readRemoteReplica(options, replica, { start: 0, end: replica.sizeBytes }, signal);
-    yield* options.clients.remoteReads.read(replica.remoteId, saved.clientId, blocks, signal);
+    const blocks = readRemoteReplica(options, replica, { start: 0, end: sizeBytes }, signal);
+    yield* options.clients.remoteReads.read(remoteId, saved.clientId, blocks, signal);
+    return mayMove ? undefined : { remoteId, objectId, offset, sealedId, sealedBytes: sealedSize(sizeBytes) };
   } catch (error) {
     throw isRemoteLoss(error) ? lost(error) : unavailable(options, error);
   }

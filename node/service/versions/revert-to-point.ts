@@ -13,6 +13,8 @@ import { bucketOf } from "../../catalog/folders/folder.ts";
 import { exposes } from "../../catalog/folders/public-access.ts";
 import { foldersAround } from "../../catalog/folders/read-folders.ts";
 import { compareNames, type FileName, isFileName } from "../../catalog/model/names.ts";
+import { modifiedAtOf } from "../../catalog/model/record-updates.ts";
+import type { SavedCopy } from "../../catalog/model/remote-types.ts";
 import { sizeOf } from "../../catalog/model/seal.ts";
 import type { FileRecord } from "../../catalog/model/types.ts";
 import { intactLocation } from "../../catalog/placement/remote-replica.ts";
@@ -132,7 +134,7 @@ function planOf(options: RestoreOptions, request: PointRevertRequest, found: Poi
   }
   const deposit = {
     ...bytesOf(options, request, source),
-    version: { isNew: true, isRevert },
+    version: { isNew: true, isRevert, dates: { createdAt: source.createdAt, modifiedAt: modifiedAtOf(source) } },
     keepsNoncurrent,
   } as const;
   const withoutAcl = { ...source, attributes: { ...source.attributes, isPublic: undefined } };
@@ -151,9 +153,11 @@ function bytesOf(
   saved: FileRecord,
 ): Pick<DepositRequest, "body" | "reusable"> {
   const stored = storedVersion(options, saved);
+  let savedCopy: SavedCopy | undefined;
   async function* body(): AsyncGenerator<Uint8Array, void> {
     const now = storedVersion(options, saved);
-    yield* now ? streamRecord(options, now, { grant, isAborted, onAbort }) : readSaved(options, saved, signal);
+    if (now !== undefined) yield* streamRecord(options, now, { grant, isAborted, onAbort });
+    else savedCopy = yield* readSaved(options, saved, signal);
   }
-  return { reusable: stored && { copySource: stored }, body: body() };
+  return { reusable: { copySource: stored, savedCopy: () => savedCopy }, body: body() };
 }

@@ -67,6 +67,7 @@ test("Remotes: tasks, entries, live counts and totals always agree with the reco
           seen.add(`${command.type} ${catalog.apply(command).type}`);
           for (const after of allFiles(catalog)) {
             const before = files.get(after.blob.blobId);
+            if (after.remote?.location?.sealedId !== undefined) seen.add("revived");
             if (before === undefined) continue;
             checkChange(catalog, command, before, after);
             seen.add(`${stateOf(before)} > ${stateOf(after)}`);
@@ -87,7 +88,7 @@ test("Remotes: tasks, entries, live counts and totals always agree with the reco
     `${type} done`,
     `${type} refused`,
   ]);
-  const expected = [...changes, ...leaving, ...outcomes, "cold", "restore edited"];
+  const expected = [...changes, ...leaving, ...outcomes, "cold", "restore edited", "revived"];
   assert.deepEqual(
     expected.filter((each) => !seen.has(each)),
     [],

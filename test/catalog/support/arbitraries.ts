@@ -51,7 +51,7 @@ import {
 } from "../../../node/catalog/model/types.ts";
 import type { FolderRules, OwnRules, Rules, S3Versions } from "../../../node/catalog/tables/rules.ts";
 import { entryTypes } from "../../../node/catalog/versions/history-entries.ts";
-import { anyRemoteRule, remoteCommands } from "./remote-arbitraries.ts";
+import { anyRemoteRule, anySavedCopy, remoteCommands } from "./remote-arbitraries.ts";
 
 /** Like `fc.record`, but generates only plain objects, as the decoders do. */
 function record<T>(fields: { [K in keyof T]: fc.Arbitrary<T[K]> }): fc.Arbitrary<T> {
@@ -211,6 +211,7 @@ type FileExtras = Pick<
   | "ended"
   | "renewedAt"
   | "staleUpTo"
+  | "isBackdated"
   | "s3Version"
   | "namedAt"
   | "aclEpoch"
@@ -238,6 +239,7 @@ export const anyFile: fc.Arbitrary<FileRecord> = withOptional<Omit<FileRecord, k
     origin: record({ version: anyInteger.map(version), at: anyInteger }),
     renewedAt: anyInteger,
     staleUpTo: anyInteger,
+    isBackdated: fc.constant(true),
     earlier: fc.array(record({ from: anyInteger, to: anyInteger, how: anyEndReason }), { maxLength: 3 }),
     ended: record({ how: anyEndReason, at: anyInteger }),
     s3Version: fc.constantFrom("own", "null", "displaced"),
@@ -814,6 +816,8 @@ export const anyCommand: fc.Arbitrary<Command> = fc.oneof(
       seal: anySeal,
       aclAsOf: anyInteger.map(logIndex),
       aclOf: anyBlobId,
+      dates: record({ createdAt: anyInteger, modifiedAt: anyInteger }),
+      savedCopy: anySavedCopy,
       imported: anyImported,
       completes: record({ name: anyName, partsBytes: anyInteger }),
       expiryAt: anyInteger,

@@ -1,6 +1,6 @@
 /** Generates random walks that mix the commands about remotes, some of them stale, with those about files and nodes. */
 import fc from "fast-check";
-import { writeSequence } from "../../../node/base/ids.ts";
+import { type BlobId, writeSequence } from "../../../node/base/ids.ts";
 import type { Command } from "../../../node/catalog/commands/command-types.ts";
 import { originalName } from "../../../node/catalog/model/names.ts";
 import type { ObjectId, RemoteId } from "../../../node/catalog/model/remote-types.ts";
@@ -11,7 +11,7 @@ import { ann, bob, count, deposit, edit, id, type TestCatalog } from "./fixture.
 import { allFiles } from "./invariant-checker.ts";
 import { commandOf, type Step, walkMembers } from "./random-commands.ts";
 import { type MemberStep, mixedWalk, rowsOf } from "./random-members.ts";
-import { addRemote, beginObject, finishObject } from "./remote-fixture.ts";
+import { addRemote, beginObject, finishObject, sealedBytes } from "./remote-fixture.ts";
 import { allObjects } from "./remote-invariants.ts";
 
 const weights = {
@@ -96,7 +96,13 @@ function clientCommands(catalog: TestCatalog, { action, choose, remoteId, serial
     }
     case "deposit": {
       const fields = { name: choose(["a", "b/c", "b/d"]) ?? "a", defaultReplicas: count(choose([1, 2, 7]) ?? 1) };
-      const make = () => deposit(`${serial}`, serial, walkMembers, fields);
+      const objectId = choose([undefined, ...allObjects(catalog)])?.objectId;
+      const offset = (choose([0, 1]) ?? 0) * sealedBytes;
+      const restored = objectId && {
+        dates: { createdAt: 1, modifiedAt: 2 },
+        savedCopy: { remoteId, objectId, offset, sealedId: id<BlobId>(1), sealedBytes },
+      };
+      const make = () => deposit(`${serial}`, serial, walkMembers, { ...fields, ...restored });
       return [commandOf(catalog, { type: "command", make }, serial)];
     }
     case "count": {

@@ -2,7 +2,7 @@
 
 import fc from "fast-check";
 import type { Command } from "../../../node/catalog/commands/command-types.ts";
-import type { RemoteId } from "../../../node/catalog/model/remote-types.ts";
+import type { RemoteId, SavedCopy } from "../../../node/catalog/model/remote-types.ts";
 
 const integer = fc.maxSafeNat();
 const text = fc.string();
@@ -33,6 +33,14 @@ const secrets = { sealedCredentials: sealed, sealedKeys: sealed, keyCheck: text 
 const checkedBlobs = few(record({ blobId: uuid, objectId: uuid }));
 
 export const anyRemoteRule: fc.Arbitrary<RemoteId | "none"> = fc.oneof(remoteId, fc.constant("none" as const));
+
+export const anySavedCopy = record({
+  remoteId,
+  objectId: uuid,
+  offset: integer,
+  sealedId: uuid,
+  sealedBytes: integer,
+}) as fc.Arbitrary<unknown> as fc.Arbitrary<SavedCopy>;
 
 export const remoteCommands: readonly fc.Arbitrary<Command>[] = [
   command(

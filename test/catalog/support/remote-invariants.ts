@@ -70,17 +70,18 @@ function checkTasks(catalog: TestCatalog, files: readonly FileRecord[]): void {
 }
 
 function checkEntries(catalog: TestCatalog, files: readonly FileRecord[], objects: readonly RemoteObject[]): void {
-  const found = objects.flatMap(({ remoteId, objectId, state, liveBlobs, liveBytes, deadAtIndex }) => {
+  const found = objects.flatMap(({ remoteId, objectId, state, liveBlobs, liveBytes, deadAtIndex, isRevived }) => {
     const entries = catalog.range(entryRange(remoteId, objectId)).map(entryOfRow);
     assert.deepEqual([liveBlobs, liveBytes], [entries.length, sum(entries.map(({ sealedBytes }) => sealedBytes))]);
     if (state === "stored") assert.equal(deadAtIndex !== undefined, liveBlobs === 0);
     else assert.equal(liveBlobs, 0, `a file refers to an object that is ${state}`);
-    return entries.map(({ offset, blobId }) => `${remoteId} ${objectId} ${offset} ${blobId}`);
+    assert.ok(isRevived || entries.every(({ sealedId }) => sealedId === undefined), "a regained entry is flagged");
+    return entries.map(({ offset, blobId, sealedId }) => `${remoteId} ${objectId} ${offset} ${blobId} ${sealedId}`);
   });
   const expected = files.flatMap(({ remote, blob }) =>
     remote?.location === undefined
       ? []
-      : `${remote.id} ${remote.location.objectId} ${remote.location.offset} ${blob.blobId}`,
+      : `${remote.id} ${remote.location.objectId} ${remote.location.offset} ${blob.blobId} ${remote.location.sealedId}`,
   );
   assert.deepEqual(found.toSorted(), expected.toSorted(), "entries and locations correspond one to one");
   assert.equal(rowsOf(catalog, table.objectEntry).length, found.length, "every entry has an object");

@@ -4,6 +4,8 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import fc from "fast-check";
 import { DepositoClient, type PointSearchOptions } from "../../../../../client/index.ts";
+import { parseReplicaCount } from "../../../../../node/base/ids.ts";
+import { ageStartOf } from "../../../../../node/catalog/model/record-updates.ts";
 import { offsite, signal, startWithRemote } from "../../../../maintenance/remote/support/remote-cluster.ts";
 import { sha256Of } from "../../../../support/sha256.ts";
 import { HttpClient } from "../../../s3/support/http-client.ts";
@@ -57,6 +59,59 @@ test("Revert to a point: a deleted folder comes back, only its files are downloa
     [],
   );
   assert.partialDeepStrictEqual(await versions.revertToPoint({ point, prefix: "far/a/" }), { unchanged: 3, bytes: 0 });
+});
+
+test("Revert to a point: files are not uploaded again, and every reader of the remote opens them", async (t) => {
+  const { save, write, files, versions, pass, dataKeys, service, cluster, totals } = await start(t);
+  // The remote has their only replica, so each read comes from there.
+  await service.rules.set(cluster.grant, "far/", { replicas: parseReplicaCount(1) });
+  const folder = { "far/small": "one", "far/large": large.repeat(20), "far/medium": "m".repeat(1000), "far/empty": "" };
+  const gone = Object.fromEntries(Object.keys(folder).map((name) => [name, undefined]));
+  let point = await save(folder);
+  const stored = dataKeys();
+
+  for (let round = 0; round < 2; round++) {
+    await write(gone);
+    await versions.revertToPoint({ point, prefix: "far/" });
+    point = await save({});
+    await pass(6000);
+    assert.deepEqual(dataKeys(), stored);
+    assert.equal(totals().onlyFiles, 4);
+    assert.deepEqual(await files(), folder);
+  }
+  await Promise.all([service.remotes.verify(offsite.name, undefined, signal), pass(20_000)]);
+  assert.equal(totals().damagedFiles, 0);
+
+  await write({ "far/medium": undefined, "far/large": undefined });
+  await cluster.until(() => dataKeys().length > stored.length, "the small files are repacked");
+  await pass(2000);
+  assert.deepEqual(await files(), { "far/small": "one", "far/empty": "" });
+});
+
+test("Revert to a point: a file has its old dates, but is new for rules, caches and the history", async (t) => {
+  const { save, write, files, versions, pass, service, cluster, api, client } = await start(t);
+  const point = await save({ "far/a": "old" });
+  const listed = async () => (await client.page({ prefix: "far/" })).records[0] ?? assert.fail("no file");
+  const before = await listed();
+  await service.rules.set(cluster.grant, "far/", { restorableMs: dayMs });
+  await pass(10_000);
+  await write({ "far/a": "newer" });
+  await pass(3000);
+  const between = new Date(cluster.clock.wallMs());
+  await pass(3000);
+
+  await versions.revertToPoint({ point, prefix: "far/" });
+
+  const after = await listed();
+  assert.deepEqual([after.createdAt, after.modifiedAt], [before.createdAt, before.updatedAt]);
+  assert.ok(ageStartOf(await cluster.record(0, "far/a")) > between.getTime());
+  const cached = await api.request("GET", "/v1/files/far/a", {
+    headers: { "if-modified-since": between.toUTCString() },
+  });
+  assert.equal(cached.text, "old");
+  const past = await Array.fromAsync(versions.pastPages({ at: between, prefix: "far/" }));
+  assert.partialDeepStrictEqual(past[0]?.files, [{ name: "far/a", change: "changed" }]);
+  assert.deepEqual(await files(), { "far/a": "old" });
 });
 
 test("Revert to a point: thinning leaves a point that has been read, so an interrupted revert can be repeated", async (t) => {
