@@ -65,7 +65,7 @@ export const englishRemotes = {
   handedOver: (at: string) =>
     `The standby has the last recovery point, of ${at}. Now run there: deposito take-over LENT_DIR DIR`,
   standbyLacks: (name: string, count: number) =>
-    `${name} lacks files or versions (${count}): they have no remote, are damaged, or are still on a remote that is being removed. To leave them behind, add --accept-data-loss`,
+    `${name} lacks files or versions (${count}): they have no remote, do not fit there, are damaged, or are still on a remote that is being removed. To leave them behind, add --accept-data-loss`,
   notHandingOver: "The hand-over has not begun. See deposito status",
   handOverCancelled: "This server takes changes again.",
   waitHint: (name: string) => `To include the waiting files: deposito remote backup ${name} --wait`,
@@ -240,7 +240,7 @@ export const portugueseRemotes: typeof englishRemotes = {
   handedOver: (at) =>
     `A reserva tem o último ponto de recuperação, de ${at}. Agora execute nela: deposito take-over DIR_EMPRESTADO DIR`,
   standbyLacks: (name, count) =>
-    `faltam arquivos ou versões em ${name} (${count}): não têm remoto, estão danificados ou ainda estão em um remoto que está sendo removido. Para deixá-los para trás, acrescente --accept-data-loss`,
+    `faltam arquivos ou versões em ${name} (${count}): não têm remoto, não cabem lá, estão danificados ou ainda estão em um remoto que está sendo removido. Para deixá-los para trás, acrescente --accept-data-loss`,
   notHandingOver: "A transferência não começou. Veja deposito status",
   handOverCancelled: "Este servidor voltou a aceitar alterações.",
   waitHint: (name) => `Para incluir os arquivos que aguardam: deposito remote backup ${name} --wait`,

@@ -52,7 +52,7 @@ async function newMachine(t: TestContext) {
     client: new DepositoClient({ endpoints, ...root }),
     operator: new OperatorClient({ endpoints, ...root }),
     run: (args: readonly string[], more = {}) => runDeposito(args, { ...environmentOf(endpoints, root), ...more }),
-    lend: () => launch(lender, ["lend", lent, "--quota", "1GiB"]),
+    lend: (quota = "1GiB") => launch(lender, ["lend", lent, "--quota", quota]),
     takeOver: (key: string, directory: string, ...flags: string[]) =>
       launch(server, ["take-over", lent, directory, ...flags, "--"], { DEPOSITO_RECOVERY_KEY: key }),
   };
@@ -68,9 +68,9 @@ async function addStandby(serving: Machine, standby: Machine, name: string): Pro
   return /recovery key: (.*)/.exec(added.stdout)?.[1] ?? assert.fail(added.stdout);
 }
 
-async function startPair(t: TestContext) {
+async function startPair(t: TestContext, quota?: string) {
   const [first, second] = [await newMachine(t), await newMachine(t)];
-  const [lender] = await Promise.all([second.lend(), first.server.start([first.data], { variables })]);
+  const [lender] = await Promise.all([second.lend(quota), first.server.start([first.data], { variables })]);
   await first.client.put("early", "early");
   return { first, second, lender, key: await addStandby(first, second, "second") };
 }
@@ -121,6 +121,17 @@ test("Standby: it takes over from a dead server, which steps aside at its next s
   const exported = await runDeposito(["export", first.data, "--to", saved, "--changed-since", lateAt], {});
   assert.equal(exported.code, 0, exported.stderr);
   assert.deepEqual(fs.readdirSync(saved), ["late"]);
+});
+
+test("Standby: a hand-over does not leave behind a file that is too large for the standby", async (t) => {
+  const { first } = await startPair(t, "40MiB");
+  await first.client.put("video", Buffer.alloc(41 << 20));
+  await until("the file is named", async () => (await codesOf(first)).includes("remote-refuses-files"));
+
+  const { code, stderr } = await first.run(["remote", "hand-over", "second"]);
+
+  assert.equal(code, 6, stderr);
+  assert.ok(!(await codesOf(first)).includes("handing-over"));
 });
 
 test("Standby: a move there and back under load loses no acknowledged write, and can be cancelled", async (t) => {
