@@ -60,7 +60,7 @@ export async function neededBlobsOf(
   const offsets = new Set(live.map(({ offset }) => offset));
   const dead = (await history.allEntries(object))
     .filter(({ offset }) => !offsets.has(offset))
-    .map(({ blobId, offset, sealedBytes }) => ({ blobId, offset, sizeBytes: plainSize(sealedBytes) }));
+    .map(({ sealedBytes, ...entry }) => ({ ...entry, sizeBytes: plainSize(sealedBytes) }));
   return { all: [...live, ...dead].sort((one, other) => one.offset - other.offset), live };
 }
 
@@ -99,10 +99,9 @@ export async function finishCheck(
 ): Promise<Losses | undefined> {
   const isDeleted = damaged.length > 0 && (await isDeletedByOwner(context, object, history.cache.pages));
   await reportCheck(context, object, isDeleted ? [] : live, damaged);
-  const idsOf = (blobs: readonly PackedBlob[]) => new Set(blobs.map(({ blobId }) => blobId));
   const losses = await reportHistory(context, history, object, {
-    damaged: idsOf(isDeleted ? [] : damaged),
-    live: idsOf(live),
+    damaged: new Set(isDeleted ? [] : damaged.map(({ offset }) => offset)),
+    live: new Set(live.map(({ blobId }) => blobId)),
   });
   return isDeleted ? undefined : losses;
 }

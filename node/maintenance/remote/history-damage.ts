@@ -12,15 +12,15 @@ import { unlessThinned } from "./rehearsal.ts";
 export type Losses = ReadonlyMap<BlobId, readonly PlacedBackup[]>;
 
 /**
- * Records a complete check of the object, which found the blobs `damaged`. Those in `live` belong to files, and
- * `report-remote` has marked their backups already.
+ * Records a complete check of the object. `damaged` has offsets, because a revert gives the same bytes another blob id.
+ * The blobs in `live` belong to files, and `report-remote` has marked their backups already.
  * @throws the errors of `RemoteStore` and of `propose`
  */
 export async function reportHistory(
   context: RemoteContext,
   history: HistoryReader,
   object: RemoteObject,
-  { damaged, live }: Readonly<Record<"damaged" | "live", ReadonlySet<BlobId>>>,
+  { damaged, live }: { readonly damaged: ReadonlySet<number>; readonly live: ReadonlySet<BlobId> },
 ): Promise<Losses> {
   const { objectId } = object;
   const losses = new Map<BlobId, PlacedBackup[]>();
@@ -31,8 +31,8 @@ export async function reportHistory(
   const backups = current === undefined ? [] : backupsNeeding(context, current);
   for (const backup of damaged.size > 0 ? await unlessThinned(context, backups) : []) {
     const isMarked = backup.hasDamage === true && backup.damagedObjects?.includes(objectId) !== false;
-    for (const { blobId } of await history.entriesIn(backup, object)) {
-      if (!damaged.has(blobId)) continue;
+    for (const { blobId, offset } of await history.entriesIn(backup, object)) {
+      if (!damaged.has(offset)) continue;
       if (losses.get(blobId)?.push(backup) === undefined) losses.set(blobId, [backup]);
       costed.add(backup.id);
       if (!isMarked && !live.has(blobId)) newlyCosted.add(backup.id);

@@ -100,8 +100,9 @@ export class HistoryReader {
   }
 
   /**
-   * The object's entries in all backups, by offset. An object gets its entries at once, and then only loses them. So the
-   * first snapshot with any has those of all later ones, and the work does not grow with the number of backups.
+   * The object's entries in all backups, by offset. Unless a revert has revived it, an object gets its entries at once,
+   * and then only loses them. So the first snapshot with any has those of all later ones, and the work does not grow
+   * with the number of backups.
    * @throws the errors of this remote's `RemoteStore`, and of `propose`
    */
   async allEntries(object: RemoteObject): Promise<readonly ObjectEntry[]> {
@@ -110,7 +111,7 @@ export class HistoryReader {
     let firstSnapshot = Number.POSITIVE_INFINITY;
     for (const backup of backupsNeeding(this.#context, object)) {
       // One that began before that snapshot may have taken its own earlier still.
-      if (backup.index > firstSnapshot) break;
+      if (backup.index > firstSnapshot && !object.isRevived) break;
       await this.#read(backup, async ({ cover, rowsIn }) => {
         const late = cover.lateEntries.rowsIn(range);
         const rows = await rowsIn(range, late);
