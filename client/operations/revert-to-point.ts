@@ -80,5 +80,13 @@ function confirmationParts(plan: PointRevertResult, planned: readonly string[]):
 
 function addTo(sum: PointRevertResult, part: PointRevertResult): PointRevertResult {
   for (const list of nameLists) sum[list].push(...part[list]);
-  return { ...sum, unchanged: sum.unchanged + part.unchanged, bytes: sum.bytes + part.bytes };
+  // In a dry run, each batch finds its bucket deleted.
+  const buckets = new Map([...(sum.buckets ?? []), ...(part.buckets ?? [])].map((each) => [each.name, each]));
+  return {
+    ...sum,
+    buckets: [...buckets.values()],
+    unguardedBuckets: [...new Set([...(sum.unguardedBuckets ?? []), ...(part.unguardedBuckets ?? [])])],
+    unchanged: sum.unchanged + part.unchanged,
+    bytes: sum.bytes + part.bytes,
+  };
 }

@@ -335,6 +335,14 @@ export const pointReverted = z
     ),
     lostNames: names("Files that were left because the backup lacks their content, or no key opens it"),
     busyNames: names("Files that were left because another request changed them concurrently"),
+    buckets: z
+      .array(z.object({ name: z.string(), restored: z.array(z.string()), omitted: z.array(z.string()) }))
+      .optional()
+      .meta({
+        description:
+          "Deleted buckets that return, with the settings that return and those that do not, such as `denials` or `publication`",
+      }),
+    unguardedBuckets: names("Buckets whose denials in the point do not cover the new names under `into`").optional(),
     unchanged: nonNegativeInt,
     bytes: nonNegativeInt.meta({ description: "The size of the reverted files" }),
     upTo: nonNegativeInt.meta({ description: "The position in the log at which this batch began" }),

@@ -153,5 +153,10 @@ function describe(
     head(timeWithSeconds(at)),
     ...(result.unchanged > 0 ? [`${texts.unchanged}: ${result.unchanged}`] : []),
     ...(["revertedNames", "deletedNames", ...leftLists, "publishedNames", "destroyedNames"] as const).flatMap(linesOf),
+    ...(result.buckets ?? []).flatMap(({ name, restored, omitted }) => [
+      ...(restored.length > 0 ? [texts.settingsRestored(name, restored.join(", "))] : []),
+      ...(omitted.length > 0 ? [texts.settingsOmitted(name, omitted.join(", "))] : []),
+    ]),
+    ...(result.unguardedBuckets ?? []).map(texts.unguarded),
   ];
 }

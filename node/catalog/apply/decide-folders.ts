@@ -35,6 +35,7 @@ import type { Draft } from "../tables/draft.ts";
 import { type PublicationChange, type PublicationSettings, readPublicNameOwner } from "../tables/publications.ts";
 import { readClient, readFile, readMembers } from "../tables/read-rows.ts";
 import {
+  type FolderRules,
   type RowPatch,
   type Rules,
   type RulesChange,
@@ -195,6 +196,15 @@ export function refuseByVersioning(after: Rules | undefined, change: RulesChange
 function setBucketRules(draft: Draft, { clientId, folder, seen, rules }: CommandOf<"set-bucket-rules">): Decision {
   const before = foldersIn(draft, clientId, folder);
   if (rulesDigest(rulesIn(before)) !== seen) return refuseChangedRules();
+  return withBucketRules(draft, { clientId, folder }, before, rules);
+}
+
+function withBucketRules(
+  draft: Draft,
+  { clientId, folder }: Pick<FolderCommand, "clientId" | "folder">,
+  before: readonly Folder[],
+  rules: readonly FolderRules[],
+): Decision {
   const after = new Map<string, Folder>(before.map((row) => [row.prefix, { ...row, rules: undefined }]));
   for (const { folder: prefix, ...folderFields } of rules) {
     if (bucketOf(prefix) !== folder) return refuse("forbidden", `${prefix} is not in the bucket ${folder}`);
@@ -245,10 +255,11 @@ function unpublish(draft: Draft, index: LogIndex, command: CommandOf<"set-public
 
 /** Creates the bucket's row. A bucket that already has settings is left unchanged. */
 function createBucket(draft: Draft, index: LogIndex, command: CommandOf<"create-bucket">): Decision {
-  const { clientId, folder: prefix, at, settings, hasLocks, listedAs } = command;
+  const { clientId, folder: prefix, at, settings, hasLocks, listedAs, policy } = command;
   if (foldersIn(draft, clientId, prefix).length > 0) return [];
   const rules = hasLocks && withVersionsKept({ s3Versions: "enabled", hasLocks });
-  const bucket: Folder = { prefix, createdAt: at, settings, rules };
+  const bucket: Folder = { prefix, createdAt: at, settings, rules, policy };
+  if (command.rules !== undefined) return withBucketRules(draft, command, [bucket], command.rules);
   return listedAs === undefined ? [bucket] : publish(draft, index, bucket, { name: listedAs, isListedByAcl: true });
 }
 

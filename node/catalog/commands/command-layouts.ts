@@ -434,6 +434,8 @@ const layouts: { readonly [T in Command["type"]]: CommandLayout<Extract<Command,
       settings: { number: 3, ...bucketSettingsField },
       hasLocks: { number: 4, level: featureLevels.folderAndVersionRows, ...flag },
       listedAs: { number: 5, level: featureLevels.folderAndVersionRows, ...verbatim(publicNameOf) },
+      rules: { number: 6, ...rulesField, level: featureLevels.faithfulReverts },
+      policy: { number: 7, level: featureLevels.faithfulReverts, ...policyDocumentField },
     },
   },
   "set-bucket": {

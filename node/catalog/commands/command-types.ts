@@ -348,6 +348,10 @@ export type Command =
       readonly hasLocks?: true | undefined;
       /** The public name under which anyone may list the bucket, as S3's `public-read` ACL allows. */
       readonly listedAs?: PublicName | undefined;
+      /** The rules of the folders of a bucket that returns from a recovery point. */
+      readonly rules?: readonly FolderRules[] | undefined;
+      /** Such a bucket's `Folder.policy`. It publishes nothing. */
+      readonly policy?: string | undefined;
     } & FolderRequest)
   | ({
       readonly type: "set-bucket";

@@ -118,8 +118,8 @@ export const folderIndexKey = withRecentKeys<string>((clientId, bucket) =>
   textKey(table.folderIndex, clientId, bucket),
 );
 
-export function folderRange(clientId: ClientId): KeyRange {
-  return prefixRange(uuidKey(table.folder, clientId));
+export function folderRange(clientId: ClientId, prefix = ""): KeyRange {
+  return prefixRange(textKey(table.folder, clientId, prefix));
 }
 
 export function folderIndexRange(clientId: ClientId, prefix: string, after: string): KeyRange {

@@ -51,16 +51,19 @@ export function policyChange(
     if (user?.clientId !== clientId || user.isUser !== true)
       throw new DepositoError("invalid-body", `the Principal ${name} is not a user of this client: add the user first`);
   }
+  checkPolicyLimit(view, clientId, `${bucket}/`);
+  return change;
+}
+
+/** Checks that the bucket with this folder may get a `Folder.policy`. @throws {DepositoError} `limit-reached` */
+export function checkPolicyLimit(view: CatalogView, clientId: ClientId, folder: string): void {
   const client = readClient(view, clientId);
-  const others = (client === undefined ? [] : readBucketsWithPolicy(view, client)).filter(
-    (each) => each !== `${bucket}/`,
-  );
+  const others = (client === undefined ? [] : readBucketsWithPolicy(view, client)).filter((each) => each !== folder);
   if (others.length >= maxBucketPolicies)
     throw new DepositoError(
       "limit-reached",
       `${maxBucketPolicies} buckets have a policy that does more than let everyone read and list, the limit: attach policies to users instead`,
     );
-  return change;
 }
 
 /** The fields that store a policy in a bucket that has none. */

@@ -85,6 +85,12 @@ export async function leavesDenial(options: ListingOptions, grant: Grant, rename
   return false;
 }
 
+/** Whether files that go from under the bucket policy `before` to the policy `after` leave a `Deny` behind. */
+export function losesDenial(before: string | undefined, after: string | undefined, { from, to }: Rename): boolean {
+  const lost = lostDenials(denialsIn(before, from), denialsIn(after, to), { from, to });
+  return lost.some((denial) => guardedPrefixes(denial, from).length > 0);
+}
+
 /** A variable in a denied resource may stand for any name. */
 function forAnyCaller(denial: PolicyStatement): PolicyStatement {
   if (denial.isNotResource) return denial;
@@ -126,10 +132,12 @@ function guardsFiles(
 }
 
 function denialsOver(catalog: CatalogView, { clientId }: Grant, folder: string): readonly PolicyStatement[] {
-  const bucket = bucketOf(folder);
-  const document = readFolderRow(catalog, clientId, bucket)?.policy;
+  return denialsIn(readFolderRow(catalog, clientId, bucketOf(folder))?.policy, folder);
+}
+
+function denialsIn(document: string | undefined, folder: string): readonly PolicyStatement[] {
   if (document === undefined) return [];
-  return readBucketPolicy(JSON.parse(document), bucket.slice(0, -1)).statements.filter(isGuard);
+  return readBucketPolicy(JSON.parse(document), bucketOf(folder).slice(0, -1)).statements.filter(isGuard);
 }
 
 function isGuard({ effect, actions, conditions }: PolicyStatement): boolean {

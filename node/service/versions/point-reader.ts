@@ -5,6 +5,8 @@
 
 import { mergeRuns } from "../../backup/merge.ts";
 import { DepositoError } from "../../base/errors.ts";
+import { invariant } from "../../base/invariant.ts";
+import { decodeFolder, type Folder } from "../../catalog/folders/folder.ts";
 import { isSameForReaders } from "../../catalog/model/attributes.ts";
 import type { FileName } from "../../catalog/model/names.ts";
 import type { RemoteBackup, RemoteRecord, SavedCopy } from "../../catalog/model/remote-types.ts";
@@ -14,14 +16,21 @@ import { hasReplica } from "../../catalog/placement/remote-replica.ts";
 import { isWhole } from "../../catalog/remotes/backups.ts";
 import { readObject, readRemotes } from "../../catalog/remotes/read-remotes.ts";
 import type { KeyRange } from "../../catalog/tables/key-space.ts";
-import { afterFilePrefix, fileRange, parseFileKeyName, rangeFrom } from "../../catalog/tables/keys.ts";
+import {
+  afterFilePrefix,
+  fileRange,
+  folderRange,
+  parseFileKeyName,
+  rangeFrom,
+  textAfterClient,
+} from "../../catalog/tables/keys.ts";
 import { rangePages } from "../../catalog/tables/range-pages.ts";
 import { fileOfRow, type Row, readFileByBlob, readVersionByBlob } from "../../catalog/tables/read-rows.ts";
 import { shownAttributes, shownSha256, staysMasked } from "../../encryption/digests.ts";
 import { notePointRead } from "../../maintenance/remote-backup/expire.ts";
 import { isRemoteLoss, type RemoteBlob, readRemoteReplica, remoteBlobOf } from "../../maintenance/remote-replicas.ts";
 import { isBackupDamage, readTwice } from "../../remote/backups/backup-object.ts";
-import { openRemoteBackup } from "../../remote/backups/open-backup.ts";
+import { type OpenedBackup, openRemoteBackup } from "../../remote/backups/open-backup.ts";
 import { sealedSize } from "../../remote/format/sealed-blob.ts";
 import type { ServiceOptions } from "../options.ts";
 import { type Grant, isListable } from "../request/grant.ts";
@@ -60,6 +69,7 @@ export class PointReader {
   readonly #options: ServiceOptions;
   readonly #scope: PointScope;
   #range: KeyRange;
+  #opened: OpenedBackup | undefined;
 
   constructor(options: ServiceOptions, scope: PointScope) {
     this.#options = options;
@@ -84,6 +94,17 @@ export class PointReader {
     this.#range = rangeFrom(this.#range, afterFilePrefix(this.#scope.grant.clientId, prefix));
   }
 
+  /** The point's configured folders in a bucket. Call it after `names` has yielded. @throws as `names` does */
+  async foldersIn(bucket: string): Promise<readonly Folder[]> {
+    invariant(this.#opened !== undefined, () => "the point has not been opened");
+    try {
+      const pages = await Array.fromAsync(this.#opened.rowsIn(folderRange(this.#scope.grant.clientId, bucket)));
+      return pages.flat().map(({ key, value }) => decodeFolder(textAfterClient(key), value));
+    } catch (error) {
+      throw this.#errorOf(error);
+    }
+  }
+
   async *#rows(withAdded: boolean): AsyncGenerator<Row, void> {
     const { replication, remotes } = this.#options;
     const { grant, folder, pointId: id, signal } = this.#scope;
@@ -99,7 +120,8 @@ export class PointReader {
     const isWanted = ({ key }: Row) => Buffer.compare(key, this.#range.from) >= 0;
     try {
       const { store, keys } = await remotes.open(point.remote);
-      const { rowsIn } = await readTwice(() => openRemoteBackup({ store, keys, id }, signal));
+      this.#opened = await readTwice(() => openRemoteBackup({ store, keys, id }, signal));
+      const { rowsIn } = this.#opened;
       for (let seeks = true; seeks; ) {
         seeks = false;
         const saved = rowsIn(this.#range);
@@ -111,11 +133,14 @@ export class PointReader {
         }
       }
     } catch (error) {
-      if (!isBackupDamage(error)) throw unavailable(this.#options, error);
-      throw new DepositoError("precondition-failed", `the recovery point ${id} is damaged: choose another`, {
-        cause: error,
-      });
+      throw this.#errorOf(error);
     }
+  }
+
+  #errorOf(cause: unknown): unknown {
+    if (!isBackupDamage(cause)) return unavailable(this.#options, cause);
+    const message = `the recovery point ${this.#scope.pointId} is damaged: choose another`;
+    return new DepositoError("precondition-failed", message, { cause });
   }
 }
 

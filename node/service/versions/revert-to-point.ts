@@ -32,6 +32,7 @@ import {
 import { type RestoreOptions, streamRecord } from "./restore.ts";
 import { revertTargetOf } from "./revert.ts";
 import { ifUnchanged, type Result, type RevertContext, RevertExecutor, type Step } from "./revert-steps.ts";
+import { type ReturnedBucket, SavedBuckets } from "./saved-buckets.ts";
 
 export interface PointRevertRequest extends PointScope, RevertContext {
   /** Replaces `folder` in the names of the restored files. */
@@ -46,6 +47,8 @@ export interface PointRevertRequest extends PointScope, RevertContext {
 
 export interface PointRevertPage extends Readonly<Record<Result | "destroyed" | "published", readonly FileName[]>> {
   readonly revertedBytes: number;
+  readonly buckets: readonly ReturnedBucket[];
+  readonly unguardedBuckets: readonly string[];
   readonly upTo: LogIndex;
   readonly next: FileName | undefined;
 }
@@ -72,15 +75,18 @@ export async function revertToPoint(options: RestoreOptions, request: PointRever
     );
   const upTo = replication.applied;
   const executor = new RevertExecutor(options, request);
+  const reader = new PointReader(options, request);
+  const buckets = new SavedBuckets(options, request, reader);
   const plans = new Map<FileName, Plan>();
   let next: FileName | undefined;
   let endMs: number | undefined;
-  for await (const { name, saved } of new PointReader(options, request).names({ withAdded: deletes })) {
+  for await (const { name, saved } of reader.names({ withAdded: deletes })) {
     if (through !== undefined && compareNames(name, through) > 0) break;
     endMs ??= clock.monotonicMs() + pageMs;
     const plan =
       deletes === (saved === undefined) ? planOf(options, request, { name, saved }) : leave(name, "unchanged");
     if (plan.step.type !== "nothing") plans.set(plan.name, plan);
+    if (plan.step.type === "copy") await buckets.prepare(name, plan.name);
     await executor.add(plan.name, plan.step);
     if (!executor.isFull && clock.monotonicMs() < endMs) continue;
     next = name;
@@ -96,6 +102,8 @@ export async function revertToPoint(options: RestoreOptions, request: PointRever
     destroyed: done.filter((name) => plans.get(name)?.destroys ?? confirmed.destroyed.has(name)),
     published: done.filter((name) => plans.get(name)?.publishes ?? confirmed.published.has(name)),
     revertedBytes: done.reduce((sum, name) => sum + bytesOfStep(plans.get(name)?.step), 0),
+    buckets: buckets.returned,
+    unguardedBuckets: buckets.unguarded,
     upTo,
     next,
   };

@@ -419,6 +419,8 @@ const commandsFromLevel4: readonly fc.Arbitrary<Command>[] = [
       settings: withOptional<object, BucketSettings>({}, anySettings),
       hasLocks: anyTrue,
       listedAs: anyPublicName,
+      rules: anyFolderRules,
+      policy: fc.string(),
       ...requestFields,
     },
   ),

@@ -121,6 +121,12 @@ function pageJson(page: PointRevertPage): PointReverted {
     refusedNames: [...page.refused],
     lostNames: [...page.lost],
     busyNames: [...page.busy],
+    buckets: page.buckets.map(({ name, restored, omitted }) => ({
+      name,
+      restored: [...restored],
+      omitted: [...omitted],
+    })),
+    unguardedBuckets: [...page.unguardedBuckets],
     unchanged: page.unchanged.length,
     bytes: page.revertedBytes,
     upTo: page.upTo,

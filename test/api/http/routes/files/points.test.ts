@@ -5,6 +5,7 @@ import { type TestContext, test } from "node:test";
 import fc from "fast-check";
 import { DepositoClient, type PointSearchOptions } from "../../../../../client/index.ts";
 import { parseReplicaCount } from "../../../../../node/base/ids.ts";
+import { readFolder } from "../../../../../node/catalog/folders/read-folders.ts";
 import { ageStartOf } from "../../../../../node/catalog/model/record-updates.ts";
 import { offsite, signal, startWithRemote } from "../../../../maintenance/remote/support/remote-cluster.ts";
 import { sha256Of } from "../../../../support/sha256.ts";
@@ -88,6 +89,24 @@ test("Revert to a point: files are not uploaded again, and every reader of the r
   assert.deepEqual(await files(), { "far/small": "one", "far/empty": "" });
 });
 
+test("Revert to a point: a check reads restored bytes for each point, whichever blob that point has there", async (t) => {
+  const { save, write, versions, pass, dataKeys, service, store, record } = await start(t);
+  const check = async () => {
+    await Promise.all([service.remotes.verify(offsite.name, undefined, signal), pass(5000)]);
+    return record()?.backups.map(({ hasDamage }) => hasDamage === true);
+  };
+  const point = await save({ "far/a": "one" });
+  await write({ "far/a": undefined });
+  await versions.revertToPoint({ point });
+  await save({});
+  await write({ "far/a": undefined });
+  assert.deepEqual(await check(), [false, false]);
+
+  for (const key of dataKeys()) store.objects.delete(key);
+
+  assert.deepEqual((await check())?.slice(0, 2), [true, true]);
+});
+
 test("Revert to a point: a file has its old dates, but is new for rules, caches and the history", async (t) => {
   const { save, write, files, versions, pass, service, cluster, api, client } = await start(t);
   const point = await save({ "far/a": "old" });
@@ -112,6 +131,61 @@ test("Revert to a point: a file has its old dates, but is new for rules, caches 
   const past = await Array.fromAsync(versions.pastPages({ at: between, prefix: "far/" }));
   assert.partialDeepStrictEqual(past[0]?.files, [{ name: "far/a", change: "changed" }]);
   assert.deepEqual(await files(), { "far/a": "old" });
+});
+
+async function withDeletedBucket(t: TestContext) {
+  const world = await start(t);
+  const { save, service, cluster, api, replication } = world;
+  const statement = { Action: "s3:GetObject", Principal: "*" };
+  const denial = { ...statement, Effect: "Deny", Resource: "arn:aws:s3:::far/secret/*" };
+  const policy = { Statement: [denial, { ...statement, Effect: "Allow", Resource: "arn:aws:s3:::far/*" }] };
+  const { status } = await api.request("PUT", "/v1/bucket-policies/far", {
+    headers: json,
+    body: JSON.stringify({ document: JSON.stringify(policy) }),
+  });
+  assert.ok(status < 300, `status ${status}`);
+  await service.rules.set(cluster.grant, "far/", { s3Versions: "enabled", removeAfterMs: dayMs });
+  const point = await save({ "far/a": "one", "far/b": "two", "far/secret/c": "three" });
+  await world.write({ "far/a": undefined, "far/b": undefined, "far/secret/c": undefined });
+  await world.versions.purge({ prefix: "far/" });
+  const folder = (prefix: string) => readFolder(replication.catalog, cluster.client, prefix);
+  const command = { type: "delete-bucket", clientId: cluster.client, folder: "far/", at: 1 } as const;
+  await replication.propose(command);
+  await replication.propose({ ...command, emptyAt: replication.applied });
+  assert.equal(folder("far/"), undefined);
+  return { ...world, point, folder, denial };
+}
+
+test("Revert to a point: a deleted bucket returns with its protections, before its first file and without its grants", async (t) => {
+  const { versions, point, folder, denial, cluster, files } = await withDeletedBucket(t);
+  const request = { point, prefix: "far/a", exact: true };
+  const buckets = [
+    { name: "far/", restored: ["denials", "versioning"], omitted: ["publication", "grants", "expiry", "remote"] },
+  ];
+  assert.deepEqual((await versions.revertToPoint({ ...request, dryRun: true })).buckets, buckets);
+  assert.equal(folder("far/"), undefined);
+
+  assert.deepEqual((await versions.revertToPoint(request)).buckets, buckets);
+
+  const { policy = "", publication, rules } = folder("far/") ?? assert.fail("no bucket");
+  assert.deepEqual(
+    [JSON.parse(policy), publication, rules?.removeAfterMs],
+    [{ Statement: [denial] }, undefined, undefined],
+  );
+  assert.equal((await cluster.record(0, "far/a")).s3Version, "own");
+  assert.deepEqual(await files(), { "far/a": "one" });
+});
+
+test("Revert to a point: a bucket that exists keeps its settings, and a denial that stays behind is named", async (t) => {
+  const { versions, point, folder, write } = await withDeletedBucket(t);
+  await write({ "far/new": "today" });
+  const into = async (prefix: string) =>
+    (await versions.revertToPoint({ point, prefix, into: "back/", dryRun: true })).unguardedBuckets;
+
+  assert.deepEqual((await versions.revertToPoint({ point, prefix: "far/b" })).buckets, []);
+
+  assert.equal(folder("far/"), undefined);
+  assert.deepEqual([await into("far/"), await into("far/a")], [["far/"], []]);
 });
 
 test("Revert to a point: thinning leaves a point that has been read, so an interrupted revert can be repeated", async (t) => {

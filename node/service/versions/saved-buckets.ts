@@ -1,0 +1,168 @@
+/**
+ * Brings a deleted bucket back from a recovery point, before its first file. What protects files returns. What grants
+ * access, deletes files or sends data elsewhere does not, and is named. One command creates the bucket with all of it,
+ * so an interrupted revert never leaves a bucket that exists without its protections.
+ */
+
+import { bucketOf, type Folder } from "../../catalog/folders/folder.ts";
+import { isConfigured, readFolderRow } from "../../catalog/folders/read-folders.ts";
+import { hasFeature } from "../../catalog/model/level.ts";
+import type { FileName } from "../../catalog/model/names.ts";
+import { fileRange } from "../../catalog/tables/keys.ts";
+import { readLevel } from "../../catalog/tables/read-rows.ts";
+import {
+  type FolderRules,
+  ownS3VersionsMs,
+  type Rules,
+  trashPeriodMs,
+  withVersionsKept,
+} from "../../catalog/tables/rules.ts";
+import { checkPolicyLimit } from "../folders/bucket-policies.ts";
+import { losesDenial } from "../folders/lasting-denials.ts";
+import { checkFolderLimit } from "../folders/limits.ts";
+import type { ServiceOptions } from "../options.ts";
+import type { Grant } from "../request/grant.ts";
+import { checkNewBucket } from "../request/implied-actions.ts";
+import { proposeSetting } from "../request/propose-once.ts";
+import type { PointReader } from "./point-reader.ts";
+
+type Test = (folder: Folder) => unknown;
+
+const returning = {
+  denials: ({ policy }) => statementsOf(policy, "Deny").length > 0,
+  versioning: ({ rules, settings }) => rules?.s3Versions ?? settings?.isSuspended,
+  lock: ({ rules }) => rules?.hasLocks,
+  retention: ({ rules }) => rules?.retention,
+  encryption: ({ rules }) => rules?.encryption,
+  "public-access-block": ({ settings }) => settings?.blocks,
+  ownership: ({ settings }) => settings?.ownership,
+  "minio-keys": ({ settings }) => settings?.hasMinioKeys,
+  tags: ({ settings }) => settings?.tags,
+} satisfies Record<string, Test>;
+
+const omitted = {
+  publication: ({ publication }) => publication,
+  grants: ({ policy }) => statementsOf(policy, "Allow").length > 0,
+  cors: ({ settings }) => settings?.cors,
+  expiry: ({ rules = {}, settings }) =>
+    rules.lifecycle ?? rules.removeAfterMs ?? rules.endUploadsMs ?? settings?.idleUploadsMs,
+  trash: ({ rules = {} }) => trashPeriodMs(rules) ?? ownS3VersionsMs(rules),
+  replicas: ({ rules }) => rules?.replicas ?? rules?.later,
+  remote: ({ rules }) => rules?.remote,
+  quota: ({ settings }) => settings?.quotaBytes,
+  notifications: ({ settings }) => settings?.subscriptions,
+} satisfies Record<string, Test>;
+
+export type SavedSetting = keyof typeof returning | keyof typeof omitted;
+
+/** A deleted bucket that a revert creates again, and what becomes of the settings that it had in the point. */
+export interface ReturnedBucket {
+  /** With its `/`. */
+  readonly name: string;
+  readonly restored: readonly SavedSetting[];
+  readonly omitted: readonly SavedSetting[];
+}
+
+interface Scope {
+  readonly grant: Grant;
+  readonly folder: string;
+  readonly into: string | undefined;
+  readonly isDryRun: boolean;
+}
+
+/** Serves one request. */
+export class SavedBuckets {
+  readonly returned: ReturnedBucket[] = [];
+  /** The buckets whose denials in the point do not cover the names under `into`. */
+  readonly unguarded: string[] = [];
+  readonly #options: ServiceOptions;
+  readonly #scope: Scope;
+  readonly #reader: PointReader;
+  /** The policy of each bucket that gets files, as the revert leaves it. */
+  readonly #policies = new Map<string, string | undefined>();
+  readonly #sources = new Set<string>();
+
+  constructor(options: ServiceOptions, scope: Scope, reader: PointReader) {
+    this.#options = options;
+    this.#scope = scope;
+    this.#reader = reader;
+  }
+
+  /** Call it before the point's file `from` is restored as `to`. @throws {DepositoError} as creating a bucket does */
+  async prepare(from: FileName, to: FileName): Promise<void> {
+    const [source, target] = [bucketOf(from), bucketOf(to)];
+    if (!this.#policies.has(target)) this.#policies.set(target, await this.#provide(target));
+    const { folder, into } = this.#scope;
+    if (into === undefined || source === "" || this.#sources.has(source)) return;
+    this.#sources.add(source);
+    const saved = (await this.#reader.foldersIn(source)).find(({ prefix }) => prefix === source);
+    const prefix = folder.length > source.length ? folder : source;
+    const rename = { from: prefix, to: into + prefix.slice(folder.length) };
+    if (losesDenial(saved?.policy, this.#policies.get(target), rename)) this.unguarded.push(source);
+  }
+
+  /** Creates the bucket unless it exists, and returns its policy. */
+  async #provide(bucket: string): Promise<string | undefined> {
+    const { replication, clock } = this.#options;
+    const { grant, isDryRun } = this.#scope;
+    const { clientId } = grant;
+    const present = () => readFolderRow(replication.catalog, clientId, bucket)?.policy;
+    if (bucket === "" || (await this.#exists(bucket))) return present();
+    const folders = await this.#reader.foldersIn(bucket);
+    const [kept, left] = [settingsIn(folders, returning), settingsIn(folders, omitted)];
+    if (kept.length + left.length === 0) return undefined;
+    if (!hasFeature(readLevel(replication.catalog), "faithfulReverts")) {
+      this.returned.push({ name: bucket, restored: [], omitted: [...kept, ...left] });
+      return undefined;
+    }
+    const protections = protectionsOf(bucket, folders);
+    await checkNewBucket(this.#options, grant, bucket);
+    await checkFolderLimit(replication.catalog, clientId, "rules", protections.rules.length);
+    if (protections.policy !== undefined) checkPolicyLimit(replication.catalog, clientId, bucket);
+    this.returned.push({ name: bucket, restored: kept, omitted: left });
+    if (isDryRun) return protections.policy;
+    const command = { type: "create-bucket", clientId, folder: bucket, at: clock.wallMs(), ...protections } as const;
+    await proposeSetting(replication, command, {}, grant);
+    return present();
+  }
+
+  async #exists(bucket: string): Promise<boolean> {
+    const { replication } = this.#options;
+    const { clientId } = this.#scope.grant;
+    // Another node may just have deleted the bucket.
+    await replication.barrier();
+    const files = await replication.catalog.range({ ...fileRange(clientId, bucket, undefined), limit: 1 });
+    return files.length > 0 || isConfigured(replication.catalog, clientId, bucket);
+  }
+}
+
+function settingsIn(folders: readonly Folder[], tests: Partial<Record<SavedSetting, Test>>): readonly SavedSetting[] {
+  const isSet = (value: unknown) => value !== undefined && value !== false;
+  return Object.entries(tests).flatMap(([name, test]) => (folders.map(test).some(isSet) ? (name as SavedSetting) : []));
+}
+
+/** The settings that `returning` names, as the fields of `create-bucket`. */
+function protectionsOf(bucket: string, folders: readonly Folder[]) {
+  const { policy, settings: { isSuspended, blocks, ownership, hasMinioKeys, tags } = {} } =
+    folders.find(({ prefix }) => prefix === bucket) ?? {};
+  const rules = folders.flatMap(({ prefix, rules: { s3Versions, hasLocks, retention, encryption } = {} }) => {
+    const kept = unlessEmpty<Rules>({ s3Versions, hasLocks, retention, encryption });
+    return kept === undefined ? [] : withVersionsKept<FolderRules>({ folder: prefix, ...kept });
+  });
+  const Statement = statementsOf(policy, "Deny");
+  return {
+    rules,
+    settings: unlessEmpty({ isSuspended, blocks, ownership, hasMinioKeys, tags }),
+    policy: policy && Statement.length > 0 ? JSON.stringify({ ...JSON.parse(policy), Statement }) : undefined,
+  };
+}
+
+function statementsOf(policy: string | undefined, effect: "Allow" | "Deny"): readonly unknown[] {
+  if (policy === undefined) return [];
+  const document: { readonly Statement: { readonly Effect: string } } = JSON.parse(policy);
+  return [document.Statement].flat().filter(({ Effect }) => Effect === effect);
+}
+
+function unlessEmpty<T extends object>(fields: T): T | undefined {
+  return Object.values(fields).some((value) => value !== undefined) ? fields : undefined;
+}
