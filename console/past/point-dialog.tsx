@@ -82,6 +82,9 @@ export function PointDialog({ timeMs, point, folder, targets, onRestored, onClos
           )}
           {query.key === key ? <ErrorMessage error={query.error} /> : <p class="dim">{loading}</p>}
           <OutcomeList outcome={outcome} folder="" tense="planned" isFromBackup />
+          {settingNotes(plan ?? []).map((note) => (
+            <p key={note}>{note}</p>
+          ))}
           {plan !== undefined && <p class="dim">{total === 0 ? strings.nothing : strings.size(sizeOf(plan))}</p>}
           {risks.length > 0 && (
             <Choice
@@ -99,6 +102,19 @@ export function PointDialog({ timeMs, point, folder, targets, onRestored, onClos
       )}
     </Confirm>
   );
+}
+
+/** Each target's plan names the same bucket again. */
+function settingNotes(plan: Results): readonly string[] {
+  const strings = text.value.fromBackup;
+  const notes = plan.flatMap(({ buckets = [], unguardedBuckets = [] }) => [
+    ...buckets.flatMap(({ name, restored, omitted }) => [
+      ...(restored.length > 0 ? [strings.settingsRestored(name, restored.join(", "))] : []),
+      ...(omitted.length > 0 ? [strings.settingsOmitted(name, omitted.join(", "))] : []),
+    ]),
+    ...unguardedBuckets.map(strings.unguarded),
+  ]);
+  return [...new Set(notes)];
 }
 
 function typedFolder(typed: string): string | undefined {

@@ -60,7 +60,8 @@ export async function revertFromBackup(
   if (dryRun) return report(plan);
   const needsForce = plan.destroyedNames.length > 0 && !force;
   const needsPublish = plan.publishedNames.length > 0 && !publish;
-  const asks = (needsForce || needsPublish || (plan.deletedNames.length > 0 && !force)) && canPrompt(session);
+  const isRisky = plan.deletedNames.length > 0 || (plan.unguardedBuckets ?? []).length > 0;
+  const asks = (needsForce || needsPublish || (isRisky && !force)) && canPrompt(session);
   if (asks) {
     output.result(plan, describe(session, point, plan, "prompt"));
     if (!(await confirm(session, texts.confirm))) return;
