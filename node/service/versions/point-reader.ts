@@ -7,7 +7,7 @@ import { mergeRuns } from "../../backup/merge.ts";
 import { DepositoError } from "../../base/errors.ts";
 import { invariant } from "../../base/invariant.ts";
 import { decodeFolder, type Folder } from "../../catalog/folders/folder.ts";
-import { isSameForReaders } from "../../catalog/model/attributes.ts";
+import { isSameForReaders, withAttributes } from "../../catalog/model/attributes.ts";
 import type { FileName } from "../../catalog/model/names.ts";
 import type { RemoteBackup, RemoteRecord, SavedCopy } from "../../catalog/model/remote-types.ts";
 import { sizeOf } from "../../catalog/model/seal.ts";
@@ -160,6 +160,8 @@ export function pointStateOf(
   const { clusterKeys } = options;
   if (saved === undefined) return { type: current === undefined ? "same" : "differs", source: saved, current };
   // As readers see them, because the file may have been encrypted since, or by the revert itself.
+  // Encryption may drop the parts' checksums, and shows an absent attribute as undefined.
+  const shown = (file: FileRecord) => withAttributes(shownAttributes(clusterKeys, file), { partChecksums: undefined });
   const isSame =
     current !== undefined &&
     hasReplica(current) &&
@@ -167,7 +169,7 @@ export function pointStateOf(
     sizeOf(saved) === sizeOf(current) &&
     shownSha256(clusterKeys, saved.blob) === shownSha256(clusterKeys, current.blob) &&
     saved.contentType === current.contentType &&
-    isSameForReaders(shownAttributes(clusterKeys, saved), shownAttributes(clusterKeys, current));
+    isSameForReaders(shown(saved), shown(current));
   if (isSame) return { type: "same", source: saved, current };
   const { seal } = saved.blob;
   const lacksKey = seal?.kind !== "customer" && staysMasked(clusterKeys, seal);

@@ -133,6 +133,22 @@ test("Revert to a point: a file has its old dates, but is new for rules, caches 
   assert.deepEqual(await files(), { "far/a": "old" });
 });
 
+test("Revert to a point: a repetition does nothing although the revert has encrypted the file", async (t) => {
+  const { save, write, files, versions, service, cluster, client } = await start(t);
+  await write({ "far/a": "plain" });
+  await client.edit("far/a", { description: "has attributes" });
+  const point = await save({});
+  await write({ "far/a": undefined });
+  await service.rules.set(cluster.grant, "far/", { encryption: "s3" });
+
+  await versions.revertToPoint({ point });
+
+  const { blob, remote } = await cluster.record(0, "far/a");
+  assert.deepEqual([blob.seal?.kind, remote?.location?.sealedId], ["s3", undefined]);
+  assert.deepEqual(await files(), { "far/a": "plain" });
+  assert.partialDeepStrictEqual(await versions.revertToPoint({ point }), { unchanged: 1, unconfirmedNames: [] });
+});
+
 async function withDeletedBucket(t: TestContext) {
   const world = await start(t);
   const { save, service, cluster, api, replication } = world;
