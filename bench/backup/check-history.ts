@@ -4,7 +4,6 @@ import assert from "node:assert/strict";
 import { randomBytes, randomUUID } from "node:crypto";
 import { mkdirSync, mkdtempSync } from "node:fs";
 import { join } from "node:path";
-import { setTimeout as delay } from "node:timers/promises";
 import { DepositoClient, OperatorClient } from "../../client/index.ts";
 import { markFolder } from "../../node/storage/system/folder-marker.ts";
 import { freePorts } from "../../test/support/free-ports.ts";
@@ -57,8 +56,8 @@ export async function measureHistoryCheck(workDir: string, files: number, points
       for await (const result of client.putMany(changes, { checkExisting: false }))
         if ("error" in result) throw result.error;
       replaced += changes.length;
-      while (((await operator.remotes.list())[0]?.stored.files ?? 0) < files) await delay(200);
-      await operator.remotes.backUp(remote);
+      await operator.remotes.completeBackup(remote);
+      process.stderr.write(`point ${point + 1} of ${points}\n`);
     }
   }
   await using server = serve({ DEPOSITO_MEMORY_LIMIT: "256MiB" });
