@@ -1,7 +1,7 @@
 /**
  * `node bench/backup.ts`: measures a backup beside restic: the metadata that a small change sends, the space of a
- * history, the memory for a large store, and the time of an export. It exits with 1 if a figure is above its limit.
- * Linux only.
+ * history, the time to find a name in it, the memory for a large store, and the time of an export. It exits with 1 if a
+ * figure is above its limit. Linux only.
  */
 
 import { spawnSync } from "node:child_process";
@@ -12,13 +12,13 @@ import { integerOption, readOptions } from "../scripts/options.ts";
 import { type Cost, measureChanges, measureResticChanges } from "./backup/changes.ts";
 import { measureHistoryCheck } from "./backup/check-history.ts";
 import { largeFiles, measureExport, smallFiles } from "./backup/export.ts";
-import { measureHistory, measureResticHistory } from "./backup/history.ts";
+import { measureHistory, measureResticHistory, measureSearch } from "./backup/history.ts";
 import { measureMemory, measureResticMemory } from "./backup/memory.ts";
 import { sum } from "./usage.ts";
 
 const usage = `node bench/backup.ts [OPTIONS]: needs minio and restic on the path
 
-  --only PART     changes, history, check, memory or export (default: all)
+  --only PART     changes, history, check, search, memory or export (default: all)
   --files COUNT   the stored files (default: 10000 and 100000 for changes, 1000000 for memory, 100000 for the others)
   --mib SIZE      the total size of the large files of export (default: 4096)
   --days COUNT    the simulated days of the history (default: 40)
@@ -29,16 +29,17 @@ const { values } = readOptions(usage, { options: { only: text, files: text, mib:
 const files = integerOption(usage, "files", values.files, { from: 10 });
 const mib = integerOption(usage, "mib", values.mib, { from: 1 }) ?? 4096;
 const days = integerOption(usage, "days", values.days, { from: 1 }) ?? 40;
-const limits = { sentBytes: 100_000, timesFileSize: 70, memoryBytes: 256 << 20, timesRestic: 1.5 };
+const limits = { sentBytes: 100_000, timesFileSize: 70, memoryBytes: 256 << 20, timesRestic: 1.5, searchMs: 5000 };
 const parts = {
   changes: printChanges,
   history: printHistory,
   check: printCheck,
+  search: printSearch,
   memory: printMemory,
   export: printExport,
 };
 if (values.only !== undefined && !Object.hasOwn(parts, values.only))
-  fail("--only must be changes, history, check, memory or export");
+  fail("--only must be changes, history, check, search, memory or export");
 for (const program of ["minio", "restic"])
   if (spawnSync(program, ["--help"]).error !== undefined) fail(`${program} is not on the path`);
 
@@ -92,6 +93,14 @@ async function printCheck(): Promise<void> {
     `${Math.round(peakBytes / 2 ** 20)} MiB`,
   ]);
   if (peakBytes > limits.memoryBytes) process.exitCode = 1;
+}
+
+async function printSearch(): Promise<void> {
+  printHead(["search", "points", "time"]);
+  for await (const { title, points, wallMs } of measureSearch(workDir, files ?? 100_000)) {
+    printRow([title, String(points), `${(wallMs / 1000).toFixed(2)} s`]);
+    if (wallMs > limits.searchMs) process.exitCode = 1;
+  }
 }
 
 async function printMemory(): Promise<void> {
