@@ -96,9 +96,9 @@ async function printCheck(): Promise<void> {
 }
 
 async function printSearch(): Promise<void> {
-  printHead(["search", "points", "time"]);
-  for await (const { title, points, wallMs } of measureSearch(workDir, files ?? 100_000)) {
-    printRow([title, String(points), `${(wallMs / 1000).toFixed(2)} s`]);
+  printHead(["search", "points", "time", "processor time"]);
+  for await (const { title, points, wallMs, cpuMs } of measureSearch(workDir, files ?? 100_000)) {
+    printRow([title, String(points), ...[wallMs, cpuMs].map((ms) => `${(ms / 1000).toFixed(2)} s`)]);
     if (wallMs > limits.searchMs) process.exitCode = 1;
   }
 }

@@ -127,13 +127,14 @@ export async function* measureSearch(folder: string, files: number) {
     "a word in all deleted files": { words: "invoice", only: "deleted" },
   };
   for (const [title, search] of Object.entries(searches)) {
-    const startMs = performance.now();
+    const [startMs, cpuBefore] = [performance.now(), process.cpuUsage()];
     const pages = await Array.fromAsync(client.versions.searchPointPages(search));
     const wallMs = performance.now() - startMs;
+    const { user, system } = process.cpuUsage(cpuBefore);
     assert.deepEqual(
       pages.flatMap((page) => page.files.map((file) => file.name)),
       [wanted],
     );
-    yield { title, points: pages[0]?.points.length ?? 0, wallMs };
+    yield { title, points: pages[0]?.points.length ?? 0, wallMs, cpuMs: (user + system) / 1000 };
   }
 }

@@ -15,11 +15,15 @@ export function runRow({ key, value }: Pick<Write, "key" | "value">): Row {
   return { key, value: value ?? tombstone };
 }
 
+export function isTombstone(value: Uint8Array): boolean {
+  return value.length === 1 && value[0] === tombstone[0];
+}
+
 /** Yields the rows that remain when each of `runs` replaces the rows of those before it. */
 export async function* mergeRuns(runs: readonly RowPages[]): AsyncGenerator<readonly Row[], void> {
   // From the right, so that the rows of the base, which are most, pass through only one merge.
   const merged = runs.reduceRight((newer, older) => mergeTwo(older, newer));
-  for await (const rows of merged) yield rows.filter(({ value }) => value.length !== 1 || value[0] !== tombstone[0]);
+  for await (const rows of merged) yield rows.filter(({ value }) => !isTombstone(value));
 }
 
 async function* mergeTwo(olderPages: RowPages, newerPages: RowPages): AsyncGenerator<readonly Row[], void> {

@@ -1,5 +1,6 @@
 /** Turns a backup on a remote into the rows of its catalog, whichever release wrote it. */
 
+import type { RowPages } from "../../backup/format.ts";
 import { mergeRuns, rowsWithin } from "../../backup/merge.ts";
 import { openBackup, type ReadRows, readBackup, verifyRows } from "../../backup/read.ts";
 import type { KeyRange } from "../../catalog/tables/key-space.ts";
@@ -16,7 +17,15 @@ import {
 import type { RunCache } from "./run-cache.ts";
 import { RunReader } from "./runs.ts";
 
+/** Sorted rows, among them tombstones. Layers with the same id have the same rows, in whichever backup. */
+export interface Layer {
+  readonly id: string;
+  readonly rowsIn: (range: KeyRange) => RowPages;
+}
+
 export interface OpenedBackup {
+  /** What `rowsIn` merges: each layer replaces the rows of those before it. */
+  readonly layers: readonly Layer[];
   readonly cover: BackupCover;
   /** The size of all files. Unknown for a backup from below level 9. */
   readonly fileBytes?: number;
@@ -43,6 +52,7 @@ export async function openRemoteBackup(
   if (runs === undefined)
     return {
       cover,
+      layers: [{ id: object.id, rowsIn: (range) => scanFile(object, range, signal) }],
       late: [],
       read: (onRows) => readBackupObject(object, signal, (_, file) => readBackup(file, onRows)),
       rowsIn: (range) => scanFile(object, range, signal),
@@ -52,11 +62,15 @@ export async function openRemoteBackup(
     .flat()
     .filter(({ key }) => key[0] === lateRowPrefix)
     .map(({ key, value }) => ({ key: key.subarray(1), value }));
-  const readers = runs.map((run) => new RunReader({ ...object, cache }, run, signal));
-  const rowsIn = (range: KeyRange) =>
-    mergeRuns([...readers.map((run) => run.rowsIn(range)), [rowsWithin(late, range)]]);
+  const layers = runs.map((run): Layer => {
+    const runReader = new RunReader({ ...object, cache }, run, signal);
+    return { id: run.id, rowsIn: (range) => runReader.rowsIn(range) };
+  });
+  layers.push({ id: object.id, rowsIn: (range) => [rowsWithin(late, range)] });
+  const rowsIn = (range: KeyRange) => mergeRuns(layers.map((layer) => layer.rowsIn(range)));
   return {
     cover,
+    layers,
     late,
     fileBytes: header.totals.bytes,
     rowsIn,

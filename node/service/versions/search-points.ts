@@ -1,12 +1,14 @@
 /**
  * Finds what all recovery points have of a file or a folder, one page of names per request.
  *
- * It reads a *window* at a time: about `windowRows` rows of each point, from the same name on. The window ends where the
- * first of the points stopped, so every name in it is known in all points, and memory does not grow with the folder.
+ * The points share most of their runs, so it reads each run once, and works out what each point has only for the names
+ * that are wanted. It reads a *window* at a time: about `windowRows` rows of each run, from the same name on. The window
+ * ends where the first run stopped, so every name in it is known in all points, and memory does not grow with the folder.
  *
  * A search keeps no point from being thinned, or searching would keep them all.
  */
 
+import { isTombstone } from "../../backup/merge.ts";
 import { Pacer } from "../../base/flow/pacer.ts";
 import type { FileName } from "../../catalog/model/names.ts";
 import { sizeOf } from "../../catalog/model/seal.ts";
@@ -17,7 +19,7 @@ import { fileRange, keyAfter, parseFileKeyName, rangeFrom } from "../../catalog/
 import { fileOfRow, type Row, readFile } from "../../catalog/tables/read-rows.ts";
 import { shownSha256 } from "../../encryption/digests.ts";
 import { isBackupDamage, readTwice } from "../../remote/backups/backup-object.ts";
-import { type OpenedBackup, openRemoteBackup } from "../../remote/backups/open-backup.ts";
+import { type Layer, type OpenedBackup, openRemoteBackup } from "../../remote/backups/open-backup.ts";
 import { RunCache } from "../../remote/backups/run-cache.ts";
 import type { ServiceOptions } from "../options.ts";
 import type { UnknownPoint } from "../remotes/types.ts";
@@ -70,18 +72,19 @@ export interface PointSearchPage {
 
 interface Source extends SearchedPoint {
   readonly open: () => Promise<OpenedBackup>;
-  opened?: OpenedBackup;
+  /** The newest first. None if the point is damaged, or has no file in the range. */
+  layers: readonly Layer[];
 }
 
-/** A file's key, and its row's value in each point that has it, by the point's position. */
+/** A file's key, and its row's value in each layer that has one, by the layer's id. */
 interface Saved {
   readonly key: Uint8Array;
-  readonly values: readonly (Uint8Array | undefined)[];
+  readonly values: Map<string, Uint8Array>;
 }
 
 const windowRows = 1000;
 /** Hides the round trips to a distant remote. */
-const concurrentPoints = 6;
+const concurrentReads = 6;
 /** So that the client sees progress, and can stop. */
 const pageMs = 2000;
 
@@ -95,7 +98,7 @@ export async function searchPoints(options: ServiceOptions, request: PointSearch
       const { store, keys } = await remotes.open(remote);
       return await openRemoteBackup({ store, keys, id }, signal, cache);
     };
-    return { id, at, hasFiles: false, isDamaged: false, open };
+    return { id, at, hasFiles: false, isDamaged: false, open, layers: [] };
   });
   requireThroughout(grant, ["list"], prefix);
   try {
@@ -124,6 +127,7 @@ async function findFiles(
   if (request.isExact)
     range = rangeFrom({ ...range, before: fileRange(grant.clientId, prefix, prefix).from }, range.from);
   if (Buffer.compare(range.from, range.before) >= 0) return { files, next: undefined };
+  await forEach(points, (point) => openPoint(point, range, pacer));
   for (const endMs = clock.monotonicMs() + pageMs; ; ) {
     signal.throwIfAborted();
     const { window, lastKey } = await readWindow(points, range, pacer);
@@ -140,6 +144,39 @@ async function findFiles(
   }
 }
 
+/** Runs `work` on a few items at a time, and starts no more after a failure. */
+async function forEach<Item>(items: Iterable<Item>, work: (item: Item) => Promise<void>): Promise<void> {
+  const left = [...items];
+  const run = async () => {
+    for (let item = left.shift(); item !== undefined; item = left.shift()) await work(item);
+  };
+  await Promise.all(Array.from({ length: concurrentReads }, run)).finally(() => left.splice(0));
+}
+
+/** Returns undefined for damage. */
+async function unlessDamaged<Result>(read: () => Promise<Result>): Promise<Result | undefined> {
+  try {
+    return await readTwice(read);
+  } catch (error) {
+    if (!isBackupDamage(error)) throw error;
+    return undefined;
+  }
+}
+
+async function openPoint(point: Source, range: KeyRange, pacer: Pacer): Promise<void> {
+  const layers = await unlessDamaged(async () => {
+    const opened = await point.open();
+    for await (const rows of opened.rowsIn(range)) {
+      await pacer.next();
+      if (rows.length > 0) return opened.layers.toReversed();
+    }
+    return [];
+  });
+  point.layers = layers ?? [];
+  point.isDamaged = layers === undefined;
+  point.hasFiles = point.layers.length > 0;
+}
+
 /** `lastKey` is undefined if the window reaches to the end of the range. */
 async function readWindow(
   points: readonly Source[],
@@ -148,57 +185,46 @@ async function readWindow(
 ): Promise<{ readonly window: readonly Saved[]; readonly lastKey: Uint8Array | undefined }> {
   // In Latin-1, texts have the order of their bytes.
   const textOf = (key: Uint8Array) => asBuffer(key).toString("latin1");
-  const byKey = new Map<string, Saved & { readonly values: Uint8Array[] }>();
+  const byKey = new Map<string, Saved>();
   let lastKey: Uint8Array | undefined;
-  const left = [...points.entries()];
-  const readPoints = async () => {
-    for (let next = left.shift(); next !== undefined; next = left.shift()) {
-      const [position, point] = next;
-      const rows = await readRows(point, lastKey === undefined ? range : { ...range, before: keyAfter(lastKey) });
-      await pacer.next();
-      const stop = rows.length >= windowRows ? rows.at(-1)?.key : undefined;
-      if (stop !== undefined && Buffer.compare(stop, lastKey ?? range.before) < 0) lastKey = stop;
-      // A shortened range does not show that the point has no files.
-      point.hasFiles ||= rows.length > 0 || (lastKey !== undefined && (await readRows(point, range)).length > 0);
-      for (const { key, value } of rows) {
-        const text = textOf(key);
-        const saved = byKey.get(text) ?? { key, values: [] };
-        saved.values[position] = value;
-        byKey.set(text, saved);
-      }
+  const layers = new Map(points.flatMap((point) => point.layers).map((layer) => [layer.id, layer]));
+  await forEach(layers.values(), async (layer) => {
+    const part = lastKey === undefined ? range : { ...range, before: keyAfter(lastKey) };
+    const rows = await unlessDamaged(() => firstRows(layer, part));
+    if (rows === undefined) {
+      for (const point of points.filter((each) => each.layers.some(({ id }) => id === layer.id)))
+        Object.assign(point, { isDamaged: true, layers: [] });
+      return;
     }
-  };
-  try {
-    await Promise.all(Array.from({ length: concurrentPoints }, readPoints));
-  } finally {
-    left.length = 0;
-  }
-  const end = textOf(lastKey ?? range.before);
-  const entries = [...byKey].filter(([text]) => text <= end).sort(([one], [other]) => (one < other ? -1 : 1));
+    await pacer.next();
+    const stop = rows.length >= windowRows ? rows.at(-1)?.key : undefined;
+    if (stop !== undefined && Buffer.compare(stop, lastKey ?? range.before) < 0) lastKey = stop;
+    for (const { key, value } of rows) {
+      const text = textOf(key);
+      const saved = byKey.get(text) ?? { key, values: new Map() };
+      saved.values.set(layer.id, value);
+      byKey.set(text, saved);
+    }
+  });
+  const end = lastKey && textOf(lastKey);
+  const entries = [...byKey].filter(([text]) => text <= (end ?? text)).sort(([one], [other]) => (one < other ? -1 : 1));
   return { window: entries.map(([, saved]) => saved), lastKey };
 }
 
-/** Returns the first rows in the range: all of them, or at least `windowRows`. A damaged point has none. */
-async function readRows(point: Source, range: KeyRange): Promise<readonly Row[]> {
-  if (point.isDamaged) return [];
-  try {
-    return await readTwice(async () => {
-      const rows: Row[] = [];
-      point.opened ??= await point.open();
-      for await (const page of point.opened.rowsIn(range)) if (rows.push(...page) >= windowRows) break;
-      return rows;
-    });
-  } catch (error) {
-    if (!isBackupDamage(error)) throw error;
-    point.isDamaged = true;
-    return [];
+/** All rows in the range, or at least `windowRows`. */
+async function firstRows(layer: Layer, range: KeyRange): Promise<readonly Row[]> {
+  let rows: readonly Row[] = [];
+  for await (const page of layer.rowsIn(range)) {
+    rows = rows.concat(page);
+    if (rows.length >= windowRows) break;
   }
+  return rows;
 }
 
 function statesOf(
   options: ServiceOptions,
   { grant, only }: PointSearchRequest,
-  points: readonly SearchedPoint[],
+  points: readonly Source[],
   name: FileName,
   { key, values }: Saved,
 ): readonly SavedState[] {
@@ -206,14 +232,15 @@ function statesOf(
   if (only === "deleted" && current !== undefined) return [];
   const states: SavedState[] = [];
   let newer: { readonly value: Uint8Array; readonly state: SavedState } | undefined;
-  for (const [position, point] of points.entries()) {
-    const value = values[position];
-    if (value === undefined) {
+  for (const point of points) {
+    const top = point.layers.find(({ id }) => values.has(id));
+    const value = top && values.get(top.id);
+    if (value === undefined || isTombstone(value)) {
       if (!point.isDamaged) newer = undefined;
       continue;
     }
-    // Most rows are the same in the next point, and need no decoding.
-    if (newer === undefined || Buffer.compare(newer.value, value) !== 0) {
+    // Mostly the next point has its row from the same run, and needs no decoding.
+    if (newer === undefined || newer.value !== value) {
       const state = stateOf(options, fileOfRow({ key, value }), current, point);
       const isSame = newer?.state.sha256 === state.sha256 && newer.state.change === state.change;
       if (!isSame) states.push(state);
