@@ -2,8 +2,10 @@
  * Pins a whole remote, which release 0.9.0 filled by `support/backup-story.ts`. This build must restore the same rows
  * from it. Ids and nonces are random, so the backups that this build makes are compared by their form and their files.
  */
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { choosePoint } from "../../client/base/choose-point.ts";
 import { type BackupRow, openBackup } from "../../node/backup/read.ts";
 import { fieldsOf } from "../../node/base/json.ts";
 import { isFileKey } from "../../node/catalog/tables/keys.ts";
@@ -42,6 +44,7 @@ function plan({ store, keys }: Remote, changes: Partial<RestoreRequest>) {
     backupId: undefined,
     ownership: "take",
     nowMs: 0,
+    choosePoint,
     onDamaged: (_, error) => assert.fail(error),
     signal,
     ...changes,

@@ -3,7 +3,6 @@
  * cluster takes over the remote at its first start.
  */
 
-import { choosePoint } from "../../../client/base/choose-point.ts";
 import type { BackupHeader } from "../../backup/format.ts";
 import type { BackupRow } from "../../backup/read.ts";
 import { readRevisedBackup } from "../../backup/revise.ts";
@@ -45,6 +44,11 @@ export interface RestoreRequest
   readonly backupId: string | undefined;
   /** Leaves out the backups that were made after this time. */
   readonly asOfMs?: number | undefined;
+  /** The rule by which the command and the console choose a point for a time too. This layer cannot import it. */
+  readonly choosePoint: (
+    points: readonly BackupCover[],
+    wanted: { readonly asOfMs: number },
+  ) => BackupCover | undefined;
   /** Whether the new cluster takes over the remotes. */
   readonly ownership: "leave" | "take" | "take-if-idle";
   readonly nowMs: number;
@@ -121,7 +125,7 @@ export async function chooseBackup<Result>(
     );
   }
   requireConsent(request, survey);
-  for (const candidate of byPreference(old, request.asOfMs)) {
+  for (const candidate of byPreference(old, request)) {
     try {
       return await readTwice(() => read(survey, candidate));
     } catch (error) {
@@ -133,7 +137,10 @@ export async function chooseBackup<Result>(
 }
 
 /** The order in which to try the backups. A predecessor's points come after all backups of its successor. */
-function* byPreference(newestFirst: readonly Candidate[], asOfMs: number | undefined): Generator<Candidate, void> {
+function* byPreference(
+  newestFirst: readonly Candidate[],
+  { asOfMs, choosePoint }: BackupChoice,
+): Generator<Candidate, void> {
   for (let left = newestFirst; ; ) {
     const ofCluster = left.filter(({ cover }) => cover.clusterId === left[0]?.cover.clusterId);
     const covers = ofCluster.map((each) => each.cover);

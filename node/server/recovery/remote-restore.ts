@@ -1,5 +1,6 @@
 /** Finds and verifies a backup on a remote. This precedes any change to the disk. */
 
+import { choosePoint } from "../../../client/base/choose-point.ts";
 import { formatRemoteAddress } from "../../../client/base/remote-address.ts";
 import { systemClock } from "../../base/clock.ts";
 import { systemRandom } from "../../base/random-source.ts";
@@ -69,6 +70,7 @@ export async function restoreFromRemote<Result>(
     const folderKey = isFolder(address) && (await keyForRestore(address.bucket, source.ownership !== "leave"));
     const plan = await planRestore({
       ...source,
+      choosePoint,
       ...(folderKey && { credentials: folderKey }),
       store,
       recoveryKey,

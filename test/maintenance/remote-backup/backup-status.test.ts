@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
+import { choosePoint } from "../../../client/base/choose-point.ts";
 import { asExpectedError } from "../../../node/base/errors.ts";
 import { systemRandom } from "../../../node/base/random-source.ts";
 import { encodeFields } from "../../../node/catalog/codec/fields.ts";
@@ -46,6 +47,7 @@ async function start(t: TestContext, options: Parameters<typeof startWithRemote>
       backupId: undefined,
       ownership: "leave",
       nowMs: 0,
+      choosePoint,
       onDamaged: () => undefined,
       signal,
     });

@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import type { TestContext } from "node:test";
+import { choosePoint } from "../../../client/base/choose-point.ts";
 import { systemRandom } from "../../../node/base/random-source.ts";
 import { silentLogger } from "../../../node/base/telemetry/logger.ts";
 import type { RemoteRecord, RemoteSettings } from "../../../node/catalog/model/remote-types.ts";
@@ -64,6 +65,7 @@ export async function clusterWithRemote(t: TestContext, changed: Partial<RemoteS
     backupId: undefined,
     ownership: "take",
     nowMs: clock.wallMs(),
+    choosePoint,
     onDamaged: (id) => damaged.push(id),
     signal,
   };

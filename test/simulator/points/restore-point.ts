@@ -1,6 +1,7 @@
 /** Restores one point with only the bucket and the operator's keys, and reads every file in it. */
 
 import assert from "node:assert/strict";
+import { choosePoint } from "../../../client/base/choose-point.ts";
 import type { BackupRow } from "../../../node/backup/read.ts";
 import type { FileRecord } from "../../../node/catalog/model/types.ts";
 import { readMeta } from "../../../node/catalog/tables/meta.ts";
@@ -60,6 +61,7 @@ export async function restoreCatalog(store: RemoteStore, { recoveryKey }: Operat
     backupId: id,
     ownership: "leave",
     nowMs: 0,
+    choosePoint,
     onDamaged: (_, error) => assert.fail(error),
     signal: never,
   });

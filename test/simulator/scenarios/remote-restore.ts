@@ -1,5 +1,6 @@
 /** Erases every disk, and restores the cluster from a remote alone. */
 
+import { choosePoint } from "../../../client/base/choose-point.ts";
 import type { RemoteRecord } from "../../../node/catalog/model/remote-types.ts";
 import { nodeReplicaCount } from "../../../node/catalog/placement/remote-replica.ts";
 import type { FileKey } from "../../../node/encryption/file-key.ts";
@@ -74,6 +75,7 @@ export async function planRestoreFrom(
     backupId: undefined,
     ownership,
     nowMs: 0,
+    choosePoint,
     onDamaged: () => undefined,
     signal: new AbortController().signal,
   });

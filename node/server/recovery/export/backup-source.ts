@@ -1,5 +1,6 @@
 /** A backup on a remote as the source of an export. Each block is authenticated under a key of its blob. */
 
+import { choosePoint } from "../../../../client/base/choose-point.ts";
 import { systemClock } from "../../../base/clock.ts";
 import type { DepositoError } from "../../../base/errors.ts";
 import { freeBuffer } from "../../../base/transient-buffers.ts";
@@ -43,7 +44,16 @@ export async function withBackupSource(
     report[remote.backupId === undefined ? "doubt" : "note"](`passing over backup ${id}: ${message}`);
   try {
     const backup = await chooseBackup(
-      { ...remote, store, recoveryKey, ownership: "leave", nowMs: systemClock.wallMs(), onDamaged, signal },
+      {
+        ...remote,
+        store,
+        recoveryKey,
+        ownership: "leave",
+        nowMs: systemClock.wallMs(),
+        choosePoint,
+        onDamaged,
+        signal,
+      },
       ({ keys, candidates }, chosen) => {
         const newer = candidates.slice(0, candidates.indexOf(chosen));
         const partial = newer.find(({ cover }) => isPartial(cover) && cover.at <= (remote.asOfMs ?? cover.at));
