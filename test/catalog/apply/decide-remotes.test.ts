@@ -207,7 +207,7 @@ test("Remotes: a backup is listed from its beginning, and cannot be finished onc
   applyAll(catalog, note({ begin: { id: "two", at: 3 } }));
   applyAll(catalog, note({ finish: { id: "one", sizeBytes: 5, fingerprint: "f" }, expire: ["two"] }));
   assert.deepEqual(readRemote(catalog, remoteId)?.backups, [
-    { id: "one", index, finishedAtIndex: index + 3, at: 1, sizeBytes: 5, fingerprint: "f" },
+    { id: "one", index, finishedAtIndex: index + 3, at: 1, sizeBytes: 5, fingerprint: "f", agedMs: 0 },
   ]);
   assert.match(detailOf(catalog, note({ finish: { id: "two", sizeBytes: 5 } })), /expired before it was finished/);
   applyAll(catalog, { type: "set-remote", remoteId, state: "draining" });

@@ -270,7 +270,7 @@ test("remote: points lists the history, and a shorter period or a removal says w
   const { remotes, operate } = await startWithHistory();
   assert.match(
     (await operate("points offsite")).stdout,
-    /c .* point +5 +0 +a restore takes this *\n *d .* partial +5 +1/,
+    /c .* point +5 +0 +recent, newest point, hourly, daily +a restore takes this *\n *d .* partial +5 +1 +recent/,
   );
   assert.match((await operate("ls")).stdout, /30 d, back to \d{4}-/);
   assert.match((await operate("remove offsite --dry-run")).stdout, /gives up its history there: 4 backups/);
