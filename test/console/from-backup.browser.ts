@@ -119,7 +119,7 @@ test("Console: files come back from the backup", async (t) => {
     await search.fill("scan 10");
     await button("Restore scans/2026/Scan 101.pdf").waitFor();
     await look("search");
-    await page.emulateMedia({ colorScheme: "dark" });
+    await page.emulateMedia({ colorScheme: "dark", reducedMotion: "reduce" });
     await look("search-dark");
     await page.setViewportSize({ width: 375, height: 740 });
     await look("search-phone");
