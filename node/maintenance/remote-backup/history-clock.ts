@@ -17,6 +17,8 @@ import type { BackupOptions } from "./write-backup.ts";
 
 const minStepMs = 30 * 60_000;
 const maxStepMs = 2 * 86_400_000;
+/** A running leader records at least daily. On some systems the monotonic clock also counts a sleep of weeks. */
+const maxRanMs = 86_400_000;
 
 /** Lives as long as this node leads. */
 export class HistoryClock {
@@ -36,10 +38,10 @@ export class HistoryClock {
   async advance(record: RemoteRecord, { isIdle }: { readonly isIdle: boolean }): Promise<void> {
     const { replication, clock } = this.#options;
     const nowMs = clock.monotonicMs();
-    const ranMs = nowMs - this.#recordedMs;
+    const ranMs = Math.min(nowMs - this.#recordedMs, maxRanMs);
     const lagMs = unprovenMs(record, clock.wallMs());
     const agedByMs = Math.floor(Math.min(this.#rate * ranMs, Math.max(ranMs, lagMs ?? 0)));
-    const idleStepMs = Math.min(this.#recordedMs - this.#startedMs, maxStepMs / this.#rate);
+    const idleStepMs = Math.min(this.#recordedMs - this.#startedMs, maxStepMs / this.#rate, maxRanMs);
     const isNeeded = lagMs !== undefined && hasFeature(readLevel(replication.catalog), "historyEvidence");
     if (isNeeded && (agedByMs < minStepMs || (isIdle && ranMs < idleStepMs))) return;
     // First, so that a command whose outcome is lost does not count twice.

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { randomBytes, randomUUID } from "node:crypto";
-import { test } from "node:test";
+import { type TestContext, test } from "node:test";
 import type { ClusterId } from "../../../node/base/ids.ts";
 import { systemRandom } from "../../../node/base/random-source.ts";
 import { maxRemoteBackups } from "../../../node/catalog/model/remote-types.ts";
@@ -153,9 +153,11 @@ test("Backup schedule: a quiet history ages while a leader runs, with few log en
   assert.equal((await run(100)).entries, 0);
 });
 
-test("Backup schedule: a clock that jumps ahead takes no point from a history that is full", async (t) => {
+const dayMs = 86_400_000;
+
+/** A leader that has made a point on each of ten days, for a history of eight. */
+async function fullHistory(t: TestContext) {
   const { cluster, options, record } = await clusterWithRemote(t, { keepBackups: 1 });
-  const dayMs = 86_400_000;
   await options.replication.propose({ type: "set-remote", remoteId: record().id, historyMs: 8 * dayMs });
   const leader = new BackupSchedule(options, record().id);
   for (let day = 0; day < 10; day++) {
@@ -163,7 +165,21 @@ test("Backup schedule: a clock that jumps ahead takes no point from a history th
     await cluster.deposit(0, "log", Buffer.from(`${day}`));
     await leader.step(signal);
   }
-  const ids = () => record().backups.map(({ id }) => id);
+  return { cluster, options, leader, ids: () => record().backups.map(({ id }) => id) };
+}
+
+test("Backup schedule: a machine that sleeps for 40 days keeps most of its history", async (t) => {
+  const { cluster, leader, ids } = await fullHistory(t);
+  const before = ids();
+
+  cluster.clock.advance(40 * dayMs);
+  await leader.step(signal);
+
+  assert.deepEqual(ids().slice(-6), before.slice(-6));
+});
+
+test("Backup schedule: a clock that jumps ahead takes no point from a history that is full", async (t) => {
+  const { cluster, options, leader, ids } = await fullHistory(t);
   const before = ids();
 
   const laterMs = cluster.clock.wallMs() + 365 * dayMs;
