@@ -114,10 +114,13 @@ export class UploadQueue {
       return await this.#send(bySize.slice(blobs.length >> 1), send);
     }
     const { blobId } = blob;
+    const wasRefused = this.#postponed.get(blobId)?.wasRefused;
+    // Only a full remote has lost the parts that were sent. Otherwise the first retry resumes, and costs little.
+    const retryMs = wasRefused || hasCode(error, "remote-full") ? attemptMs : 0;
     // One refusal may be chance, such as another blob that filled the remote. But no point waits for a long retry.
-    const isLasting = this.#postponed.get(blobId)?.wasRefused || fullBackoffFactor * attemptMs > tuning.maxRetryMs;
+    const isLasting = wasRefused || fullBackoffFactor * retryMs > tuning.maxRetryMs;
     // However many blobs are refused, their retries together take a small share of the time.
-    const costMs = (attemptMs + clock.monotonicMs() - startedMs) * (isLasting ? Math.max(1, this.#refused.size) : 1);
+    const costMs = (retryMs + clock.monotonicMs() - startedMs) * (isLasting ? Math.max(1, this.#refused.size) : 1);
     this.#postpone(blobId, fullBackoffFactor * costMs, true);
     if (!isLasting) return;
     if (!this.#refused.has(id, blobId))

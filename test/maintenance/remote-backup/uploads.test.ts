@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { DepositoError } from "../../../node/base/errors.ts";
-import { waitForAbort } from "../../../node/base/flow/abort.ts";
+import { sleep, waitForAbort } from "../../../node/base/flow/abort.ts";
 import { isPoint } from "../../../node/catalog/remotes/backups.ts";
 import { readRemote, readRemoteTotals } from "../../../node/catalog/remotes/read-remotes.ts";
 import { MemoryRemote } from "../../remote/support/memory-remote.ts";
@@ -82,6 +82,22 @@ for (const [kind, sizeBytes] of [
     await far.untilPointHas(3);
     await far.cluster.until(async () => (await far.problem()) === undefined, "the problem ends");
   });
+
+test("Refused files: one refusal late in a long upload leaves no gap", async (t) => {
+  const far = await start(t);
+  const { store, cluster } = far;
+  store.beforeCall = async ({ method }, stop) => {
+    if (method !== "completeUpload") return;
+    store.beforeCall = () => undefined;
+    await sleep(cluster.clock, 5000, stop);
+    throw new DepositoError("remote-refused", "AccessDenied");
+  };
+  await far.put("video", 2 * partBytes);
+  await far.backUp();
+
+  await cluster.until(() => far.point()?.files === 2 || far.point()?.hasGaps === true, "the next point is made");
+  assert.equal(far.point()?.missingFiles, 0);
+});
 
 test("Refused files: a remote that has room only for the metadata gets no point", async (t) => {
   const far = await start(t);
