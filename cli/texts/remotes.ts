@@ -108,6 +108,7 @@ export const englishRemotes = {
     reasons: {
       recent: "recent",
       "newest-point": "newest point",
+      "before-gaps": "last without gaps",
       first: "first",
       hour: "hourly",
       day: "daily",
@@ -283,6 +284,7 @@ export const portugueseRemotes: typeof englishRemotes = {
     reasons: {
       recent: "recente",
       "newest-point": "último ponto",
+      "before-gaps": "último sem lacunas",
       first: "primeiro",
       hour: "da hora",
       day: "do dia",

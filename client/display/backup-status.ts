@@ -31,7 +31,11 @@ const en = {
   noFiles: (remote: string) => `The last backup to ${remote} has none of the files.`,
   missing: {
     excluded: counted("en", "# file had no remote at the last backup.", "# files had no remote at the last backup."),
-    waiting: counted("en", "# file waits for the next backup.", "# files wait for the next backup."),
+    waiting: counted(
+      "en",
+      "# file had not been uploaded at the last backup.",
+      "# files had not been uploaded at the last backup.",
+    ),
     unavailable: counted("en", "# file has no usable copy on a remote.", "# files have no usable copy on a remote."),
     versions: counted("en", "# earlier version is missing.", "# earlier versions are missing."),
   },
@@ -66,7 +70,11 @@ const pt: Labels = {
       "# arquivo não tinha remoto no último backup.",
       "# arquivos não tinham remoto no último backup.",
     ),
-    waiting: counted("pt", "# arquivo aguarda o próximo backup.", "# arquivos aguardam o próximo backup."),
+    waiting: counted(
+      "pt",
+      "# arquivo não tinha sido enviado no último backup.",
+      "# arquivos não tinham sido enviados no último backup.",
+    ),
     unavailable: counted(
       "pt",
       "# arquivo não tem cópia utilizável em um remoto.",

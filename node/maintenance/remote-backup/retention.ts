@@ -30,7 +30,7 @@ import {
   stateOf,
 } from "../../catalog/remotes/backups.ts";
 
-export const keepReasons = ["recent", "newest-point", "first", "hour", "day", "read"] as const;
+export const keepReasons = ["recent", "newest-point", "before-gaps", "first", "hour", "day", "read"] as const;
 export type KeepReason = (typeof keepReasons)[number];
 /** Has only the backups that stay. */
 export type KeepReasons = ReadonlyMap<RemoteBackup, readonly KeepReason[]>;
@@ -49,9 +49,11 @@ export function applyPolicy(backups: readonly RemoteBackup[], policy: RetentionP
   const overtaken = overtakenBackups(backups);
   // One that was begun after the newest finished one may still finish.
   const later = backups.slice(backups.findLastIndex(isFinished) + 1).filter((each) => !overtaken.includes(each));
+  const points = policy.keepsNewestPoint ? backups.filter(isPoint) : [];
   const kept: Record<KeepReason, readonly RemoteBackup[]> = {
     recent: [...recentBackups(backups, policy), ...later],
-    "newest-point": policy.keepsNewestPoint ? newestPoints(backups) : [],
+    "newest-point": points.slice(-1),
+    "before-gaps": lastBeforeGaps(points),
     ...historyOf(backups, policy.historyMs, now),
     read: readLately(backups, now),
   };
@@ -93,9 +95,8 @@ export function unprovenMs({ backups, agedMs = 0, historyMs = 0 }: RemoteRecord,
 }
 
 /** If the newest point has gaps, the last one without any may have the only earlier versions of those files. */
-function newestPoints(backups: readonly RemoteBackup[]): readonly RemoteBackup[] {
-  const points = backups.filter(isPoint);
-  return [...points.filter(({ summary }) => !summary?.hasGaps).slice(-1), ...points.slice(-1)];
+function lastBeforeGaps(points: readonly RemoteBackup[]): readonly RemoteBackup[] {
+  return points.at(-1)?.summary?.hasGaps ? points.filter(({ summary }) => !summary?.hasGaps).slice(-1) : [];
 }
 
 /** Backups from below level 9 count as points: their time has no others. An unreadable one may return. */

@@ -131,6 +131,15 @@ test("Retention: without a history too, the newest point stays while it is unrea
   assert.deepEqual(supersededBackups(record, 3), []);
 });
 
+test("Retention: the last point without gaps is not called the newest", () => {
+  const record = backupWith([pointAt(1), pointAt(2, { summary: { isPoint: true, hasGaps: true } })]);
+  const reasons = reasonsToKeep(record, 3);
+  assert.deepEqual(
+    record.backups.map((backup) => reasons.get(backup)),
+    [["before-gaps"], ["recent", "newest-point"]],
+  );
+});
+
 test("Retention: on an idle server too, each backup is either kept or superseded", () => {
   const record = backupWith(
     every(dayMs, 40).map((at) => pointAt(at)),
