@@ -139,7 +139,7 @@ export interface RemoteStore {
   locate?(signal: AbortSignal): Promise<FolderPlace>;
   /** The disk on which a folder was last seen. */
   readonly diskName?: string | undefined;
-  /** That disk's space after the last write or check of the owner, if its file system tells. */
+  /** The space of that disk, if its file system tells, or of a lent disk. Each check of the owner renews it. */
   readonly space?: DiskSpace | undefined;
   /** Releases the connections once the calls in flight have ended. */
   close(): Promise<void>;

@@ -70,6 +70,7 @@ export async function runServer(server: OpenServer, { print, onReady, ...options
       notifyTargets: settings.notifyTargets,
       repairs,
       nodeId: self.id,
+      isLent: directory.manifest.lent !== undefined,
       commandArguments: [directory.layout.root],
       ...checks,
       checkCatalog: async (catalog) => {

@@ -64,6 +64,8 @@ export interface NodeOptions {
   readonly onServing?: (() => void) | undefined;
   /** Called with what the cluster has stored about this node, at the start and whenever that may have changed. */
   readonly onOwnRecord?: ((record: MemberInfo) => void) | undefined;
+  /** Set by `deposito lend`, whose only user may learn how much space is left. */
+  readonly isLent?: boolean | undefined;
   /** The faults of this machine that lie outside the node. The node stays ready. */
   readonly machineAlerts?: (() => readonly NodeAlert[]) | undefined;
   /** The role, zone and machine that the operator gave, if `config` has values that nobody asked for. */

@@ -72,7 +72,13 @@ export async function openPorts(
   const { s3: settings, defaultReplicas } = config;
   if (nodeConfig.s3 !== undefined)
     closers.push(
-      await network.openS3Api(listenAddress(nodeConfig.s3), { ...apiOptions, random, settings, defaultReplicas }),
+      await network.openS3Api(listenAddress(nodeConfig.s3), {
+        ...apiOptions,
+        random,
+        settings,
+        defaultReplicas,
+        isLent: context.isLent,
+      }),
     );
 }
 

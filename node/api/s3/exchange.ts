@@ -29,6 +29,8 @@ export interface S3Options extends ApiOptions {
   /** The replica count of objects that are uploaded without a storage class. */
   readonly defaultReplicas: number;
   readonly settings: S3Settings;
+  /** See `NodeOptions`. */
+  readonly isLent?: boolean | undefined;
 }
 
 /** An authenticated S3 request and its response. */

@@ -9,6 +9,7 @@ import type { Server } from "node:http";
 import express from "express";
 import { baseUrlOf, isLoopback, isWildcardAddress } from "../../base/addresses.ts";
 import { DepositoError } from "../../base/errors.ts";
+import { formatSpace, spaceHeader } from "../../base/space-header.ts";
 import { S3Error } from "../../s3-format/errors.ts";
 import { prefixOf } from "../../service/folders/object-names.ts";
 import type { Grant } from "../../service/request/grant.ts";
@@ -199,6 +200,8 @@ class S3Protocol implements Protocol {
     if ("origin" in request.headers) await enforceCors(this.#options, exchange, { grant, bucket });
     Object.assign(request.headers, presignedHeaders(query));
     requireOwner(request, grant);
+    const space = this.#options.isLent ? this.#options.service.space.lent(grant, prefixOf(bucket)) : undefined;
+    if (space !== undefined) response.setHeader(spaceHeader, formatSpace(space));
     const resolved = resolveKey(this.#options, { grant, bucket, key });
     if (resolved !== key) response.locals.files = () => [{ name: prefixOf(bucket) + resolved }];
     if (key === "" && request.method === "GET" && !operation.route.endsWith("?events")) {

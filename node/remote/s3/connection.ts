@@ -11,7 +11,8 @@ import aws4 from "aws4";
 import { DepositoError } from "../../base/errors.ts";
 import { createConnector } from "../../base/outbound/connector.ts";
 import { proxyFor } from "../../base/outbound/proxy.ts";
-import type { RemoteAddress, RemoteStoreSettings } from "../types.ts";
+import { parseSpace, spaceHeader } from "../../base/space-header.ts";
+import type { DiskSpace, RemoteAddress, RemoteStoreSettings } from "../types.ts";
 import { Exchange } from "./exchange.ts";
 import { failureOf, notS3, quote, Throttling, TransientFailure } from "./failures.ts";
 import { parseXml, type XmlElement } from "./xml.ts";
@@ -60,6 +61,8 @@ export function bucketUrl({ url, bucket, addressing }: RemoteAddress): URL {
 }
 
 export class S3Connection {
+  /** What the last successful response said. Only a lent disk tells. */
+  space: DiskSpace | undefined;
   readonly #settings: RemoteStoreSettings;
   readonly #tuning: S3Tuning;
   readonly #url: URL;
@@ -162,6 +165,7 @@ export class S3Connection {
     const { statusCode: status = 0 } = response;
     if ((status >= 200 && status < 300) || alsoAccepted.includes(status)) {
       this.#throttledSinceMs = undefined;
+      this.space = parseSpace(response.headers[spaceHeader]);
       return response;
     }
     const text = await exchange.text(maxErrorBytes);

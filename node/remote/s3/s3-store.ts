@@ -7,6 +7,7 @@ import { invariant } from "../../base/invariant.ts";
 import {
   type ByteSpan,
   type Deletion,
+  type DiskSpace,
   type ListedPart,
   type ListedUpload,
   type ObjectPage,
@@ -40,6 +41,10 @@ export class S3Store implements RemoteStore {
   constructor(settings: RemoteStoreSettings, tuning = defaultS3Tuning) {
     this.#connection = new S3Connection(settings, tuning);
     this.#root = settings.prefix.replace(/([^/])$/, "$1/");
+  }
+
+  get space(): DiskSpace | undefined {
+    return this.#connection.space;
   }
 
   async put(key: string, body: Uint8Array, signal: AbortSignal, options?: { readonly ifAbsent?: boolean }) {

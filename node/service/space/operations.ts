@@ -6,13 +6,15 @@ import { prefixRange } from "../../catalog/tables/key-space.ts";
 import { bucketTotalsKey, keyAfter, parseBucketKey, rangeFrom } from "../../catalog/tables/keys.ts";
 import { rangePages } from "../../catalog/tables/range-pages.ts";
 import { readClient } from "../../catalog/tables/read-rows.ts";
+import { usableBytesOf } from "../../maintenance/disk/capacity.ts";
 import type { NodeStatus } from "../../peers/streams/node-status.ts";
+import { bucketTotalsFor } from "../folders/bucket-usage.ts";
 import type { ServiceOptions } from "../options.ts";
 import type { Grant } from "../request/grant.ts";
 import { lackOf } from "../request/missing-right.ts";
 import type { Moment } from "./cleanup.ts";
 
-type Options = Pick<ServiceOptions, "replication" | "gossip" | "clock">;
+type Options = Pick<ServiceOptions, "replication" | "gossip" | "clock" | "limits">;
 export type SpaceOperations = ReturnType<typeof spaceOperations>;
 
 interface FolderTotals extends BucketTotals {
@@ -26,7 +28,23 @@ export function spaceOperations(options: Options) {
     folders: (grant: Grant, after: string | undefined, limit: number) => folderTotals(options, grant, after, limit),
     /** Only an operator may learn exact sizes of what other clients store. */
     disks: (grant: Grant) => (grant.isOperator ? diskTotals(options, grant) : undefined),
+    /** Only for `deposito lend`, because it shows the disk's free space to a limited key. */
+    lent: (grant: Grant, bucket: string) => lentSpace(options, grant, bucket),
   };
+}
+
+/**
+ * The room that the quota and the disk leave for the bucket. Unfinished uploads count as free: otherwise each retry of
+ * a file that never fits would be reported as a filling disk.
+ */
+function lentSpace({ replication, gossip, limits }: Options, grant: Grant, bucket: string) {
+  const { bytes = 0, quotaBytes } = readClient(replication.catalog, grant.clientId) ?? {};
+  const usedBytes = bucketTotalsFor(replication.catalog, grant, bucket)?.current.bytes;
+  const [node] = replication.members();
+  const status = node && gossip.of(node.id)?.status;
+  if (quotaBytes === undefined || usedBytes === undefined || status === undefined) return undefined;
+  const totalBytes = Math.max(usedBytes, Math.min(quotaBytes, bytes + usableBytesOf(status.freeBytes, limits)));
+  return { freeBytes: totalBytes - usedBytes, totalBytes };
 }
 
 /**

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { readdirSync, writeFileSync } from "node:fs";
+import { readdirSync, statfsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { inspectDisk } from "../../../node/server/disks/inspect-disk.ts";
@@ -8,6 +8,7 @@ import { runLoan } from "../../../node/server/lend/lend.ts";
 import { loanLines, readLoan } from "../../../node/server/lend/loan.ts";
 import { openLoan, readLendSettings } from "../../../node/server/lend/open-loan.ts";
 import type { OpenServer } from "../../../node/server/open-server.ts";
+import { openSourceStore } from "../../../node/server/recovery/remote-restore.ts";
 import type { RootKey } from "../../../node/server/settings/root-key.ts";
 import { readServerSettings } from "../../../node/server/settings/server-settings.ts";
 import { useCheapKeyDerivation } from "../../support/cheap-key-derivation.ts";
@@ -86,6 +87,33 @@ test("Lend: the quota counts unfinished uploads, replaced objects take no space,
   assert.deepEqual(await lend(server, { quota: "2KiB" }), key);
   assert.equal(await put("/lent/b", 600), 200);
   assert.deepEqual(loanLines(readLoan(server.directory), "text"), server.printed);
+});
+
+test("Lend: the borrower learns how full the quota is, without unfinished uploads, and no other server tells", async (t) => {
+  const spaceAt = async (server: InProcessServer, { id, secret }: RootKey) => {
+    const store = await openSourceStore({
+      address: { url: server.s3Url, bucket: "lent", prefix: "", region: "us-east-1" },
+      credentials: { accessKeyId: id, secretAccessKey: secret },
+    });
+    t.after(() => store.close());
+    await Array.fromAsync(store.get("a", undefined, t.signal));
+    return store.space;
+  };
+  const { server, key, send, put } = await borrower(t, "1000");
+  await put("/lent/a", 600);
+  const [, uploadId] = /<UploadId>([^<]+)/.exec((await send("POST", "/lent/big?uploads")).text) ?? [];
+  assert.equal(await put(`/lent/big?partNumber=1&uploadId=${uploadId}`, 100), 200);
+
+  assert.deepEqual(await spaceAt(server, key), { freeBytes: 400, totalBytes: 1000 });
+  await lend(server, { quota: "1000TiB" });
+  const { bsize, blocks } = statfsSync(server.directory);
+  assert.ok(Number((await spaceAt(server, key))?.totalBytes) <= bsize * blocks, "the disk is smaller than the quota");
+
+  const other = await InProcessServer.create(t);
+  await other.start(rootVariables());
+  await other.s3("PUT", "/lent", { key: root });
+  await other.s3("PUT", "/lent/a", { key: root, body: "a" });
+  assert.equal(await spaceAt(other, root), undefined);
 });
 
 test("Lend: a new key replaces the old one, and the data stays", async (t) => {
