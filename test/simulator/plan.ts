@@ -280,7 +280,7 @@ function drawPointsPlan(seed: number, overrides: PlanOverrides): Plan {
     scenario: "points",
     remotes: 1,
     // Such a bucket has hundreds of objects, so frequent scans would be most of the cost.
-    remoteTuning: { ...plan.remoteTuning, scanEveryMs: 3000, listEveryMs: 30_000 },
+    remoteTuning: { ...plan.remoteTuning, scanEveryMs: 3000, listEveryMs: 30_000, verifyPageMs: 300 },
     durationMs: overrides.durationMs ?? durationMs,
     faults: faults.filter((name) => !overrides.without?.includes(name)),
     faultIntervalMs: random.pick([5000, 12_000]),

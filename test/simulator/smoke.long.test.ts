@@ -60,7 +60,8 @@ test("Simulator: every recovery point of a store in use restores the files of it
   assert.deepEqual([first.violation, other.violation], [undefined, undefined]);
   const reached = new Map([...first.coverage, ...other.coverage]);
   const restored = ["plain points restored", "encrypted points restored", "points restored from several runs"];
-  for (const state of [...restored, "counts of points compared"])
+  const damaged = ["dead objects damaged", "dead parts of packs damaged", "checks of the history failed"];
+  for (const state of [...restored, ...damaged, "counts of points compared", "files reverted to their old place"])
     assert.ok(reached.get(`state ${state}`), `the seeds no longer reach "${state}"; choose others`);
 });
 

@@ -25,6 +25,9 @@ export class ObjectSpans {
   onCommitted(command: Command, index: number, batchEnd: number): void {
     if (command.type === "finish-object" && !this.#blobs.has(dataKey(command.objectId)))
       this.#blobs.set(dataKey(command.objectId), { remoteId: command.remoteId, from: index, before: batchEnd });
+    // A revert may bring a dead object back to life.
+    if (command.type === "deposit" && command.savedCopy !== undefined)
+      this.noteUsed(dataKey(command.savedCopy.objectId), Math.max(index, batchEnd - 1));
     if (command.type !== "note-backup") return;
     const { remoteId, begin, plan, late } = command;
     if (begin !== undefined && !this.#begins.has(begin.id)) {

@@ -24,6 +24,9 @@ for (const name of [
   "points: thinning goes by a point's own age, although it stands for later hours",
   "points: every object of blobs stays for the backups",
   "points: the span of a late upload reaches back to the oldest backup",
+  "points: a check skips the dead part of a pack in use",
+  "points: only the first read of a point keeps it",
+  "points: a point waits for a file that the remote refuses",
 ])
   test(`Mutants: the simulator detects that ${name.replace(/^\w+: /, "")}`, async () => {
     const mutant = mutants.find((each) => each.name === name);

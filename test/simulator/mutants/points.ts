@@ -7,7 +7,7 @@ export const pointMutants: readonly Mutant[] = [
   {
     name: "points: a point is written before its last blob",
     restoresPoints: true,
-    foundBy: ["PointsRestore"],
+    foundBy: ["PointsExact"],
     edits: [
       {
         file: "maintenance/remote-backup/schedule.ts",
@@ -47,5 +47,38 @@ export const pointMutants: readonly Mutant[] = [
         to: "for (const to of [awaited.index, kept[0].index]) widenSpans(draft, late.objects, to);",
       },
     ],
+  },
+  {
+    name: "points: a check skips the dead part of a pack in use",
+    restoresPoints: true,
+    durationMs: 6000,
+    foundBy: ["CheckIsTrue"],
+    edits: [
+      {
+        file: "maintenance/remote/check-object.ts",
+        from: "sum + sealedSize(sizeBytes), 0) >= object.sizeBytes",
+        to: "sum + sealedSize(sizeBytes), 0) > 0",
+      },
+    ],
+  },
+  {
+    name: "points: only the first read of a point keeps it",
+    restoresPoints: true,
+    durationMs: 4000,
+    foundBy: ["ReadPointsStay"],
+    edits: [
+      {
+        file: "maintenance/remote-backup/expire.ts",
+        from: "lastRead !== undefined && Math.abs(at - lastRead.at) < readRenewalMs",
+        to: "lastRead !== undefined",
+      },
+    ],
+  },
+  {
+    name: "points: a point waits for a file that the remote refuses",
+    restoresPoints: true,
+    durationMs: 4000,
+    foundBy: ["RefusedFileAlone"],
+    edits: [{ file: "maintenance/remote/upload-queue.ts", from: "if (!isLasting) return;", to: "return;" }],
   },
 ];

@@ -1,5 +1,6 @@
 /** A client that changes files one at a time, and the model of every state that they go through. */
 
+import { isDeepStrictEqual } from "node:util";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
 import { sha256Of } from "../../support/sha256.ts";
 import { assertCheck } from "../checkers/violation.ts";
@@ -10,8 +11,10 @@ import { pollIntervalMs, settleTimeoutMs } from "../scenarios/wait-until.ts";
 import type { World } from "../world.ts";
 import type { WallClock } from "./wall-clock.ts";
 
-/** The SHA-256 of each file, by name. */
+/** The SHA-256 of each file, or `leftOut`, by name. */
 export type Files = ReadonlyMap<string, string>;
+/** Stands for the content of a file that a point names as lacking. */
+export const leftOut = "left out";
 
 /** A time of the wall clock, and the last log entry by then. */
 interface Moment {
@@ -38,6 +41,8 @@ export class FileHistory {
   readonly #random: SeededRandom;
   #current: State = { files: new Map(), sentAtIndex: 0 };
   readonly #states = [this.#current];
+  /** Every content so far, by its SHA-256. */
+  readonly #contents = new Map<string, Buffer>();
 
   constructor(world: World, client: SimulatedClient, clock: WallClock) {
     this.#world = world;
@@ -57,8 +62,34 @@ export class FileHistory {
     const { partBytes } = this.#world.plan.remoteTuning;
     const drawSize = () => 20 + random.int(1000) + (random.happens(0.06) ? partBytes : 0);
     if (!this.#current.files.has(name) || random.happens(0.5)) await this.#write(name, drawSize());
-    else await (random.happens(0.5) ? this.#move(name, newName) : this.#remove(name));
+    else await (random.happens(0.5) ? this.#move(name, newName) : this.remove(name));
     await this.#write("files/index", drawSize());
+  }
+
+  /** Leaves a dead part in packs that stay in use. Other files seldom outlive their pack's neighbours for long. */
+  async removeSomeStable(): Promise<void> {
+    const stable = [...this.#current.files.keys()].filter((name) => name.startsWith("stable/"));
+    for (const name of this.#random.shuffled(stable).slice(0, 3)) await this.remove(name);
+  }
+
+  isPresent(files: Files): boolean {
+    return isDeepStrictEqual(files, this.#current.files);
+  }
+
+  sumOf(name: string): string | undefined {
+    return this.#current.files.get(name);
+  }
+
+  /** Adds a file that every point of its time must name as lacking. */
+  writeRefused(name: string, sizeBytes: number): Promise<void> {
+    return this.#apply({ [name]: leftOut }, () => this.#deposit(name, Buffer.alloc(sizeBytes, "refused\n")));
+  }
+
+  /** `send` returns undefined once its point is gone. An attempt may have taken effect, so a deposit then stands in. */
+  revert(name: string, sha256: string, send: () => Promise<CallResult<unknown> | undefined>): Promise<void> {
+    const bytes = this.#contents.get(sha256);
+    assertCheck("PointsExact", bytes !== undefined, () => `nobody has written what a point has as ${name}`);
+    return this.#apply({ [name]: sha256 }, async () => (await send()) ?? (await this.#deposit(name, bytes)));
   }
 
   /** @throws {Violation} unless the store had exactly these files at that moment. A change in flight may show or not. */
@@ -79,8 +110,13 @@ export class FileHistory {
 
   #write(name: string, sizeBytes: number): Promise<void> {
     const bytes = Buffer.alloc(sizeBytes, `change ${this.#states.length}\n`);
-    const metadata = { replicas: Math.min(2, this.#world.plan.nodes) };
-    return this.#apply({ [name]: sha256Of(bytes) }, () => this.#client.deposit({ name, bytes, metadata }));
+    const sha256 = sha256Of(bytes);
+    this.#contents.set(sha256, bytes);
+    return this.#apply({ [name]: sha256 }, () => this.#deposit(name, bytes));
+  }
+
+  #deposit(name: string, bytes: Buffer): Promise<CallResult<unknown>> {
+    return this.#client.deposit({ name, bytes, metadata: { replicas: Math.min(2, this.#world.plan.nodes) } });
   }
 
   #move(from: string, to: string): Promise<void> {
@@ -90,7 +126,7 @@ export class FileHistory {
     );
   }
 
-  #remove(name: string): Promise<void> {
+  remove(name: string): Promise<void> {
     return this.#apply({ [name]: undefined }, () =>
       this.#client.call((service, grant) => service.remove(parseFileName(name), { grant, ...noPreconditions })),
     );

@@ -2,6 +2,7 @@
 
 import { isDeepStrictEqual } from "node:util";
 import type { RemoteBackup, RemoteRecord } from "../../../node/catalog/model/remote-types.ts";
+import type { FileRecord } from "../../../node/catalog/model/types.ts";
 import { readCountedBackup, scopeOf } from "../../../node/catalog/remotes/backup-contents.ts";
 import { isFinished, isPoint } from "../../../node/catalog/remotes/backups.ts";
 import { readRemotes } from "../../../node/catalog/remotes/read-remotes.ts";
@@ -15,8 +16,10 @@ import { assertCheck } from "../checkers/violation.ts";
 import { leaderOf } from "../faults/processes.ts";
 import { isCollectable, type SimulatedBucket } from "../remote/simulated-bucket.ts";
 import { effects, type RemoteRequest } from "../remote/simulated-store.ts";
+import type { SeededRandom } from "../runtime/seeded-random.ts";
 import type { World } from "../world.ts";
-import type { FileHistory } from "./file-history.ts";
+import { type FileHistory, type Files, leftOut } from "./file-history.ts";
+import type { PointReads } from "./point-reads.ts";
 import { type OperatorSecrets, type RestoredPoint, restoreCatalog, restorePoint } from "./restore-point.ts";
 import { dayMs, hourMs, type WallClock } from "./wall-clock.ts";
 
@@ -25,14 +28,24 @@ export interface BackedUpStore {
   readonly bucket: SimulatedBucket;
   readonly clock: WallClock;
   readonly history: FileHistory;
+  readonly reads: PointReads;
   readonly secrets: OperatorSecrets;
   readonly historyMs: number;
+}
+
+export interface Run extends BackedUpStore {
+  readonly random: SeededRandom;
+  readonly points: PointChecks;
 }
 
 /** What the restore of a backup has found. */
 interface Findings {
   /** The number of files in the store, and in each client and bucket. A partial backup is not counted. */
   readonly counts?: ReadonlyMap<string, number>;
+  /** Undefined for a partial backup. */
+  readonly files?: Files;
+  /** The files that have a place on the remote. */
+  readonly records: readonly FileRecord[];
   /** The last log entry in its snapshot. */
   readonly index: number;
   /** Its cover, its runs, and the objects that its files point into. */
@@ -68,6 +81,30 @@ export class PointChecks {
     return this.#record.backups.filter(isFinished).filter(isPoint);
   }
 
+  /** Thinned or not. */
+  get lastWithoutGaps(): RemoteBackup | undefined {
+    return [...this.#made.values()].findLast(({ id }) => this.gapsOf(id) === 0);
+  }
+
+  /** The files of every backup so far, thinned or not. */
+  get allRecords(): readonly FileRecord[] {
+    return [...this.#findings.values()].flatMap(({ records }) => records);
+  }
+
+  recordsOf(id: string): readonly FileRecord[] {
+    return this.#findings.get(id)?.records ?? [];
+  }
+
+  /** Empty until `verifyNew` has restored the point. */
+  filesOf(id: string): Files {
+    return this.#findings.get(id)?.files ?? new Map();
+  }
+
+  /** How many files the point names as lacking. */
+  gapsOf(id: string): number {
+    return [...this.filesOf(id).values()].filter((sum) => sum === leftOut).length;
+  }
+
   get #record(): RemoteRecord {
     const [record] = this.#store.world.checks.remotes.records;
     assertCheck("PointsKept", record !== undefined, () => "the remote is gone");
@@ -76,7 +113,7 @@ export class PointChecks {
 
   /** Restores the points that have appeared since the last call. Takes no virtual time. */
   async verifyNew(): Promise<void> {
-    const { bucket, secrets } = this.#store;
+    const { bucket, secrets, reads } = this.#store;
     for (const [key, bytes] of bucket.memory.objects) {
       if (!key.startsWith(backupsPrefix) || this.#seenCovers.has(bytes) || this.strays.has(key)) continue;
       this.#seenCovers.add(bytes);
@@ -85,7 +122,7 @@ export class PointChecks {
       if (isPoint(cover)) this.#compare(id, cover, await restorePoint(store, secrets, id));
       else {
         const { catalog } = await restoreCatalog(store, secrets, id);
-        this.#findings.set(id, { index: cover.index, neededKeys: keysNeededBy(id, cover, catalog) });
+        this.#findings.set(id, findingsOf(id, cover, catalog));
       }
     }
     this.#verifyListed();
@@ -93,6 +130,10 @@ export class PointChecks {
     for (const { id, at } of this.#promised(0))
       assertCheck("PointsKept", bucket.memory.objects.has(backupKey(id)), () => {
         return `point ${id} of ${new Date(at).toISOString()} ended an hour or a day of the history, but is gone`;
+      });
+    for (const id of reads.held)
+      assertCheck("ReadPointsStay", bucket.memory.objects.has(backupKey(id)), () => {
+        return `point ${id} was read less than a day ago, but is gone`;
       });
   }
 
@@ -104,13 +145,15 @@ export class PointChecks {
 
   /** What a store at rest must get rid of: backups beyond the history, and objects that nothing needs. */
   surplus(): readonly string[] {
-    const { world, bucket, clock, historyMs } = this.#store;
+    const { world, bucket, clock, historyMs, reads } = this.#store;
     const { objects, uploads } = bucket.memory;
     const { backups, settings } = this.#record;
     const oldest = this.listed.find(({ summary }) => summary?.files !== 0);
     const wanted = [
       ...this.#promised(1),
+      ...this.#promised(1, ({ id }) => this.gapsOf(id) === 0),
       ...this.#standIns(),
+      ...this.listed.filter(({ id }) => reads.mayBeHeld.includes(id)),
       ...this.listed.slice(-settings.keepBackups),
       ...(oldest !== undefined && clock.nowMs - oldest.at <= historyMs ? [oldest] : []),
     ].filter(({ id }) => objects.has(backupKey(id)));
@@ -135,9 +178,9 @@ export class PointChecks {
   }
 
   /** The newest point before each full hour of the last day and each midnight of the period, and `extra` earlier ones. */
-  #promised(extra: number): readonly RemoteBackup[] {
+  #promised(extra: number, isEligible = (_: RemoteBackup) => true): readonly RemoteBackup[] {
     const { clock, historyMs } = this.#store;
-    const made = [...this.#made.values()].sort((one, other) => one.index - other.index);
+    const made = [...this.#made.values()].filter(isEligible).sort((one, other) => one.index - other.index);
     const boundaries = (stepMs: number, periodMs: number) =>
       Array.from(
         { length: periodMs / stepMs + extra },
@@ -165,14 +208,16 @@ export class PointChecks {
     const { history, world, secrets } = this.#store;
     const { summary, runs = [] } = cover;
     history.verify(`point ${id} at entry ${cover.index}`, files, cover);
-    assertCheck("PointsCounted", summary?.files === files.size && summary.missingFiles === 0, () => {
+    const saved = allFiles(catalog).filter(({ name }) => files.get(name) !== leftOut);
+    const gaps = files.size - saved.length;
+    assertCheck("PointsCounted", summary?.files === saved.length && summary.missingFiles === gaps, () => {
       return `point ${id} has ${files.size} files, but its cover says ${JSON.stringify(summary)}`;
     });
     const counts = new Map<string, number>();
-    for (const { clientId, name } of allFiles(catalog))
+    for (const { clientId, name } of saved)
       for (const scope of [scopeOf(), scopeOf(clientId), scopeOf(clientId, name.slice(0, name.indexOf("/") + 1))])
         counts.set(scope, (counts.get(scope) ?? 0) + 1);
-    this.#findings.set(id, { counts, index: cover.index, neededKeys: keysNeededBy(id, cover, catalog) });
+    this.#findings.set(id, { ...findingsOf(id, cover, catalog), counts, files });
     world.coverage.count(secrets.encryptionKeys.length > 0 ? "encrypted points restored" : "plain points restored");
     if (runs.length > 1) world.coverage.count("points restored from several runs");
   }
@@ -188,7 +233,7 @@ export class PointChecks {
       assertCheck("PointsRestore", counts !== undefined, () => `the listed point ${id} is no point on the remote`);
       assertCheck(
         "PointsCounted",
-        summary?.files === (counts.get(scopeOf()) ?? 0) && summary.missingFiles === 0,
+        summary?.files === (counts.get(scopeOf()) ?? 0) && summary.missingFiles === this.gapsOf(id),
         () => {
           return `point ${id} has ${counts.get(scopeOf())} files, but the catalog says ${JSON.stringify(summary)}`;
         },
@@ -204,7 +249,10 @@ export class PointChecks {
     if (typeof counted !== "object" || !isPoint(counted.backup)) return;
     const { backupId, scopes } = counted.contents;
     const saved = new Map(scopes.flatMap(({ scope, saved }) => saved.map(({ files }) => [scope, files] as const)));
-    const lacksFiles = scopes.some((each) => each.excluded || each.waiting || each.damaged || each.missingVersions);
+    const { waiting = 0 } = scopes.find(({ scope }) => scope === scopeOf()) ?? {};
+    const lacksFiles =
+      waiting !== this.gapsOf(backupId) ||
+      scopes.some((each) => each.excluded || each.waiting > waiting || each.damaged || each.missingVersions);
     const recount = this.#findings.get(backupId)?.counts;
     assertCheck("PointsCounted", !lacksFiles && isDeepStrictEqual(saved, recount), () => {
       return `point ${backupId} has ${[...(recount ?? [])].join(" ")}, but is counted as ${JSON.stringify(scopes)}`;
@@ -213,7 +261,9 @@ export class PointChecks {
   }
 }
 
-function keysNeededBy(id: string, { runs = [] }: BackupCover, catalog: TestCatalog): readonly string[] {
-  const ofFiles = allFiles(catalog).flatMap(({ remote }) => remote?.location?.objectId ?? []);
-  return [backupKey(id), ...[...ofFiles, ...runs.flatMap((run) => copiesOf(run.id))].map(dataKey)];
+function findingsOf(id: string, { index, runs = [] }: BackupCover, catalog: TestCatalog): Findings {
+  const records = allFiles(catalog).filter(({ remote }) => remote?.location !== undefined);
+  const ofFiles = records.flatMap(({ remote }) => remote?.location?.objectId ?? []);
+  const objectIds = [...ofFiles, ...runs.flatMap((run) => copiesOf(run.id))];
+  return { index, records, neededKeys: [backupKey(id), ...objectIds.map(dataKey)] };
 }

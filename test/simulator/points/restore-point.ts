@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { choosePoint } from "../../../client/base/choose-point.ts";
 import type { BackupRow } from "../../../node/backup/read.ts";
+import { hasCode } from "../../../node/base/errors.ts";
 import type { FileRecord } from "../../../node/catalog/model/types.ts";
 import { readMeta } from "../../../node/catalog/tables/meta.ts";
 import { Keyring } from "../../../node/encryption/cluster-keys.ts";
@@ -17,7 +18,7 @@ import { allFiles, checkCatalog } from "../../catalog/support/invariant-checker.
 import { sha256Of } from "../../support/sha256.ts";
 import { Violation } from "../checkers/violation.ts";
 import { remoteCredentials } from "../clients/remote-operator.ts";
-import type { Files } from "./file-history.ts";
+import { type Files, leftOut } from "./file-history.ts";
 
 export interface OperatorSecrets {
   readonly recoveryKey: MasterKey;
@@ -32,15 +33,15 @@ export interface RestoredPoint {
 
 const never = new AbortController().signal;
 
-/** @throws {Violation} if the restore fails, its rows are inconsistent, or a file cannot be read. */
+/** @throws {Violation} if the restore fails, its rows are inconsistent, or it lacks a file without saying so. */
 export async function restorePoint(store: RemoteStore, secrets: OperatorSecrets, id: string): Promise<RestoredPoint> {
   try {
     const { catalog, plan } = await restoreCatalog(store, secrets, id);
-    assert.deepEqual([plan.isPartial, plan.lost.examples], [false, []]);
+    assert.deepEqual([plan.isPartial, plan.lost.count], [false, plan.lost.examples.length]);
     checkCatalog(catalog, true);
     const clusterKeys = new Keyring(() => catalog, secrets.encryptionKeys);
-    const files = new Map<string, string>();
-    for (const file of allFiles(catalog)) {
+    const files = new Map(plan.lost.examples.map(({ name }) => [name, leftOut]));
+    for (const file of allFiles(catalog).filter(({ name }) => !files.has(name))) {
       assert.equal(file.blob.seal !== undefined, secrets.encryptionKeys.length > 0, `the encryption of ${file.name}`);
       files.set(file.name, sha256Of(await readFile(store, secrets.recoveryKey, clusterKeys, file)));
     }
@@ -73,11 +74,24 @@ export async function restoreCatalog(store: RemoteStore, { recoveryKey }: Operat
   return { plan, catalog: new TestCatalog(undefined, [], () => ({ writes, meta })) };
 }
 
-async function readFile(store: RemoteStore, recoveryKey: MasterKey, clusterKeys: Keyring, file: FileRecord) {
-  const { name, blob, remote } = file;
+export async function isReadable(store: RemoteStore, secrets: OperatorSecrets, file: FileRecord): Promise<boolean> {
+  try {
+    await readBlob(store, secrets.recoveryKey, file);
+    return true;
+  } catch (error) {
+    if (hasCode(error, "remote-damaged") || hasCode(error, "remote-not-found")) return false;
+    throw error;
+  }
+}
+
+function readBlob(store: RemoteStore, recoveryKey: MasterKey, { name, blob, remote }: FileRecord) {
   assert.ok(remote?.location, `${name} has no location`);
-  const chunks = await Array.fromAsync(readSealed(store, recoveryKey.key, remote.location, blob, undefined, never));
-  const { seal } = blob;
+  return Array.fromAsync(readSealed(store, recoveryKey.key, remote.location, blob, undefined, never));
+}
+
+async function readFile(store: RemoteStore, recoveryKey: MasterKey, clusterKeys: Keyring, file: FileRecord) {
+  const chunks = await readBlob(store, recoveryKey, file);
+  const { seal } = file.blob;
   if (seal === undefined) return Buffer.concat(chunks);
   const opener = new RangeOpener(clusterKeys.require(seal.keyId), seal, { start: 0, end: seal.sizeBytes });
   return Buffer.concat([...opener.update(Buffer.concat(chunks))]);

@@ -1,5 +1,6 @@
 /** The bucket behind a simulated remote: its objects, the faults in force, and what the nodes meant to store. */
 
+import { DepositoError } from "../../../node/base/errors.ts";
 import { backupsPrefix, dataPrefix, ownerKey } from "../../../node/remote/layout.ts";
 import type { ByteSpan } from "../../../node/remote/types.ts";
 import { MemoryRemote } from "../../remote/support/memory-remote.ts";
@@ -39,6 +40,8 @@ export class SimulatedBucket {
   lateShare = 0;
   /** The share of new objects that are damaged as they are stored. */
   damageShare = 0;
+  /** The size of the largest object that it takes, and its error for a larger one. */
+  limit: { readonly bytes: number; readonly code: "remote-full" | "remote-refused" } | undefined;
   /** Its removal has begun at some time. From then on, backups on other remotes may lack its objects. */
   wasDrained = false;
   /** When the last of the requests that have been sent so far arrives. */
@@ -87,6 +90,16 @@ export class SimulatedBucket {
   isIntact(key: string, { offset, length }: ByteSpan, stored = this.memory.objects.get(key)): boolean {
     const sent = this.#sent.get(key)?.subarray(offset, offset + length);
     return sent?.length === length && stored?.subarray(offset, offset + length).equals(sent) === true;
+  }
+
+  /** @throws {DepositoError} if these bytes and the other parts of their upload exceed the limit */
+  requireFit(bytes: Uint8Array, part?: { readonly uploadId: string; readonly number: number }): void {
+    if (this.limit === undefined) return;
+    let sizeBytes = bytes.length;
+    if (part !== undefined)
+      for (const [number, { length }] of this.memory.uploads.get(part.uploadId)?.parts ?? [])
+        if (number !== part.number) sizeBytes += length;
+    if (sizeBytes > this.limit.bytes) throw new DepositoError(this.limit.code, "the object does not fit");
   }
 
   /** Runs a request that may create the object `key`, even if it fails. */

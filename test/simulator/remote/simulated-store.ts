@@ -68,9 +68,10 @@ export function connectToBucket(
   return {
     put(key, bytes, signal, options) {
       const copy = receive(key, bytes);
-      return call("put", [key], signal, () =>
-        bucket.write(key, observer(), () => memory.put(key, copy, never, options)),
-      );
+      return call("put", [key], signal, async () => {
+        bucket.requireFit(copy);
+        return await bucket.write(key, observer(), () => memory.put(key, copy, never, options));
+      });
     },
     async *get(key, range, signal) {
       const { chunks, error } = await call("get", [key], signal, () => readAll(memory, key, range));
@@ -90,7 +91,10 @@ export function connectToBucket(
     beginUpload: (key, signal) => call("begin", [key], signal, () => memory.beginUpload(key, never)),
     putPart(key, uploadId, number, bytes, signal) {
       const copy = receive(key, bytes);
-      return call("part of", [key], signal, () => memory.putPart(key, uploadId, number, copy, never));
+      return call("part of", [key], signal, async () => {
+        bucket.requireFit(copy, { uploadId, number });
+        return await memory.putPart(key, uploadId, number, copy, never);
+      });
     },
     listParts: (key, uploadId, signal) => call("parts of", [key], signal, () => memory.listParts(key, uploadId, never)),
     completeUpload: (key, uploadId, parts, signal) =>
