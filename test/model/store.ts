@@ -301,9 +301,11 @@ export class Store {
     return this.hasAclsOn(name) && !this.isBlocked(name, "BlockPublicAcls");
   }
 
-  /** Whether a revert has nothing to do. It does not make a file public only for the sake of its ACL. */
+  /** Whether a revert has nothing to do. It does not make a file public only for the sake of its ACL, nor plain again. */
   isAsItWas(past: Version | undefined, file: Version | undefined): boolean {
-    return hasSameContent(past, file) && (file?.isPublic !== true || past?.isPublic === true);
+    const gained = file?.encryption === "sse-c" ? undefined : file?.encryption;
+    const encrypted = past && { ...past, encryption: past.encryption ?? gained };
+    return hasSameContent(encrypted, file) && (file?.isPublic !== true || past?.isPublic === true);
   }
 
   /** Whether anyone may read the file under the public name of `folder`. */

@@ -6,15 +6,17 @@
 import { historyCompleteSince } from "../../catalog/folders/history-completeness.ts";
 import { hasPublicAcl } from "../../catalog/folders/public-access.ts";
 import { allFolders, rulesOf, rulesOfClient } from "../../catalog/folders/read-folders.ts";
-import { isSameForReaders } from "../../catalog/model/attributes.ts";
+import { isSameForReaders, withAttributes } from "../../catalog/model/attributes.ts";
 import { type FileName, originalName } from "../../catalog/model/names.ts";
-import { hasSameContent } from "../../catalog/model/seal.ts";
-import type { CatalogView, FileRecord, WallMs } from "../../catalog/model/types.ts";
+import { hasSameContent, sizeOf } from "../../catalog/model/seal.ts";
+import type { FileRecord, WallMs } from "../../catalog/model/types.ts";
 import { readClient, readFile } from "../../catalog/tables/read-rows.ts";
 import type { FileRules } from "../../catalog/tables/rules.ts";
 import { type HistoryEntry, historyPeriodMs } from "../../catalog/versions/history-entries.ts";
 import { type PointInTimeEntry, PointInTimeFinder } from "../../catalog/versions/point-in-time.ts";
 import { followMoves, forgottenOrigin } from "../../catalog/versions/read-history.ts";
+import { shownAttributes, shownSha256 } from "../../encryption/digests.ts";
+import type { ServiceOptions } from "../options.ts";
 import type { Grant } from "../request/grant.ts";
 import { scanScope } from "../request/scan-scope.ts";
 import { HistoryReader } from "./history-reader.ts";
@@ -99,18 +101,18 @@ export class PastReader {
  * version is lost if it has moved to where the key lacks the action `use`.
  */
 export function pastStateOf(
-  { replication: { catalog }, clock }: VersionOptions,
+  options: VersionOptions,
   { grant, folder, to }: Pick<PastScope, "grant" | "folder" | "to">,
   { name, past }: PastName,
   use: "list" | "get",
 ): PastState {
+  const { catalog } = options.replication;
   const { clientId } = grant;
   const current = readFile(catalog, clientId, name);
   const source =
     typeof past === "string" ? undefined : followMoves(catalog, clientId, past, (each) => grant.may(use, each));
   if (past !== "none" && source === undefined) return { type: "lost", source, current };
-  if (isSameContent(source, current) && !wasPublishedSince(catalog, source, current))
-    return { type: "same", source, current };
+  if (isAsItWas(options, source, current)) return { type: "same", source, current };
   if (source !== undefined) return { type: "differs", source, current };
   const { evictedUpTo = 0 } = readClient(catalog, clientId) ?? {};
   // After `mv a b`, a revert to a time before the move would delete `b` and bring back `a`. If the history of `a` no
@@ -119,7 +121,7 @@ export function pastStateOf(
   const isUnknown =
     (origin?.startsWith(folder) === true && grant.may("list", origin)) ||
     evictedUpTo > to ||
-    clock.wallMs() - to >= historyMs(rulesOf(catalog, { clientId, name }));
+    options.clock.wallMs() - to >= historyMs(rulesOf(catalog, { clientId, name }));
   return { type: isUnknown ? "unknown" : "differs", source, current };
 }
 
@@ -149,26 +151,29 @@ export async function completeSinceOf(
 }
 
 /**
- * A file that was private and is now public counts as changed. A file that was public and is now private does not: a
- * revert may drop a version's ACL, and repeating that revert must find nothing to do.
+ * Whether a revert has nothing to do. It compares what readers get rather than blob ids, so that a copy made by an
+ * earlier revert equals its source. A file that has become public or lost its encryption counts as changed. One that has
+ * become private or encrypted does not: a revert may do both, and repeating that revert must find nothing to do.
  */
-export function wasPublishedSince(
-  catalog: CatalogView,
+export function isAsItWas(
+  { replication: { catalog }, clusterKeys }: ServiceOptions,
   past: FileRecord | undefined,
   current: FileRecord | undefined,
 ): boolean {
-  const isPublic = (file: FileRecord | undefined) =>
-    file !== undefined && hasPublicAcl(catalog, file.clientId, originalName(file.name) ?? file.name, file);
-  return isPublic(current) && !isPublic(past);
-}
-
-/** Compares content rather than blob ids, so that a copy made by an earlier revert equals its source. */
-function isSameContent(one: FileRecord | undefined, other: FileRecord | undefined): boolean {
-  if (one === undefined || other === undefined) return one === other;
+  if (past === undefined || current === undefined) return past === current;
+  const isPublic = (file: FileRecord) =>
+    hasPublicAcl(catalog, file.clientId, originalName(file.name) ?? file.name, file);
+  if (past.contentType !== current.contentType || (isPublic(current) && !isPublic(past))) return false;
+  // Most files have not changed, and need no decryption.
+  if (hasSameContent(past.blob, current.blob) && isSameForReaders(past.attributes, current.attributes)) return true;
+  const { seal } = past.blob;
+  // Encryption may drop the parts' checksums, and shows an absent attribute as undefined.
+  const shown = (file: FileRecord) => withAttributes(shownAttributes(clusterKeys, file), { partChecksums: undefined });
   return (
-    hasSameContent(one.blob, other.blob) &&
-    one.contentType === other.contentType &&
-    isSameForReaders(one.attributes, other.attributes)
+    (seal === undefined || seal.kind === current.blob.seal?.kind) &&
+    sizeOf(past) === sizeOf(current) &&
+    shownSha256(clusterKeys, past.blob) === shownSha256(clusterKeys, current.blob) &&
+    isSameForReaders(shown(past), shown(current))
   );
 }
 

@@ -7,10 +7,8 @@ import { mergeRuns } from "../../backup/merge.ts";
 import { DepositoError } from "../../base/errors.ts";
 import { invariant } from "../../base/invariant.ts";
 import { decodeFolder, type Folder } from "../../catalog/folders/folder.ts";
-import { isSameForReaders, withAttributes } from "../../catalog/model/attributes.ts";
 import type { FileName } from "../../catalog/model/names.ts";
 import type { RemoteBackup, RemoteRecord, SavedCopy } from "../../catalog/model/remote-types.ts";
-import { sizeOf } from "../../catalog/model/seal.ts";
 import type { CatalogReader, CatalogView, FileRecord } from "../../catalog/model/types.ts";
 import { hasReplica } from "../../catalog/placement/remote-replica.ts";
 import { isWhole } from "../../catalog/remotes/backups.ts";
@@ -26,7 +24,7 @@ import {
 } from "../../catalog/tables/keys.ts";
 import { rangePages } from "../../catalog/tables/range-pages.ts";
 import { fileOfRow, type Row, readFileByBlob, readVersionByBlob } from "../../catalog/tables/read-rows.ts";
-import { shownAttributes, shownSha256, staysMasked } from "../../encryption/digests.ts";
+import { staysMasked } from "../../encryption/digests.ts";
 import { notePointRead } from "../../maintenance/remote-backup/expire.ts";
 import { isRemoteLoss, type RemoteBlob, readRemoteReplica, remoteBlobOf } from "../../maintenance/remote-replicas.ts";
 import { isBackupDamage, readTwice } from "../../remote/backups/backup-object.ts";
@@ -35,7 +33,7 @@ import { sealedSize } from "../../remote/format/sealed-blob.ts";
 import type { ServiceOptions } from "../options.ts";
 import { type Grant, isListable } from "../request/grant.ts";
 import { requireAction, requireFullAccess, requireThroughout } from "../request/permissions.ts";
-import { type PastScope, type PastState, wasPublishedSince } from "./past-state.ts";
+import { isAsItWas, type PastScope, type PastState } from "./past-state.ts";
 
 export interface PointScope extends Omit<PastScope, "to"> {
   readonly pointId: string;
@@ -159,18 +157,8 @@ export function pointStateOf(
 ): PastState {
   const { clusterKeys } = options;
   if (saved === undefined) return { type: current === undefined ? "same" : "differs", source: saved, current };
-  // As readers see them, because the file may have been encrypted since, or by the revert itself.
-  // Encryption may drop the parts' checksums, and shows an absent attribute as undefined.
-  const shown = (file: FileRecord) => withAttributes(shownAttributes(clusterKeys, file), { partChecksums: undefined });
-  const isSame =
-    current !== undefined &&
-    hasReplica(current) &&
-    !wasPublishedSince(options.replication.catalog, saved, current) &&
-    sizeOf(saved) === sizeOf(current) &&
-    shownSha256(clusterKeys, saved.blob) === shownSha256(clusterKeys, current.blob) &&
-    saved.contentType === current.contentType &&
-    isSameForReaders(shown(saved), shown(current));
-  if (isSame) return { type: "same", source: saved, current };
+  if (current !== undefined && hasReplica(current) && isAsItWas(options, saved, current))
+    return { type: "same", source: saved, current };
   const { seal } = saved.blob;
   const lacksKey = seal?.kind !== "customer" && staysMasked(clusterKeys, seal);
   const isLost = lacksKey || (storedVersion(options, saved) ?? savedReplica(options, saved)) === undefined;
