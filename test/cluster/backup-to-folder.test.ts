@@ -68,6 +68,38 @@ test("Backup to a folder: it catches up after its disk was away, moves, and a co
   assert.equal((await operatorOf(other).remotes.completeBackup("usb")).kind, "point");
 });
 
+test("Backup to a folder: files that a revert has brought back are stored once, and can be exported and restored", async (t) => {
+  const { server, other, operator, disks, path, run } = await start(t);
+  const client = server.client();
+  const files = Object.entries({ large: randomBytes(5e6), small: randomBytes(100), empty: Buffer.alloc(0) });
+  for (const [name, bytes] of files) await client.put(`files/${name}`, bytes);
+  const { stdout } = await run("remote", "add", "usb", path, "--backup");
+  const key = { DEPOSITO_RECOVERY_KEY: /key: (.*)/.exec(stdout)?.[1] ?? "" };
+  const succeed = async (command: ReturnType<typeof run>) => {
+    const { code, stderr } = await command;
+    assert.equal(code, 0, stderr);
+  };
+  for (const [name] of files) await client.remove(`files/${name}`);
+  await succeed(run("revert", "files/", "--from-backup"));
+  await operator.remotes.completeBackup("usb");
+  await server.stop();
+
+  const out = join(disks, "out");
+  await succeed(runDeposito(["export", "--from-remote", path, "--client", "root", "--to", out], key));
+  await succeed(runDeposito(["restore", other.directory, "--from-remote", path, "--take-over"], key));
+  await other.start(rootVariables());
+
+  const stored = fs.readdirSync(path, { recursive: true }).map((name) => fs.statSync(join(path, String(name))).size);
+  assert.ok(stored.reduce((sum, size) => sum + size) < 1e7);
+  for (const [name, bytes] of files) {
+    assert.ok(bytes.equals(fs.readFileSync(join(out, "files", name))), name);
+    assert.ok(bytes.equals(await (await other.client().get(`files/${name}`)).bytes()), name);
+  }
+  await succeed(
+    runDeposito(["remote", "verify", "usb"], environmentOf([other.apiUrl], { clientId: root.id, secret: root.secret })),
+  );
+});
+
 test("Backup to a folder: a path needs its marker's key, and must be outside the data", async (t) => {
   const { server, operator, disks, path } = await start(t);
   const { key: credentials } = await markFolder(path);

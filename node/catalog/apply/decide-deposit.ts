@@ -53,7 +53,7 @@ import {
   writeTargetOf,
 } from "./make-current.ts";
 import { refuseOverQuota } from "./quota.ts";
-import { finishRestore } from "./restored-files.ts";
+import { datesToRestore, finishRestore } from "./restored-files.ts";
 
 /**
  * Decides a deposit. Refusals that do not depend on the existing file come before the preconditions (RFC 9110 §13.2.1).
@@ -61,10 +61,11 @@ import { finishRestore } from "./restored-files.ts";
  * version is edited, and keeps its replicas unless the deposit brings fresher copies.
  */
 export function decideDeposit(draft: Draft, context: FileContext, deposit: Deposit): Outcome {
+  const dates = datesToRestore(draft, deposit);
   const outcome = decideFile(draft, context, withValidConsent(draft, context.index, deposit));
   if (outcome.type !== "deposited") return outcome;
   markUploadCompleted(draft, context.index, deposit);
-  const record = finishRestore(draft, context.index, deposit, outcome.record);
+  const record = finishRestore(draft, context.index, deposit, dates, outcome.record);
   return record === outcome.record ? outcome : { ...outcome, record };
 }
 

@@ -6,21 +6,44 @@
  */
 
 import type { LogIndex } from "../../base/ids.ts";
+import { rulesOf } from "../folders/read-folders.ts";
 import { ageStartOf } from "../model/record-updates.ts";
 import type { SavedCopy } from "../model/remote-types.ts";
-import type { FileDates, FileRecord } from "../model/types.ts";
+import { contentOf, sizeOf } from "../model/seal.ts";
+import type { CatalogView, FileDates, FileRecord } from "../model/types.ts";
 import { targetOf } from "../placement/remote-replica.ts";
 import { isRun } from "../remotes/backups.ts";
 import { withRemoteReplica } from "../remotes/follow-rule.ts";
 import { readObject, readObjectEntry, readRemote } from "../remotes/read-remotes.ts";
 import { changeObject, putObjectEntry } from "../remotes/write-remotes.ts";
 import type { Draft } from "../tables/draft.ts";
-import { namedAtOf } from "../versions/history-entries.ts";
+import { readFile } from "../tables/read-rows.ts";
+import { namedAtOf, readEvent, readMarkerPositions } from "../versions/history-entries.ts";
 import type { Deposit } from "./deposit-copies.ts";
 
+/**
+ * The dates that the deposit may give its file. Call it before the deposit is decided. A date does not go back where
+ * programs rely on it: mirrors tell files of one size apart by their dates, and rclone and mc order S3 versions by them.
+ */
+export function datesToRestore(view: CatalogView, deposit: Deposit): FileDates | undefined {
+  const { clientId, name, dates } = deposit;
+  if (dates === undefined) return undefined;
+  const current = readFile(view, clientId, name);
+  if (current !== undefined && sizeOf(current) === contentOf(deposit).sizeBytes) return undefined;
+  if (rulesOf(view, { clientId, name }).s3Versions === undefined) return dates;
+  const position = readMarkerPositions(view, clientId, name).latest;
+  const marker = position === undefined ? undefined : readEvent(view, clientId, name, { type: "marker", position });
+  return (current ?? marker) === undefined ? dates : undefined;
+}
+
 /** `file` is what the deposit has written. Returns `file` itself if nothing changes. */
-export function finishRestore(draft: Draft, index: LogIndex, deposit: Deposit, file: FileRecord): FileRecord {
-  const { dates, savedCopy, blobId } = deposit;
+export function finishRestore(
+  draft: Draft,
+  index: LogIndex,
+  { savedCopy, blobId }: Deposit,
+  dates: FileDates | undefined,
+  file: FileRecord,
+): FileRecord {
   const dated = dates !== undefined && (file.version as number) === index ? withDates(file, dates) : file;
   const placed = savedCopy !== undefined && file.blob.blobId === blobId ? revive(draft, dated, savedCopy) : dated;
   if (placed !== file) draft.changeFile(file, placed);

@@ -6,9 +6,11 @@ import fc from "fast-check";
 import { DepositoClient, type PointSearchOptions } from "../../../../../client/index.ts";
 import { parseReplicaCount } from "../../../../../node/base/ids.ts";
 import { readFolder } from "../../../../../node/catalog/folders/read-folders.ts";
-import { ageStartOf } from "../../../../../node/catalog/model/record-updates.ts";
+import { ageStartOf, modifiedAtOf } from "../../../../../node/catalog/model/record-updates.ts";
+import { readVersionByBlob } from "../../../../../node/catalog/tables/read-rows.ts";
 import { offsite, signal, startWithRemote } from "../../../../maintenance/remote/support/remote-cluster.ts";
 import { sha256Of } from "../../../../support/sha256.ts";
+import { testKey } from "../../../../support/test-keys.ts";
 import { HttpClient } from "../../../s3/support/http-client.ts";
 
 const dayMs = 86_400_000;
@@ -133,6 +135,57 @@ test("Revert to a point: a file has its old dates, but is new for rules, caches 
   assert.deepEqual(await files(), { "far/a": "old" });
 });
 
+test("Revert to a point: a file that replaces one of its size looks newer, or a mirror would keep the other", async (t) => {
+  const { save, write, versions, pass, cluster } = await start(t);
+  const point = await save({ "far/a": "good" });
+  await pass(3000);
+  await write({ "far/a": "evil" });
+  const changedAt = cluster.clock.wallMs();
+  await pass(3000);
+
+  await versions.revertToPoint({ point, confirmed: await versions.revertToPoint({ point, dryRun: true }) });
+
+  assert.ok(modifiedAtOf(await cluster.record(0, "far/a")) > changedAt);
+});
+
+test("Revert to a point: a file is not dated before the versions and delete markers that S3 lists below it", async (t) => {
+  const { save, write, versions, pass, service, cluster } = await start(t);
+  await service.rules.set(cluster.grant, "far/", { s3Versions: "enabled" });
+  const point = await save({ "far/deleted": "old", "far/purged": "old", "far/replaced": "old" });
+  await pass(3000);
+  await write({ "far/deleted": undefined, "far/purged": undefined, "far/replaced": "newer" });
+  await versions.purge({ prefix: "far/purged" });
+  const changedAt = cluster.clock.wallMs();
+
+  const { revertedNames } = await versions.revertToPoint({ point });
+
+  const isOld = async (name: string) => [name, modifiedAtOf(await cluster.record(0, name)) < changedAt];
+  assert.deepEqual(Object.fromEntries(await Promise.all(revertedNames.map(isOld))), {
+    "far/deleted": false,
+    "far/purged": true,
+    "far/replaced": false,
+  });
+});
+
+test("Revert: a file that has lost its encryption gets it back, and one that has gained it is unchanged", async (t) => {
+  const { save, write, versions, pass, service, cluster, client } = await start(t);
+  await service.rules.set(cluster.grant, "far/", { s3Versions: "enabled" });
+  await write({ "far/a": "plain" });
+  await client.edit("far/a", { description: "has attributes" });
+  await cluster.deposit(0, "far/b", Buffer.from("secret"), { encryption: { kind: "s3", key: testKey } });
+  const point = await save({});
+  const to = new Date(cluster.clock.wallMs());
+  await pass(3000);
+  await write({ "far/a": undefined, "far/b": "secret" });
+  await service.rules.set(cluster.grant, "far/", { encryption: "s3" });
+  const plan = await versions.revertToPoint({ point, dryRun: true });
+
+  assert.deepEqual((await versions.revertFolder({ to })).revertedNames.toSorted(), ["far/a", "far/b"]);
+
+  assert.equal((await cluster.record(0, "far/a")).blob.seal?.kind, "s3");
+  assert.deepEqual([plan.revertedNames, (await versions.revertFolder({ to })).revertedNames], [["far/a", "far/b"], []]);
+});
+
 test("Revert to a point: a repetition does nothing although the revert has encrypted the file", async (t) => {
   const { save, write, files, versions, service, cluster, client } = await start(t);
   await write({ "far/a": "plain" });
@@ -190,6 +243,31 @@ test("Revert to a point: a deleted bucket returns with its protections, before i
   );
   assert.equal((await cluster.record(0, "far/a")).s3Version, "own");
   assert.deepEqual(await files(), { "far/a": "one" });
+});
+
+test("Revert to a point: a deleted bucket returns with its lock, whose default period starts at the revert", async (t) => {
+  const { save, write, versions, service, cluster, replication, pass } = await start(t);
+  await write({ "far/a": "older than the lock" });
+  const retention = { mode: "compliance", forMs: dayMs } as const;
+  await service.rules.set(cluster.grant, "far/", { s3Versions: "enabled", hasLocks: true, retention });
+  const point = await save({});
+  await write({ "far/a": undefined });
+  await versions.purge({ prefix: "far/" });
+  const command = { type: "delete-bucket", clientId: cluster.client, folder: "far/", at: 1 } as const;
+  await replication.propose(command);
+  await replication.propose({ ...command, emptyAt: replication.applied });
+  await pass(3000);
+  const revertedAt = cluster.clock.wallMs();
+
+  const { buckets } = await versions.revertToPoint({ point });
+
+  assert.deepEqual(buckets?.[0]?.restored, ["versioning", "lock", "retention"]);
+  const { attributes, blob } = await cluster.record(0, "far/a");
+  assert.equal(attributes?.retention?.mode, "compliance");
+  assert.ok(attributes.retention.until >= revertedAt + dayMs);
+  await write({ "far/a": undefined });
+  await versions.purge({ prefix: "far/" });
+  assert.ok(readVersionByBlob(replication.catalog, blob.blobId));
 });
 
 test("Revert to a point: a bucket that exists keeps its settings, and a denial that stays behind is named", async (t) => {
