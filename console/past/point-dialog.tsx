@@ -9,7 +9,6 @@ import { ErrorMessage } from "../components/error-message.tsx";
 import { Choice, Field } from "../components/form-fields.tsx";
 import { bytes, dateTime } from "../format.ts";
 import { dismissBatch } from "../state/files/batch.ts";
-import { restoreTrash } from "../state/files/top-folders.ts";
 import { restoreFromPoint, waitForTyping } from "../state/history/from-backup.ts";
 import { outcomeOf } from "../state/history/past.ts";
 import { transferClient } from "../state/session.ts";
@@ -50,7 +49,6 @@ export function PointDialog({ timeMs, point, folder, targets, onRestored, onClos
     dismissBatch();
     setProgress([]);
     try {
-      await restoreTrash(api, outcome.revertedNames);
       onRestored(outcomeOf(await restoreFromPoint(api, { ...request, plan, signal, onProgress: setProgress })));
     } catch (error) {
       setProgress(undefined);

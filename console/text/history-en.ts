@@ -78,7 +78,7 @@ export const historyEn = {
     noPreview: "To open a file from the backup, restore it first.",
     notInPoint: "This backup has no files in this folder. Choose another time under Source.",
     title: (time: string) => `Restore from the backup of ${time}?`,
-    detail: "Only files are restored. Today's settings and rights apply to them.",
+    detail: "Earlier versions are not restored. A bucket that exists keeps today's settings and rights.",
     into: "Into another folder (optional, such as restored/)",
     keepAdded: "Keep files that were added later",
     nothing: "No file would change.",

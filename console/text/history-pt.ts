@@ -81,7 +81,7 @@ export const historyPt: HistoryText = {
     noPreview: "Para abrir um arquivo do backup, restaure-o primeiro.",
     notInPoint: "Este backup não tem arquivos nesta pasta. Escolha outro momento em Origem.",
     title: (time) => `Restaurar do backup de ${time}?`,
-    detail: "Só os arquivos são restaurados. Valem para eles as configurações e as permissões de hoje.",
+    detail: "Versões anteriores não são restauradas. Um bucket existente mantém as configurações e permissões de hoje.",
     into: "Em outra pasta (opcional, como restaurados/)",
     keepAdded: "Manter os arquivos adicionados depois",
     nothing: "Nenhum arquivo mudaria.",

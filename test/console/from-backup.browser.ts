@@ -13,10 +13,13 @@ test("Console: files come back from the backup", async (t) => {
   const scans = Array.from({ length: 130 }, (_, at) => `scans/2026/Scan ${100 + at}.pdf`);
   const saved = ["docs/tax/a", "docs/tax/b", "gone/c", ...scans];
   await Array.fromAsync(client.putMany(saved.map((name) => ({ name, source: "old" }))));
+  await client.bucketConfig.setVersioning("gone", "enabled");
   const credentials = { accessKeyId: root.id, secretAccessKey: root.secret };
   await remotes.add({ name: "far", address: `http://127.0.0.1:${store.s3Port}/lent`, credentials, backup: true });
   await remotes.completeBackup("far");
   for (const name of saved) await client.remove(name);
+  await client.versions.purge({ prefix: "gone/" });
+  await client.deleteBucket("gone");
   await client.createBucket("docs");
   const user = await ConsoleUser.open(await openBrowser(t), api);
   const { page } = user;
@@ -55,6 +58,7 @@ test("Console: files come back from the backup", async (t) => {
     await page.unrouteAll();
     await restore();
     assert.deepEqual(await contents(""), ["gone/c=old"]);
+    assert.equal((await client.bucketConfig.versioning("gone")).status, "enabled", "the bucket's settings return");
   });
 
   await t.test("time travel brings back a deleted folder", async () => {
