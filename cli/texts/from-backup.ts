@@ -30,8 +30,8 @@ export const englishFromBackup = {
   left: {
     unconfirmedNames: "files left for lack of a confirmation",
     refusedNames:
-      "files left because of a denial, an invalid name, or a moved file without a backup in their place (try --into)",
-    lostNames: "files that the backup lacks, or that no key opens",
+      "files left because of a denial, an invalid name, or a moved file without a backup in their place (--into avoids the last)",
+    lostNames: "files that are missing or damaged in the backup, or that no key opens",
     busyNames: "files left because they changed meanwhile",
   },
   unchanged: "files unchanged",
@@ -41,7 +41,8 @@ export const englishFromBackup = {
   confirm: "Restore?",
   needsForce: "--force destroys their newer content. --into FOLDER/ restores beside it.",
   needsPublish: "--publish restores into the public folder. --into FOLDER/ restores elsewhere.",
-  addedStay: "Files that were added later stay, because not all files come back.",
+  keepAddedHint: "--keep-added keeps the files that this recovery point lacks.",
+  addedStay: "Any files that were added later stay, because not all files come back.",
   noPoints: "this server has no backup with a recovery point",
   noPointsHint: "deposito status shows the state of the backup",
   tooEarly: (oldest: string) => `the backup reaches back only to ${oldest}`,
@@ -100,8 +101,8 @@ export const portugueseFromBackup: typeof englishFromBackup = {
   left: {
     unconfirmedNames: "arquivos mantidos por falta de confirmação",
     refusedNames:
-      "arquivos mantidos por causa de uma negação, de um nome inválido, ou de um arquivo movido e sem backup no lugar deles (tente --into)",
-    lostNames: "arquivos que faltam no backup, ou que nenhuma chave abre",
+      "arquivos mantidos por causa de uma negação, de um nome inválido, ou de um arquivo movido e sem backup no lugar deles (--into evita o último caso)",
+    lostNames: "arquivos que faltam ou estão danificados no backup, ou que nenhuma chave abre",
     busyNames: "arquivos mantidos porque mudaram nesse meio-tempo",
   },
   unchanged: "arquivos sem alteração",
@@ -111,7 +112,8 @@ export const portugueseFromBackup: typeof englishFromBackup = {
   confirm: "Restaurar?",
   needsForce: "--force destrói o conteúdo mais novo deles. --into PASTA/ restaura ao lado dele.",
   needsPublish: "--publish restaura na pasta pública. --into PASTA/ restaura em outro lugar.",
-  addedStay: "Os arquivos adicionados depois ficam, porque nem todos os arquivos voltam.",
+  keepAddedHint: "--keep-added mantém os arquivos que este ponto de recuperação não tem.",
+  addedStay: "Os arquivos adicionados depois, se houver, ficam, porque nem todos os arquivos voltam.",
   noPoints: "este servidor não tem backup com um ponto de recuperação",
   noPointsHint: "deposito status mostra o estado do backup",
   tooEarly: (oldest) => `o backup só alcança até ${oldest}`,

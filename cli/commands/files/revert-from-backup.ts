@@ -49,12 +49,14 @@ export async function revertFromBackup(
     output.result({ ...target, point, dryRun, ...result }, lines);
     const left = leftLists.filter((list) => result[list].length > 0);
     for (const list of left) session.setExitReason(exitReasons[list]);
-    if (left.length > 0 && !keepAdded && !target.exact && target.into === undefined) output.note(texts.addedStay);
+    const added = new Set(plan.deletedNames);
+    const isIncomplete = left.some((list) => result[list].some((each) => !added.has(each)));
+    if (isIncomplete && !keepAdded && !target.exact && target.into === undefined) output.note(texts.addedStay);
   };
   const plan = await versions.revertToPoint({ ...request, dryRun: true });
   const hasOthers = await noteOtherPoints(session, name, { ...target, into: options.into }, point, asOf);
   if (asOf === undefined && plan.revertedNames.length === 0 && leftLists.every((list) => plan[list].length === 0)) {
-    output.note(texts.sameAsNow);
+    if (plan.deletedNames.length === 0) output.note(texts.sameAsNow);
     if (!hasOthers) await suggestBackup(session, name);
   }
   if (dryRun) return report(plan);
@@ -77,6 +79,7 @@ export async function revertFromBackup(
   output.closeProgress();
   report(result);
   if (needsForce && !asks) output.note(texts.needsForce);
+  if (needsForce && !asks && plan.deletedNames.length > 0) output.note(texts.keepAddedHint);
   if (needsPublish && !asks) output.note(texts.needsPublish);
 }
 

@@ -62,7 +62,7 @@ export function addRevert(program: Command): void {
         "Restores a file's previous version, or the version given by --to, even if the file was deleted or moved.\n" +
           "With --as-of, restores a file or a whole folder to its state at that time, and deletes files created since then.\n" +
           "The current content is not lost: deposito history lists it, and another revert restores it.\n" +
-          "With --from-backup, an administrator gets the files from the backup. Newer content that no history keeps is then\n" +
+          "With --from-backup, an administrator gets the files from the backup. Newer content that no history keeps is then " +
           "destroyed, but only after a confirmation.",
       )
       .option("--to <version>", "the version to restore, as listed by deposito history", integerParser(1))

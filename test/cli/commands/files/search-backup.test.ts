@@ -47,6 +47,11 @@ test("revert --from-backup: without a time it takes the newest point with the fo
   assert.match(again.stderr, /Earlier recovery points have 1 deleted file that this one lacks/);
   await follow(again.stderr);
   assert.equal(await read("far/roof/offer"), "offer");
+
+  const repeated = await run("revert", "far/roof", "--from-backup");
+  assert.match(repeated.stderr, /--keep-added keeps/);
+  assert.doesNotMatch(repeated.stderr, /the same as|not all files come back/);
+  assert.equal(await read("far/roof/offer"), "offer");
 });
 
 test("revert --from-backup: if the newest point has the file as it is, the hint names the state before", async (t) => {
