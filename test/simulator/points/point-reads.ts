@@ -36,7 +36,7 @@ export class PointReads {
   /** Returns undefined if the point is gone, and nothing held it. @throws {Violation} if it lacks a file */
   async revert(read: Read): Promise<CallResult<PointRevertPage> | undefined> {
     const { pointId } = read;
-    const [sentAt, wasHeld] = [this.#clock.nowMs, this.held.includes(pointId)];
+    const [sentAt, wasHeld] = [this.#clock.earliestMs, this.held.includes(pointId)];
     const response = await this.#client.call((service, grant) =>
       service.versions.revertToPoint({
         grant,

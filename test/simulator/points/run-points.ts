@@ -27,7 +27,7 @@ import { FileHistory } from "./file-history.ts";
 import { type BackedUpStore, PointChecks, type Run } from "./point-checks.ts";
 import { PointReads } from "./point-reads.ts";
 import { listPoint, listPoints, revertFile } from "./readers.ts";
-import { dayMs, hourMs, WallClock } from "./wall-clock.ts";
+import { dayMs, followStepMs, hourMs, WallClock } from "./wall-clock.ts";
 
 const watchEveryMs = 100;
 const backupEveryMs = 1500;
@@ -123,11 +123,11 @@ function awaitLastChange({ world, points, history }: Run): Promise<void> {
 
 /** Nothing else keeps the point: it is the newest at first, and the next one follows at once. */
 async function readForDays(run: Run): Promise<void> {
-  const { points, clock, random } = run;
+  const { world, points, clock, random } = run;
   for await (const _ of listPoint(run, points.listed.at(-1)?.id ?? "")) {
     await makePoint(run);
     clock.step(random.between(0.3, 0.99) * dayMs);
-    await makePoint(run);
+    await Promise.all([makePoint(run), world.timeline.sleep(followStepMs + 1)]);
   }
 }
 

@@ -5,10 +5,13 @@ import type { World } from "../world.ts";
 
 export const hourMs = 3_600_000;
 export const dayMs = 24 * hourMs;
+/** A node goes by the median of all clocks, so it follows a step only with the next status of its peers. */
+export const followStepMs = 2500;
 
 export class WallClock {
   readonly #world: World;
   #skewMs = 0;
+  #steps: { readonly atMs: number; readonly byMs: number }[] = [];
 
   constructor(world: World) {
     this.#world = world;
@@ -19,7 +22,14 @@ export class WallClock {
     return Math.floor(epochMs + this.#world.timeline.nowMs + this.#skewMs);
   }
 
+  /** The earliest time that a node may still go by. */
+  get earliestMs(): number {
+    this.#steps = this.#steps.filter(({ atMs }) => this.#world.timeline.nowMs - atMs < followStepMs);
+    return this.#steps.reduce((wallMs, { byMs }) => wallMs - byMs, this.nowMs);
+  }
+
   step(byMs: number): void {
+    this.#steps.push({ atMs: this.#world.timeline.nowMs, byMs });
     this.#skewMs += byMs;
     for (const node of this.#world.nodes) node.skewMs = this.#skewMs;
   }
