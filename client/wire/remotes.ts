@@ -250,7 +250,7 @@ const listedBackup = z
     }),
     keptFor: z.array(z.string()).optional().meta({
       description:
-        "Why it stays: `recent`, `newest-point`, `before-gaps`, `first`, `hour`, `day` or `read`. Later releases may add reasons. Empty if it is about to be deleted, and omitted by older nodes",
+        "Why it stays: `recent`, `newest-point`, `before-gaps`, `first`, `hour`, `day`, `read` or `mirror`. Later releases may add reasons. Empty if it is about to be deleted, and omitted by older nodes",
     }),
     wouldExpire: onlyTrue.optional().meta({ description: "The settings in the query would delete it" }),
   })

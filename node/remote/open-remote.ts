@@ -27,6 +27,7 @@ import {
   succeedMark,
   takeOverMark,
 } from "./marks.ts";
+import { claimMirror, type MirrorClaim } from "./mirror-owner.ts";
 import {
   type Claimant,
   claimOwner,
@@ -107,6 +108,26 @@ export class OpenRemote {
     signal: AbortSignal,
   ): AsyncGenerator<UnpackedBlob<Entry>> {
     return readPacked(this.store, this.#key(keyNumber), objectId, entries, signal);
+  }
+
+  /** Returns the entries that fail authentication in `bytes`, which are a whole object. */
+  async findDamageIn<Entry extends PackedBlob>(
+    bytes: Uint8Array,
+    objectId: string,
+    keyNumber: number,
+    entries: readonly Entry[],
+    pace: (sizeBytes: number) => Promise<void>,
+  ): Promise<readonly Entry[]> {
+    const get: RemoteStore["get"] = async function* (_, { offset, length } = { offset: 0, length: bytes.length }) {
+      yield bytes.subarray(offset, offset + length);
+    };
+    const damaged: Entry[] = [];
+    const never = new AbortController().signal;
+    for await (const { entry, chunks } of readPacked({ get }, this.#key(keyNumber), objectId, entries, never)) {
+      if (chunks === undefined) damaged.push(entry);
+      await pace(entry.sizeBytes);
+    }
+    return damaged;
   }
 
   get lastError(): RemoteError | undefined {
@@ -234,6 +255,22 @@ export class OpenRemote {
       if (!hasCode(error, "remote-unreachable")) traffic.noteError("own", error);
       // The next check tries again, and the caller needs the first error.
       if (hasCode(error, "remote-foreign")) await log.noteForeign(true).catch(asExpectedError);
+      throw error;
+    }
+  }
+
+  /**
+   * Call this before writing or deleting on a mirror. Returns whether the store had lost its `owner`.
+   * @throws {DepositoError} as `claimMirror`
+   */
+  async requireMirror(claim: MirrorClaim, signal: AbortSignal): Promise<{ readonly wasOwnerless: boolean }> {
+    const { traffic, random } = this.#options;
+    try {
+      const result = await claimMirror(this.store, { ...claim, keys: this.keys }, random, signal);
+      traffic.noteSuccess("own");
+      return result;
+    } catch (error) {
+      if (!hasCode(error, "remote-unreachable")) traffic.noteError("own", error);
       throw error;
     }
   }

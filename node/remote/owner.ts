@@ -26,6 +26,8 @@ export interface Owner {
   readonly clusterId: ClusterId;
   readonly keys: Keyring;
   readonly excludesOldReleases?: true | undefined;
+  /** Set if the store is a mirror of the cluster's backup. */
+  readonly mirrorId?: number | undefined;
 }
 
 /**
@@ -43,6 +45,7 @@ interface OwnerFields {
   readonly clusterId: ClusterId;
   readonly ownerId?: ClusterId;
   readonly keys: string;
+  readonly mirrorId?: number;
 }
 
 const checksumBytes = 32;
@@ -89,6 +92,7 @@ export function isCurrentOwner(owner: Owner, self: Claimant): boolean {
   return (
     owner.clusterId === self.clusterId &&
     owner.excludesOldReleases === self.excludesOldReleases &&
+    owner.mirrorId === self.mirrorId &&
     newestKey(owner.keys).number >= newestKey(self.keys).number
   );
 }
@@ -151,9 +155,10 @@ async function fetchOwner(store: RemoteStore, signal: AbortSignal): Promise<Uint
   );
 }
 
-async function encodeOwner({ clusterId, keys, excludesOldReleases }: Owner, random: RandomSource): Promise<Buffer> {
+async function encodeOwner(owner: Owner, random: RandomSource): Promise<Buffer> {
+  const { clusterId, keys, excludesOldReleases, mirrorId } = owner;
   const ids = excludesOldReleases ? { clusterId: random.uuid(), ownerId: clusterId } : { clusterId };
-  const plain = Buffer.from(JSON.stringify({ ...ids, keys: encodeKeyring(keys) }));
+  const plain = Buffer.from(JSON.stringify({ ...ids, keys: encodeKeyring(keys), mirrorId }));
   const sealed = Buffer.concat(await Array.fromAsync(sealStream(keys, ownerKey, [plain], random)));
   return Buffer.concat([sealed, hash("sha256", sealed, "buffer")]);
 }
@@ -162,7 +167,12 @@ async function decodeOwner(sealed: Uint8Array, keys: Keyring): Promise<Owner | u
   try {
     const plain = Buffer.concat(await Array.fromAsync(openStream(keys, ownerKey, [sealed])));
     const fields = JSON.parse(plain.toString()) as OwnerFields;
-    const owner = { clusterId: fields.ownerId ?? fields.clusterId, keys: decodeKeyring(fields.keys) };
+    const { mirrorId } = fields;
+    const owner = {
+      clusterId: fields.ownerId ?? fields.clusterId,
+      keys: decodeKeyring(fields.keys),
+      ...(mirrorId !== undefined && { mirrorId }),
+    };
     return fields.ownerId === undefined ? owner : { ...owner, excludesOldReleases: true };
   } catch (error) {
     if (hasCode(error, "remote-damaged")) return undefined;

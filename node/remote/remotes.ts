@@ -105,9 +105,10 @@ export class Remotes {
     if (this.#isClosed) throw new DepositoError("remote-unreachable", "this node is stopping");
     const { id, name, sealedCredentials, sealedKeys, takeOverFrom } = record;
     const sealed = Buffer.concat([sealedCredentials, sealedKeys]).toString("base64");
-    const fingerprint = JSON.stringify([addressOf(record), sealed, takeOverFrom]);
+    const fingerprint = JSON.stringify([name, addressOf(record), sealed, takeOverFrom]);
     const known = this.#entries.get(id);
-    const traffic = known?.traffic ?? new RemoteTraffic(this.#options.clock);
+    // Another name means that a mirror has become the backup, and that store has no part in these failures.
+    const traffic = (known?.name === name ? known.traffic : undefined) ?? new RemoteTraffic(this.#options.clock);
     traffic.limitTo(record.settings.maxBytesPerSecond);
     if (known?.fingerprint === fingerprint && !known.lacksKey) return await known.remote;
     // A name is free again once its remote is removed, and must not label two series of a metric.

@@ -16,6 +16,7 @@ export const jobNames = [
   "key-use-recording",
   "leader-scans",
   "membership",
+  "mirror",
   "node-removal",
   "node-watch",
   "outbox",

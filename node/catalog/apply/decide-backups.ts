@@ -25,10 +25,11 @@ import {
 } from "../model/stored-refusals.ts";
 import type { Outcome, WallMs } from "../model/types.ts";
 import { forgetBackupContents, putBackupContents } from "../remotes/backup-contents.ts";
-import { isRun, mayRefer, overtakenBackups, runKeyNumber } from "../remotes/backups.ts";
+import { isRun, isUnreadable, mayRefer, overtakenBackups, runKeyNumber } from "../remotes/backups.ts";
 import { readObject, readRemotes } from "../remotes/read-remotes.ts";
 import { changeObject, putRemote } from "../remotes/write-remotes.ts";
 import type { Draft } from "../tables/draft.ts";
+import { mirrorsAfter } from "./decide-mirrors.ts";
 
 /** Every change of a remote writes all its backups, so their rows must stay small. */
 const maxDamagedObjects = 16;
@@ -67,10 +68,17 @@ export function decideNoteBackup(draft: Draft, index: LogIndex, remote: RemoteRe
       changeObject(draft, object, { ...object, sizeBytes: run?.sizeBytes ?? 0, blobId: undefined });
   }
   const hasPoints = hasFeature(draft.cluster.level, "recoveryPoints");
+  const lost = remote.backups.filter(
+    (each) => expire.includes(each.id) && (each.id === note.damaged || isUnreadable(each)),
+  );
   // Damage calls for a new backup that builds on no earlier one.
   const changed = {
     ...remote,
     ...aged,
+    ...mirrorsAfter(
+      { ...remote, backups },
+      lost.map(({ id }) => id),
+    ),
     backups,
     ...(hasPoints && (note.damaged ?? lostObject ?? checked?.damagedIn[0]) !== undefined && { damagedAt: index }),
   };

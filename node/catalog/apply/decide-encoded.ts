@@ -126,6 +126,7 @@ const bookkeepingTypes: ReadonlySet<Command["type"]> = new Set([
 function isBookkeeping(command: SingleCommand): boolean {
   if (command.type === "report-replicas") return command.reports.every(({ type }) => type === "dropped");
   if (command.type === "report-remote") return command.lost.length + (command.found?.length ?? 0) === 0;
+  if (command.type === "note-mirror") return command.step !== "switch";
   return bookkeepingTypes.has(command.type);
 }
 

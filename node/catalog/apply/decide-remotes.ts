@@ -21,6 +21,7 @@ import {
   refuseTooManyRemotes,
 } from "../model/stored-refusals.ts";
 import type { Outcome } from "../model/types.ts";
+import { isSwitching, readMirrorByName } from "../remotes/mirrors.ts";
 import {
   countRemoteFiles,
   readBackupRemote,
@@ -54,6 +55,8 @@ export function decideRemotes(draft: Draft, index: LogIndex, command: RemoteComm
   }
   const remote = readRemote(draft, command.remoteId);
   if (remote === undefined) return command.type === "forget-remote" ? { type: "done" } : refuseRemovedRemote();
+  if (isSwitching(remote) && addsToRemote(command))
+    return refuse("node-busy", "a mirror is taking the place of the backup: try again in a moment");
   switch (command.type) {
     case "set-remote":
       return setRemote(draft, index, remote, command);
@@ -84,6 +87,11 @@ export function decideRemotes(draft: Draft, index: LogIndex, command: RemoteComm
     case "forget-objects":
       return decideForgetObjects(draft, remote, command);
   }
+}
+
+function addsToRemote(command: RemoteCommand): boolean {
+  if (command.type !== "note-backup") return command.type === "finish-object";
+  return (command.begin ?? command.finish ?? command.late) !== undefined;
 }
 
 function noteCheck(
@@ -166,7 +174,8 @@ function addRemote(
   if (draft.get(migrationKey) !== undefined)
     return refuse("node-busy", "the cluster is converting its catalog after an upgrade: retry when that is done");
   const { name } = info;
-  if (readRemoteByName(draft, name) !== undefined || draft.cluster.members.some(({ id }) => id === name.toLowerCase()))
+  const other = readRemoteByName(draft, name) ?? readMirrorByName(draft, name);
+  if (other !== undefined || draft.cluster.members.some(({ id }) => id === name.toLowerCase()))
     return refuseTakenRemoteName(name);
   if (readRemotes(draft).length >= maxRemotes) return refuseTooManyRemotes(maxRemotes);
   const id = index as number as RemoteId;
@@ -190,6 +199,12 @@ function setRemote(draft: Draft, index: LogIndex, before: RemoteRecord, change: 
   const { type: _, remoteId: __, seen: ___, storesResponse: ____, settings: _____, ...given } = change;
   const { caCertificate, standby, ...fields } = given;
   const { state = before.state } = change;
+  const [mirror] = before.mirrors ?? [];
+  if (mirror !== undefined && state !== "active")
+    return refuse(
+      "forbidden",
+      `${before.name} has mirrors. To keep the history, run deposito remote promote ${mirror.name}, and then remove ${before.name}. Otherwise remove the mirrors first`,
+    );
   const patched = applyPatch(before, fields) ?? before;
   // A copy may lack objects or the newest backup, even if no loss was accepted: the comparison before it is partial.
   const isInDoubt = !isSamePlace(before, patched) && hasFeature(draft.cluster.level, "backupContents");
@@ -238,7 +253,7 @@ function forgetRemote(
     putRemote(draft, id, undefined);
   else if (!acceptLoss) return refuseRemoteInUse(name, files, totals.objects, totals.rules);
   else if (remote.state !== "lost") {
-    putRemote(draft, id, { ...remote, state: "lost", changedBy: index, backups: [] });
+    putRemote(draft, id, { ...remote, state: "lost", changedBy: index, backups: [], mirrors: undefined });
     putRemoteScanDue(draft, index);
   }
   return { type: "done" };

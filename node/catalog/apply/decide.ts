@@ -48,6 +48,7 @@ import {
   decideRemoveMember,
   decideSetMember,
 } from "./decide-members.ts";
+import { decideMirrors } from "./decide-mirrors.ts";
 import { decideRaiseCounts } from "./decide-raise-counts.ts";
 import { decideMoveReplicas, decideReassign } from "./decide-reassign.ts";
 import { decideRemotes } from "./decide-remotes.ts";
@@ -209,6 +210,10 @@ function dispatch(draft: Draft, context: DecisionContext, command: SingleCommand
     case "note-scrub":
     case "note-owner":
       return decideRemotes(draft, index, command);
+    case "add-mirror":
+    case "set-mirror":
+    case "note-mirror":
+      return decideMirrors(draft, index, command);
   }
 }
 

@@ -68,6 +68,7 @@ import { storeSettingFields } from "../tables/store-settings.ts";
 import { entryRefField } from "../versions/history-entries.ts";
 import type { Command, Copy, FileCommand, Match, Preconditions, ReplicaReport } from "./command-types.ts";
 import { setRootKeyLayout } from "./key-commands.ts";
+import { mirrorCommandLayouts } from "./mirror-commands.ts";
 import { remoteCommandLayouts, remoteEvidenceLayouts } from "./remote-commands.ts";
 import { editKeyLayout, personCommandLayouts, userCommandLayouts } from "./user-commands.ts";
 
@@ -517,6 +518,7 @@ const layouts: { readonly [T in Command["type"]]: CommandLayout<Extract<Command,
   ...personCommandLayouts,
   ...webhookCommandLayouts,
   "edit-key": editKeyLayout,
+  ...mirrorCommandLayouts,
 };
 export const commandTypes = Object.keys(layouts) as Command["type"][];
 

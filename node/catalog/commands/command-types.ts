@@ -32,6 +32,7 @@ import type { FolderRules, RulesChange } from "../tables/rules.ts";
 import type { StoreSettingsChange } from "../tables/store-settings.ts";
 import type { EntryRef } from "../versions/history-entries.ts";
 import type { SetRootKeyCommand } from "./key-commands.ts";
+import type { MirrorCommand } from "./mirror-commands.ts";
 import type { RemoteCommand } from "./remote-commands.ts";
 import type { PersonCommand, UserCommand } from "./user-commands.ts";
 
@@ -155,6 +156,7 @@ export type Command =
   | PersonCommand
   | SetRootKeyCommand
   | RemoteCommand
+  | MirrorCommand
   | WebhookCommand
   | ({ readonly type: "remove-key"; readonly keyId: KeyId } & ClientRequest)
   /** Refused while the client has files. */

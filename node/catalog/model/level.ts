@@ -235,6 +235,8 @@ export const featureLevels = {
   checkedHistory: 10,
   /** What returns from a recovery point keeps its dates, its place on the remote, and its bucket's protections. */
   faithfulReverts: 10,
+  /** The backup can have mirrors, and change places with one (`remotes/mirrors.ts`). */
+  mirrors: 10,
 } as const satisfies Readonly<Record<string, number>>;
 
 export type Feature = keyof typeof featureLevels;

@@ -112,9 +112,9 @@ export interface BackupSummary {
 
 export const addressings = ["path", "virtual-host"] as const;
 
-/** What an operator gives to add a remote. */
-export interface RemoteInfo {
-  /** Unique among remotes and members, ignoring case. */
+/** Where a remote or a mirror is, and how to reach it. */
+export interface StorePlace {
+  /** Unique among remotes, mirrors and members, ignoring case. */
   readonly name: string;
   readonly url: string;
   readonly bucket: string;
@@ -123,6 +123,16 @@ export interface RemoteInfo {
   readonly addressing?: (typeof addressings)[number] | undefined;
   readonly caCertificate?: string | undefined;
   readonly sealedCredentials: Uint8Array;
+}
+
+/** Has every field, so that it replaces all of another place. */
+export function placeOf(record: StorePlace): StorePlace {
+  const { name, url, bucket, prefix, region, addressing, caCertificate, sealedCredentials } = record;
+  return { name, url, bucket, prefix, region, addressing, caCertificate, sealedCredentials };
+}
+
+/** What an operator gives to add a remote. */
+export interface RemoteInfo extends StorePlace {
   /** The numbered keys that encrypt objects, sealed so that only nodes can open them. */
   readonly sealedKeys: Uint8Array;
   /** Recognises the recovery key without revealing it. */
@@ -206,6 +216,51 @@ export interface RemoteRecord extends RemoteInfo, RemoteEvidence {
   readonly changedBy: LogIndex;
   /** In the order in which they were begun. */
   readonly backups: readonly RemoteBackup[];
+  /** Only the backup has any. Sorted by id. */
+  readonly mirrors?: readonly MirrorRecord[] | undefined;
+}
+
+/** The index of the log entry that made the store a mirror, so no remote has the same id. */
+export type MirrorId = RemoteId;
+export const mirrorStates = ["active", "promoting", "switching", "emptying"] as const;
+
+export interface MirrorSettings {
+  /** 0 means no limit. */
+  readonly maxBytesPerSecond: number;
+  /** The least time between two rounds of copying. */
+  readonly copyEveryMs: number;
+  /** For how long the mirror may lag before that is a problem. */
+  readonly warnAfterMs: number;
+}
+
+/** What an operator has asked for with `remote promote`. */
+export interface Promotion {
+  readonly at: number;
+  readonly isStandby: boolean;
+  readonly backupEveryMs: number;
+  /** Those that the backup gets as a mirror. */
+  readonly formerSettings: MirrorSettings;
+}
+
+/** A copy of the backup's objects in another store (`remotes/mirrors.ts`). */
+export interface MirrorRecord extends StorePlace {
+  readonly id: MirrorId;
+  readonly state: (typeof mirrorStates)[number];
+  readonly changedBy: LogIndex;
+  readonly settings: MirrorSettings;
+  readonly addedAt: number;
+  /** The backup's mark when the store became a mirror, until its `owner` says so. A later mark there is somebody else's. */
+  readonly unclaimedAt?: string | undefined;
+  /** The backups that are there with all their objects, as they were when they were copied. Oldest first. */
+  readonly backups: readonly RemoteBackup[];
+  /** The other backups whose covers may be there. The last one is being copied. */
+  readonly pendingIds: readonly string[];
+  /** How many covers there are in neither list. While there are any, nothing is deleted there. */
+  readonly unknownBackups?: number | undefined;
+  /** Since when the backup has had a newer point. */
+  readonly behindSince?: number | undefined;
+  readonly promotion?: Promotion | undefined;
+  readonly isOnOwnMachine?: true | undefined;
 }
 
 export const objectStates = ["uploading", "stored", "deleting"] as const;
@@ -272,5 +327,6 @@ export interface RemoteTotals {
 }
 
 export const maxRemotes = 64;
+export const maxMirrors = 8;
 /** The most backups that a remote lists, including those being written. */
 export const maxRemoteBackups = 1024;

@@ -80,6 +80,8 @@ export interface RetentionPolicy {
   readonly historyMs: number;
   /** False for cold storage, which must free the space of deleted files even while it is too full for the next point. */
   readonly keepsNewestPoint: boolean;
+  /** The backups that mirrors are copying. */
+  readonly copiedIds: readonly string[];
 }
 
 /** The remote's policy, or the one that it would have with these settings. */
@@ -90,7 +92,8 @@ export function policyOf(
     keepBackups = record.settings.keepBackups,
   }: { readonly historyMs?: number | undefined; readonly keepBackups?: number | undefined } = {},
 ): RetentionPolicy {
-  return { keepBackups, historyMs, keepsNewestPoint: record.isBackup === true || historyMs > 0 };
+  const copiedIds = (record.mirrors ?? []).flatMap(({ pendingIds }) => pendingIds.slice(-1));
+  return { keepBackups, historyMs, keepsNewestPoint: record.isBackup === true || historyMs > 0, copiedIds };
 }
 
 /** The finished backups that stay whatever their age, oldest first. A point replaces the partial backups before it. */

@@ -33,10 +33,14 @@ import { featureLevels } from "../model/level.ts";
 import {
   addressings,
   type BackupSummary,
+  type MirrorRecord,
+  type MirrorSettings,
   type Moment,
+  mirrorStates,
   type ObjectEntry,
   type ObjectId,
   objectStates,
+  type Promotion,
   type RemoteBackup,
   type RemoteEvidence,
   type RemoteId,
@@ -50,6 +54,7 @@ import {
   remoteStates,
   type SavedCopy,
   type ScrubPosition,
+  type StorePlace,
   standbyStates,
   type UnknownContent,
 } from "../model/remote-types.ts";
@@ -148,14 +153,62 @@ export const markField = rowOf<RemoteMark>({
 export const unknownField = rowOf<UnknownContent>({ objects: integer, bytes: integer, backups: integer });
 export const scrubField = rowOf<ScrubPosition>({ objectId: objectIdField, slices: integer, since: integer });
 
+const backupsField = repeated<RemoteBackup>(rowWithExtras(backupLayout, backupExtras));
+
+export const placeLayout: Layout<StorePlace> = {
+  name: remoteText,
+  url: remoteText,
+  bucket: remoteText,
+  prefix: remoteText,
+  region: remoteText,
+  sealedCredentials: sealedField,
+  addressing: optional(choice(addressings)),
+  caCertificate: optional(certificateField),
+};
+export const mirrorSettingsField = rowOf<MirrorSettings>({
+  maxBytesPerSecond: integer,
+  copyEveryMs: integer,
+  warnAfterMs: integer,
+});
+export const promotionField = rowOf<Promotion>({
+  at: integer,
+  isStandby: bool,
+  backupEveryMs: integer,
+  formerSettings: mirrorSettingsField,
+});
+
+type MirrorExtras = Pick<
+  MirrorRecord,
+  "unclaimedAt" | "unknownBackups" | "behindSince" | "promotion" | "isOnOwnMachine"
+>;
+const mirrorField = rowWithExtras<Omit<MirrorRecord, keyof MirrorExtras>, MirrorExtras>(
+  {
+    id: remoteIdField,
+    state: choice(mirrorStates),
+    changedBy: logIndex,
+    ...placeLayout,
+    settings: mirrorSettingsField,
+    addedAt: integer,
+    backups: backupsField,
+    pendingIds: repeated(remoteText),
+  },
+  new OptionalFields<MirrorExtras>({
+    unclaimedAt: { number: 1, level: featureLevels.mirrors, ...remoteText },
+    unknownBackups: { number: 2, level: featureLevels.mirrors, ...integer },
+    behindSince: { number: 3, level: featureLevels.mirrors, ...integer },
+    promotion: { number: 4, level: featureLevels.mirrors, ...promotionField },
+    isOnOwnMachine: { number: 5, level: featureLevels.mirrors, ...verbatim(flagOf) },
+  }),
+);
+
 type RemoteExtras = RemoteEvidence &
-  Pick<RemoteRecord, "isBackup" | "historyMs" | "agedMs" | "standby" | "isOnOwnMachine">;
+  Pick<RemoteRecord, "isBackup" | "historyMs" | "agedMs" | "standby" | "isOnOwnMachine" | "mirrors">;
 const remoteLayout: Layout<Omit<RemoteRecord, keyof RemoteExtras>> = {
   id: remoteIdField,
   state: choice(remoteStates),
   changedBy: logIndex,
   ...remoteInfoLayout,
-  backups: repeated<RemoteBackup>(rowWithExtras(backupLayout, backupExtras)),
+  backups: backupsField,
 };
 const level = featureLevels.remoteEvidence;
 const remoteExtras = new OptionalFields<RemoteExtras>({
@@ -176,6 +229,7 @@ const remoteExtras = new OptionalFields<RemoteExtras>({
   standby: { number: 15, level: featureLevels.standby, ...choice(standbyStates) },
   isOnOwnMachine: { number: 16, level: featureLevels.standby, ...verbatim(flagOf) },
   agedMs: { number: 17, level: featureLevels.historyEvidence, ...integer },
+  mirrors: { number: 18, level: featureLevels.mirrors, ...repeated<MirrorRecord>(mirrorField) },
 });
 
 export const remotesRow = repeated<RemoteRecord>(rowWithExtras(remoteLayout, remoteExtras));

@@ -5,6 +5,8 @@ import type { RemoteRecord } from "../model/remote-types.ts";
 import type { CatalogView, Outcome } from "../model/types.ts";
 import { readRemotes } from "./read-remotes.ts";
 
+export const backupEveryMs = { ordinary: 15 * 60_000, standby: 10_000 } as const;
+
 /** One that is being removed gets no more points. */
 export function isStandby({ standby, state }: RemoteRecord): boolean {
   return standby !== undefined && state === "active";

@@ -83,7 +83,7 @@ export function backUp(
     await expireBackups(options, remoteId, ({ backups }) => overtakenBackups(backups), signal);
     // Those that had to stay for a copy may have filled the list, which then takes no new backup.
     if (record.backups.length >= maxRemoteBackups) await expireSuperseded();
-    const job = { ...options, remoteId, remote, signal, id: random.uuid(), at: clock.wallMs() };
+    const job = { ...options, remoteId, name: record.name, remote, signal, id: random.uuid(), at: clock.wallMs() };
     const made = await (hasPoints(options) ? backUpChanges(job, awaitsUploads) : backUpWhole(job));
     logger.info(
       { remote: record.name, backup: job.id, sizeBytes: made.sentBytes },
@@ -116,6 +116,9 @@ async function backUpChanges(job: BackupJob, awaitsUploads: boolean): Promise<Ma
   const created = copiesOf(random.uuid());
   const reused = next.earlier.flatMap((run) => copiesOf(run.id));
   await noteBackup(job, remoteId, { begin: { id, at }, plan: { reused, created, isAwaited: awaitsUploads } });
+  // From here on, a promotion expires this backup. One before has left it with the former store.
+  if (requireRemote(job, remoteId).name !== job.name)
+    throw new DepositoError("node-busy", "a mirror has just become the backup: try again");
 
   await using resources = new AsyncDisposableStack();
   const blobs = new AwaitedBlobs();

@@ -30,7 +30,7 @@ import {
   stateOf,
 } from "../../catalog/remotes/backups.ts";
 
-export const keepReasons = ["recent", "newest-point", "before-gaps", "first", "hour", "day", "read"] as const;
+export const keepReasons = ["recent", "newest-point", "before-gaps", "first", "hour", "day", "read", "mirror"] as const;
 export type KeepReason = (typeof keepReasons)[number];
 /** Has only the backups that stay. */
 export type KeepReasons = ReadonlyMap<RemoteBackup, readonly KeepReason[]>;
@@ -56,6 +56,10 @@ export function applyPolicy(backups: readonly RemoteBackup[], policy: RetentionP
     "before-gaps": lastBeforeGaps(points),
     ...historyOf(backups, policy.historyMs, now),
     read: readLately(backups, now),
+    // On a slow line, a mirror would otherwise never finish a recent one. But the mirror may have gone for good.
+    mirror: backups.filter(
+      (each) => isFinished(each) && policy.copiedIds.includes(each.id) && now.at - each.at < 7 * dayMs,
+    ),
   };
   const reasons = new Map<RemoteBackup, readonly KeepReason[]>();
   for (const reason of keepReasons)

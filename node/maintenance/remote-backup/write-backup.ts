@@ -46,6 +46,8 @@ export interface BackupOptions
 
 export interface BackupJob extends BackupOptions, Pick<RemoteBackup, "id" | "at"> {
   readonly remoteId: RemoteId;
+  /** The remote's name when it was opened. */
+  readonly name: string;
   readonly remote: OpenRemote;
   readonly signal: AbortSignal;
 }

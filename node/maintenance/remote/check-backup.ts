@@ -19,6 +19,7 @@ import { keptBackups, reasonsToKeep } from "../remote-backup/retention.ts";
 import { storesEvidence } from "../remote-ownership.ts";
 import type { RemoteContext } from "./context.ts";
 import { isAbsent, isDeletedByOwner, mayBeThinned } from "./rehearsal.ts";
+import { repairBackup } from "./repair-from-mirrors.ts";
 
 /**
  * Reads the backup's own object, and also all its rows if `readsRuns` says so. Returns false if the backup is needed and
@@ -43,6 +44,7 @@ export async function checkBackup(
     await context.barrier();
     // A backup that a newer one has replaced is deleted before it expires.
     if (keptBackups(context.record(), context.clock.wallMs()).every((backup) => backup.id !== id)) return true;
+    if (await repairBackup(context, id)) return true;
     const isGone = hasCode(error, "remote-not-found") && (await isAbsent(store, backupKey(id), context.signal));
     const note = { type: "note-backup", remoteId: context.id } as const;
     // A restored catalog lists the backups of its time, some of which its predecessor has thinned since.
@@ -76,6 +78,7 @@ export async function retryUnreadable(context: RemoteContext, endMs = Number.POS
   const { clock, signal } = context;
   const unreadable = context.record().backups.filter(isUnreadable);
   if (unreadable.length === 0) return;
+  for (const { id } of unreadable) if (clock.monotonicMs() < endMs) await repairBackup(context, id);
   const { store, keys } = await context.open();
   const stored = await listBackupObjects(store, signal);
   const pacer = new Pacer(clock);

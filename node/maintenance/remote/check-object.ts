@@ -12,6 +12,7 @@ import { type Losses, reportHistory } from "./history-damage.ts";
 import type { HistoryReader } from "./history-reader.ts";
 import { confirmDamage, rangesOf, type Slice } from "./read-object.ts";
 import { isDeletedByOwner } from "./rehearsal.ts";
+import { repairBlobs } from "./repair-from-mirrors.ts";
 
 export interface LiveBlob extends PackedBlob {
   /** Whether the catalog lists it as lost. */
@@ -87,16 +88,17 @@ export async function checkObject(context: RemoteContext, history: HistoryReader
 }
 
 /**
- * Records a complete check in the files and in the backups. Returns what the damage costs the backups, or undefined if
+ * Repairs what a mirror has, and records a complete check in the files and in the backups. Returns what the damage costs the backups, or undefined if
  * the object is gone for a good reason.
  */
 export async function finishCheck(
   context: RemoteContext,
   history: HistoryReader,
   object: RemoteObject,
-  { live }: NeededBlobs,
-  damaged: readonly PackedBlob[],
+  { all, live }: NeededBlobs,
+  found: readonly PackedBlob[],
 ): Promise<Losses | undefined> {
+  const damaged = await repairBlobs(context, object, all, found);
   const isDeleted = damaged.length > 0 && (await isDeletedByOwner(context, object, history.cache.pages));
   await reportCheck(context, object, isDeleted ? [] : live, damaged);
   const losses = await reportHistory(context, history, object, {

@@ -4,6 +4,7 @@ import type { Clock } from "../../base/clock.ts";
 import { unlessAborted } from "../../base/flow/abort.ts";
 import type { BlobId } from "../../base/ids.ts";
 import type { Logger } from "../../base/telemetry/logger.ts";
+import type { MirrorCommand } from "../../catalog/commands/mirror-commands.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import type { RemoteCommand, WrittenBlob } from "../../catalog/commands/remote-commands.ts";
 import type {
@@ -95,6 +96,13 @@ export class RemoteContext {
     }
   }
 
+  /** Yields the object rows by id, from `first` on. */
+  async *objectsFrom(first: ObjectId | undefined): AsyncGenerator<RemoteObject, void> {
+    const resumed = first && this.object(first);
+    if (resumed !== undefined) yield resumed;
+    for await (const objects of this.objects(first)) yield* objects;
+  }
+
   /** Yields the tasks in pages, by blob id. */
   async *tasks(state: RemoteTask["state"]): AsyncGenerator<readonly RemoteTask[], void> {
     if (this.totals()[`${state}Files`] === 0) return;
@@ -172,7 +180,7 @@ export class RemoteContext {
   }
 
   /** @throws {DepositoError} if the command is refused; the errors of `Replication.propose`; the signal's reason */
-  async propose(command: RemoteCommand): Promise<void> {
+  async propose(command: RemoteCommand | MirrorCommand): Promise<void> {
     this.signal.throwIfAborted();
     const outcome = await unlessAborted(this.signal, this.options.replication.propose(command));
     if (outcome.type === "refused") throw refusalError(outcome);

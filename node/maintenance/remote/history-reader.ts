@@ -58,9 +58,13 @@ export class HistoryCache {
 const bytesPerRun = 256;
 
 /** The backups with an index, on any remote, for which the object of blobs stays. The oldest is first. */
-export function backupsNeeding(context: RemoteContext, object: RemoteObject): readonly PlacedBackup[] {
+export function backupsNeeding(
+  context: RemoteContext,
+  object: RemoteObject,
+  remotes = readRemotes(context.options.replication.catalog),
+): readonly PlacedBackup[] {
   if (object.state !== "stored" || isRun(object)) return [];
-  return readRemotes(context.options.replication.catalog)
+  return remotes
     .filter(({ id }) => id === context.id || context.isActive)
     .flatMap((remote) =>
       remote.backups
@@ -79,11 +83,14 @@ export class HistoryReader {
   damagedBackups = 0;
   readonly cache: HistoryCache;
   readonly #context: RemoteContext;
+  readonly #remotes: readonly RemoteRecord[] | undefined;
   /** What cannot be read: backups, and whole remotes. */
   readonly #unread = new Set<string | RemoteId>();
   #traffic = { requests: 0, bytes: 0 };
 
-  constructor(context: RemoteContext, cache: HistoryCache = new HistoryCache()) {
+  /** `remotes` are those whose backups it reads. Default: all in the catalog. */
+  constructor(context: RemoteContext, cache: HistoryCache = new HistoryCache(), remotes?: readonly RemoteRecord[]) {
+    this.#remotes = remotes;
     this.#context = context;
     this.cache = cache;
   }
@@ -109,7 +116,7 @@ export class HistoryReader {
     const range = entryRange(object.remoteId, object.objectId);
     const entries = new Map<number, ObjectEntry>();
     let firstSnapshot = Number.POSITIVE_INFINITY;
-    for (const backup of backupsNeeding(this.#context, object)) {
+    for (const backup of backupsNeeding(this.#context, object, this.#remotes)) {
       // One that began before that snapshot may have taken its own earlier still.
       if (backup.index > firstSnapshot && !object.isRevived) break;
       await this.#read(backup, async ({ cover, rowsIn }) => {

@@ -92,7 +92,11 @@ async function openOnceProven(context: RemoteContext): Promise<OpenRemote> {
   return await context.openForEmptying();
 }
 
-async function timeOf({ store, keys }: OpenRemote, id: string, signal: AbortSignal): Promise<number | undefined> {
+export async function timeOf(
+  { store, keys }: OpenRemote,
+  id: string,
+  signal: AbortSignal,
+): Promise<number | undefined> {
   try {
     return await readBackupObject({ store, keys, id }, signal, async ({ at }) => at);
   } catch (error) {

@@ -7,7 +7,7 @@
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import type { ClientId } from "../../base/ids.ts";
 import type { FileName } from "../../catalog/model/names.ts";
-import type { ObjectId, RemoteObject, RemoteRecord } from "../../catalog/model/remote-types.ts";
+import type { ObjectId, RemoteRecord } from "../../catalog/model/remote-types.ts";
 import { defaultBackupOf, isRun, isUnreadable } from "../../catalog/remotes/backups.ts";
 import type { PackedBlob } from "../../remote/format/sealed-blob.ts";
 import { ownerKey } from "../../remote/layout.ts";
@@ -57,6 +57,31 @@ const maxNamedFiles = 100;
 /** What a node's last page has read of the backups, until the next page takes it. */
 const caches = new WeakMap<MaintenanceOptions, HistoryCache>();
 
+/** Call `keep` if another page follows. */
+export function takeHistoryCache(options: MaintenanceOptions): {
+  readonly cache: HistoryCache;
+  readonly keep: () => void;
+} {
+  const cache = caches.get(options) ?? new HistoryCache();
+  caches.delete(options);
+  return { cache, keep: () => void caches.set(options, cache) };
+}
+
+export const emptyPage: VerifiedPage = {
+  files: 0,
+  bytes: 0,
+  damagedFiles: 0,
+  backups: 0,
+  damagedBackups: 0,
+  historyFiles: 0,
+  historyBytes: 0,
+  damagedPoints: [],
+  lostFiles: 0,
+  losses: [],
+  skippedRemotes: [],
+  next: undefined,
+};
+
 /** An object, and how many of its slices have been found intact. */
 interface Cursor {
   readonly objectId: ObjectId;
@@ -78,16 +103,7 @@ export async function verifyRemote(
   const cursor = after === undefined ? undefined : parseCursor(after);
   const endMs = clock.monotonicMs() + tuning.verifyPageMs;
   const backups = cursor === undefined ? keptBackups(record, clock.wallMs()) : [];
-  const totals = {
-    files: 0,
-    bytes: 0,
-    damagedFiles: 0,
-    backups: backups.length,
-    damagedBackups: 0,
-    historyFiles: 0,
-    historyBytes: 0,
-    lostFiles: 0,
-  };
+  const totals = { ...emptyPage, backups: backups.length };
   if (cursor === undefined) await verifyOwner(context);
   if (cursor === undefined) {
     await retryUnreadable(context, endMs);
@@ -97,12 +113,12 @@ export async function verifyRemote(
   const chosen = defaultBackupOf(record);
   for (const backup of backups)
     if (!(await checkBackup(context, backup, () => backup === chosen))) totals.damagedBackups += 1;
-  const history = new HistoryReader(context, caches.get(options) ?? new HistoryCache());
-  caches.delete(options);
+  const { cache, keep } = takeHistoryCache(options);
+  const history = new HistoryReader(context, cache);
   const damagedPoints = new Map<string, PlacedBackup>();
   const named: LostFile[] = [];
   const pageUpTo = (next: string | undefined): VerifiedPage => {
-    if (next !== undefined) caches.set(options, history.cache);
+    if (next !== undefined) keep();
     return {
       ...totals,
       damagedBackups: totals.damagedBackups + history.damagedBackups,
@@ -113,7 +129,8 @@ export async function verifyRemote(
     };
   };
   let hasRead = false;
-  for await (const object of objectsFrom(context, cursor?.objectId)) {
+  for await (const object of context.objectsFrom(cursor?.objectId)) {
+    if (!isNeeded(context, object)) continue;
     if (hasRead && clock.monotonicMs() >= endMs) return pageUpTo(`${object.objectId}.0`);
     hasRead = true;
     if (isRun(object)) {
@@ -146,7 +163,7 @@ export async function verifyRemote(
   return pageUpTo(undefined);
 }
 
-function bytesOf(blobs: readonly PackedBlob[]): number {
+export function bytesOf(blobs: readonly PackedBlob[]): number {
   return blobs.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
 }
 
@@ -170,14 +187,7 @@ async function verifyOwner(context: RemoteContext): Promise<void> {
   }
 }
 
-async function* objectsFrom(context: RemoteContext, first: ObjectId | undefined): AsyncGenerator<RemoteObject, void> {
-  const resumed = first && context.object(first);
-  if (resumed !== undefined && isNeeded(context, resumed)) yield resumed;
-  for await (const objects of context.objects(first))
-    for (const object of objects) if (isNeeded(context, object)) yield object;
-}
-
-function parseCursor(text: string): Cursor {
+export function parseCursor(text: string): Cursor {
   const [, id = "", slices] = /^(.{36})\.(\d{1,9})$/.exec(text) ?? [];
   const objectId = idInKey("", id);
   if (objectId !== undefined) return { objectId, slices: Number(slices) };

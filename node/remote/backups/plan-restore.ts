@@ -230,7 +230,14 @@ async function verify(request: RestoreRequest, survey: Survey, chosen: Candidate
   if (request.isOnOwnMachine === true && cover.runs === undefined)
     throw new DepositoError("config-invalid", "this backup is of a release before 0.9: use deposito restore");
   const isOnDemand = request.isOnDemand === true || lacksRoom;
-  const restoreRow = restoredRows(cover, { ...request, isOnDemand, keys, takeOver, backup: chosen });
+  const restoreRow = restoredRows(cover, {
+    ...request,
+    isOnDemand,
+    keys,
+    takeOver,
+    mirrorId: owner?.mirrorId,
+    backup: chosen,
+  });
   let standby: StandbyState | undefined;
   const revise: typeof restoreRow = (row) => {
     if (isRemotesKey(row.key)) standby = readRemote({ get: () => row.value }, cover.remoteId as RemoteId)?.standby;

@@ -13,9 +13,11 @@ import { type ClusterId, logIndex } from "../../base/ids.ts";
 import type { RandomSource } from "../../base/random-source.ts";
 import { seal, unseal } from "../../base/sealing.ts";
 import { encodeWebhooks, readWebhooks } from "../../catalog/events/webhooks.ts";
-import type { RemoteId, RemoteRecord } from "../../catalog/model/remote-types.ts";
+import type { MirrorRecord, RemoteId, RemoteRecord } from "../../catalog/model/remote-types.ts";
 import type { CatalogView } from "../../catalog/model/types.ts";
+import { mirrorAsRemote } from "../../catalog/remotes/mirrors.ts";
 import { readRemote, readRemotes } from "../../catalog/remotes/read-remotes.ts";
+import { backupEveryMs } from "../../catalog/remotes/standby.ts";
 import { encodeRemotes } from "../../catalog/remotes/write-remotes.ts";
 import { decodeAccessKey, encodeAccessKey } from "../../catalog/tables/access-keys.ts";
 import { table } from "../../catalog/tables/key-space.ts";
@@ -26,7 +28,7 @@ import { encodeClient } from "../../catalog/tables/row-codec.ts";
 import { encodeStoreSettings, readStoreSettings } from "../../catalog/tables/store-settings.ts";
 import { encodeKeyring, type Keyring, keyCheckOf } from "../format/keyring.ts";
 import { RemoteSecrets } from "../secrets.ts";
-import type { RemoteAddress, RemoteCredentials } from "../types.ts";
+import { isFolder, type RemoteAddress, type RemoteCredentials } from "../types.ts";
 import type { BackupCover } from "./backup-object.ts";
 
 /** What `deriveKeys` gives for a cluster's secret. */
@@ -47,6 +49,8 @@ export interface RowChanges {
   readonly keys: Keyring;
   /** Undefined for a cluster that only reads from its remotes. */
   readonly takeOver: { readonly owner: ClusterId | undefined } | undefined;
+  /** Set if the store is a mirror of the old cluster's backup. */
+  readonly mirrorId?: number | undefined;
   /** The backup that is being restored, which its own rows list as unfinished. */
   readonly backup: { readonly id: string; readonly sizeBytes: number };
 }
@@ -102,16 +106,19 @@ function restoredRemote(remote: RemoteRecord, cover: BackupCover, changes: RowCh
   const { takeOver } = changes;
   const isSource = remote.id === cover.remoteId;
   const isOnOwnMachine = isSource && changes.isOnOwnMachine === true;
+  const { mirrors, ...secrets } = resealedSecrets(remote, cover, changes);
   return {
     ...remote,
     ...(isSource && { addressing: undefined, caCertificate: undefined, ...changes.address }),
-    ...resealedSecrets(remote, cover, changes),
+    ...secrets,
     // The other remotes are presumed to have this one's owner: they were taken over together.
     takeOverFrom: takeOver && (takeOver.owner ?? cover.clusterId),
     isReadOnly: takeOver === undefined || undefined,
     isOnDemand: changes.isOnDemand || undefined,
     ...(remote.standby !== undefined && { standby: takeOver && !isOnOwnMachine ? "following" : undefined }),
     ...((isOnOwnMachine || remote.isOnOwnMachine) && { isOnOwnMachine: isOnOwnMachine || undefined }),
+    ...(remote.mirrors &&
+      restoredMirrors({ ...remote, mirrors: mirrors ?? remote.mirrors }, isSource ? changes : undefined)),
     // Any later backups are unknown to the new cluster. They stay, and so do the objects that they may need.
     heldUpTo: logIndex(cover.index),
     backups: remote.backups.map((backup) => ({
@@ -125,6 +132,31 @@ function restoredRemote(remote: RemoteRecord, cover: BackupCover, changes: RowCh
       // So that the new cluster makes a backup of its own at once.
       fingerprint: undefined,
     })),
+  };
+}
+
+/** A mirror that is restored from becomes the backup. The former backup is left alone, since its cluster may live. */
+function restoredMirrors(
+  { mirrors = [], settings }: RemoteRecord,
+  source: RowChanges | undefined,
+): Partial<RemoteRecord> {
+  const { url, bucket, prefix } = source?.address ?? {};
+  const own = mirrors.find(({ id }) => id === source?.mirrorId);
+  const others = mirrors
+    .filter(
+      (each) =>
+        each !== own && (isFolder(each) || each.url !== url || each.bucket !== bucket || each.prefix !== prefix),
+    )
+    // The old cluster may have promoted one since, and only the mirror's own `owner` shows that it has not.
+    .map((each): MirrorRecord => ({ ...each, state: "active", promotion: undefined, unclaimedAt: undefined }));
+  const ordinary = {
+    ...settings,
+    backupEveryMs: settings.backupEveryMs && Math.max(settings.backupEveryMs, backupEveryMs.ordinary),
+  };
+  return {
+    mirrors: others.length > 0 ? others : undefined,
+    ...(own && { name: own.name }),
+    ...(own && source?.isOnOwnMachine !== true && { standby: undefined, settings: ordinary }),
   };
 }
 
@@ -144,6 +176,10 @@ function resealedSecrets(remote: RemoteRecord, cover: BackupCover, changes: RowC
     sealedCredentials: sealer(JSON.stringify(credentials)).sealCredentials(credentials),
     sealedKeys: sealer(encodeKeyring(keys)).sealKeys(keys),
     keyCheck: keyCheckOf(keys),
+    mirrors: remote.mirrors?.map((mirror) => {
+      const opened = openSecrets(mirrorAsRemote({ backup: remote, mirror }), [...oldKeys, ...keptKeys])?.credentials;
+      return opened ? { ...mirror, sealedCredentials: sealer(JSON.stringify(opened)).sealCredentials(opened) } : mirror;
+    }),
   };
 }
 

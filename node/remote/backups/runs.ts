@@ -22,7 +22,7 @@ import { asBuffer, type KeyRange } from "../../catalog/tables/key-space.ts";
 import type { Row } from "../../catalog/tables/read-rows.ts";
 import { checkedStream, openSpan, openStream, streamSealer } from "../format/sealed-stream.ts";
 import { dataKey } from "../layout.ts";
-import type { ByteSpan, RemoteStore } from "../types.ts";
+import { type ByteSpan, type RemoteStore, uploadLimits } from "../types.ts";
 import { abortUploads, uploadStream } from "../upload-stream.ts";
 import { type BackupObject, isBackupDamage, type ReadableBackup } from "./backup-object.ts";
 import { type RunCache, RunPage } from "./run-cache.ts";
@@ -186,26 +186,27 @@ export async function verifyCopy({ store, keys }: Source, copy: ObjectId, signal
 }
 
 /**
- * Writes `copy` again from the other copy. It sends only authentic bytes, so a request that arrives late, after another
- * repair, does no harm.
+ * Writes `copy` from an intact copy of its run, in the same store or another. It sends only authentic bytes, so a
+ * request that arrives late, after another repair, does no harm.
  * @throws {DepositoError} the errors of `RemoteStore`
  */
 export async function repairCopy(
-  source: Pick<BackupObject, "store" | "keys">,
+  target: Pick<BackupObject, "store" | "keys">,
   copy: ObjectId,
-  intact: StoredCopy,
+  intact: StoredCopy & { readonly store?: RemoteStore },
   signal: AbortSignal,
 ): Promise<void> {
-  const { store, keys } = source;
+  const { store, keys } = target;
   const key = dataKey(copy);
-  const bytes = checkedStream(keys, dataKey(copiesOf(copy)[0]), readRanges(store, intact, signal));
+  const bytes = checkedStream(keys, dataKey(copiesOf(copy)[0]), readRanges(intact.store ?? store, intact, signal));
+  const hasParts = intact.sizeBytes >= uploadLimits.minPartBytes;
   // An earlier repair may have been cut off.
-  await abortUploads(store, key, signal);
+  if (hasParts) await abortUploads(store, key, signal);
   try {
     await uploadStream(store, [key], bytes, signal);
   } catch (error) {
-    if (!signal.aborted) await abortUploads(store, key, signal).catch(asExpectedError);
+    if (hasParts && !signal.aborted) await abortUploads(store, key, signal).catch(asExpectedError);
     throw error;
   }
-  await verifyCopy(source, copy, signal);
+  await verifyCopy(target, copy, signal);
 }

@@ -8,8 +8,10 @@ import { unlessAborted } from "../../base/flow/abort.ts";
 import type { Job } from "../../base/flow/job.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import { readWebhooks } from "../../catalog/events/webhooks.ts";
+import { placeOf } from "../../catalog/model/remote-types.ts";
 import type { ClientRecord } from "../../catalog/model/types.ts";
-import { readRemotes } from "../../catalog/remotes/read-remotes.ts";
+import { mirrorAsRemote, readMirror, readMirrors } from "../../catalog/remotes/mirrors.ts";
+import { readRemote, readRemotes } from "../../catalog/remotes/read-remotes.ts";
 import { type KeyId, readAccessKey } from "../../catalog/tables/access-keys.ts";
 import { accessKeyRange, parseAccessKeyKey } from "../../catalog/tables/keys.ts";
 import { readStoreSettings } from "../../catalog/tables/store-settings.ts";
@@ -78,7 +80,12 @@ async function resealAll(options: Options, signal: AbortSignal): Promise<number>
 /** @throws {DepositoError} if a remote was changed meanwhile. */
 async function resealRemotes({ replication, remotes, logger }: Options): Promise<number> {
   let count = 0;
-  for (const remote of readRemotes(replication.catalog).filter(({ state }) => state !== "lost")) {
+  const mirrors = readMirrors(replication.catalog).map(mirrorAsRemote);
+  for (const { id, changedBy: seen } of [...readRemotes(replication.catalog), ...mirrors]) {
+    // Read again, because a mirror has the keys of its backup, which come first.
+    const found = readMirror(replication.catalog, id);
+    const remote = found ? mirrorAsRemote(found) : readRemote(replication.catalog, id);
+    if (remote === undefined || remote.state === "lost") continue;
     const secrets = await remotes.secrets();
     let sealed: SealedRemoteSecrets | undefined;
     try {
@@ -88,12 +95,10 @@ async function resealRemotes({ replication, remotes, logger }: Options): Promise
       logger.warn({ remote: remote.name, err: asExpectedError(error) }, "neither cluster secret opens this remote");
     }
     if (sealed === undefined) continue;
-    const outcome = await replication.propose({
-      type: "set-remote",
-      remoteId: remote.id,
-      seen: remote.changedBy,
-      ...sealed,
-    });
+    const place = placeOf({ ...remote, ...sealed });
+    const outcome = await replication.propose(
+      found ? { type: "set-mirror", mirrorId: id, seen, place } : { type: "set-remote", remoteId: id, seen, ...sealed },
+    );
     if (outcome.type === "refused") throw refusalError(outcome);
     count += 1;
   }

@@ -9,19 +9,21 @@ import { asExpectedError, DepositoError } from "../../base/errors.ts";
 import { logIndex } from "../../base/ids.ts";
 import { hasFeature } from "../../catalog/model/level.ts";
 import type { RemoteRecord, RemoteSettings } from "../../catalog/model/remote-types.ts";
+import { mirrorAsRemote, readMirrorByName, readMirrors } from "../../catalog/remotes/mirrors.ts";
 import { readBackupRemote, readRemoteByName, readRemotes } from "../../catalog/remotes/read-remotes.ts";
+import { backupEveryMs } from "../../catalog/remotes/standby.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
 import { takeOwnership } from "../../maintenance/remote-ownership.ts";
 import { keyCheckOf, newKeyring } from "../../remote/format/keyring.ts";
 import { formatRecoveryKey } from "../../remote/format/recovery-key.ts";
-import type { Deletion, RemoteCredentials } from "../../remote/types.ts";
+import { type Deletion, isFolder, type RemoteCredentials } from "../../remote/types.ts";
 import type { ServiceOptions } from "../options.ts";
 import { type MembershipContext, proposeOnce } from "../request/propose-once.ts";
 import { findRemote, summaryOf } from "./find-remote.ts";
 import { checkFolder } from "./folder-remote.ts";
 import { requireHistoryLevel } from "./history.ts";
 import { changeOnce, requireUnchanged } from "./operator-request.ts";
-import { backupEveryMs, requireStandbyFit } from "./standby.ts";
+import { requireStandbyFit } from "./standby.ts";
 import { inStep, refuseEnclosingRemote, requireEmpty, tryStore, withDeadline } from "./try-store.ts";
 import type { NewRemote, RemoteOperations, RemotePlace } from "./types.ts";
 
@@ -146,7 +148,7 @@ function requireNoBackup({ replication: { catalog } }: ServiceOptions): void {
   if (name !== undefined)
     throw new DepositoError(
       "name-taken",
-      `the remote ${name} is the backup already, with another name, address, key or setting: change it with deposito remote set ${name}, or first run deposito remote remove ${name}`,
+      `the remote ${name} is the backup already, with another name, address, key or setting: change it with deposito remote set ${name}, or add the new store with --mirror, and then make it the backup with deposito remote promote`,
     );
 }
 
@@ -163,7 +165,7 @@ async function undo(options: ServiceOptions, record: RemoteRecord): Promise<bool
   return true;
 }
 
-function requireFreeName({ replication }: ServiceOptions, name: string): void {
+export function requireFreeName({ replication }: ServiceOptions, name: string): void {
   if (!hasFeature(readLevel(replication.catalog), "remotes"))
     throw new DepositoError(
       "node-mismatch",
@@ -173,16 +175,22 @@ function requireFreeName({ replication }: ServiceOptions, name: string): void {
   const refuse = (cause: string) => new DepositoError("name-taken", `${cause}: choose another name`);
   if (reservedNames.includes(lowerCase)) throw refuse(`${name} has a meaning in rules or as an S3 storage class`);
   if (replication.members().some(({ id }) => id === lowerCase)) throw refuse(`a node is named ${lowerCase}`);
-  if (readRemoteByName(replication.catalog, name) !== undefined)
+  if ((readRemoteByName(replication.catalog, name) ?? readMirrorByName(replication.catalog, name)) !== undefined)
     throw new DepositoError("name-taken", `a remote is named ${name}: choose another name, or use deposito remote set`);
 }
 
 /** One remote's prefix would list the objects of the other as its own. */
-export function refuseOverlap({ replication }: ServiceOptions, place: RemotePlace, self?: RemoteRecord): void {
-  const other = readRemotes(replication.catalog).find(
+export function refuseOverlap(
+  { replication }: ServiceOptions,
+  place: RemotePlace,
+  self?: Pick<RemoteRecord, "id">,
+): void {
+  const other = [...readRemotes(replication.catalog), ...readMirrors(replication.catalog).map(mirrorAsRemote)].find(
     ({ id, url, bucket, prefix }) =>
       id !== self?.id &&
       url === place.url &&
+      // Disks that take turns at one path are told apart by their markers.
+      !isFolder(place) &&
       bucket === place.bucket &&
       (prefix.startsWith(place.prefix) || place.prefix.startsWith(prefix)),
   );

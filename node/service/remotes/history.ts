@@ -11,6 +11,7 @@ import {
   listedBackups,
   policyOf,
 } from "../../catalog/remotes/backups.ts";
+import { mirrorAsRemote, readMirrorByName } from "../../catalog/remotes/mirrors.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
 import { expireBackups } from "../../maintenance/remote-backup/expire.ts";
 import { applyPolicy, reasonsToKeep } from "../../maintenance/remote-backup/retention.ts";
@@ -34,8 +35,14 @@ export async function listBackups(
   retention: Retention,
 ): Promise<BackupList> {
   await replication.barrier();
-  const record = findRemote(replication.catalog, name);
   const nowMs = clock.wallMs();
+  const found = readMirrorByName(replication.catalog, name);
+  if (found !== undefined) {
+    const mirror = mirrorAsRemote(found);
+    const reasons = new Map([...reasonsToKeep(found.backup, nowMs)].map(([{ id }, why]) => [id, why]));
+    return { ...listOf(mirror, listedBackups(mirror)), reasons };
+  }
+  const record = findRemote(replication.catalog, name);
   const reasons = reasonsToKeep(record, nowMs);
   // The clock is believed in the end, and a shorter period then removes all that it leaves out.
   const isShorter = (retention.historyMs ?? Number.POSITIVE_INFINITY) < (record.historyMs ?? 0);

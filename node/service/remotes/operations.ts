@@ -1,6 +1,7 @@
 /** Builds `Service.remotes`. The code that talks to a store is loaded on first use, because most clusters have none. */
 
 import { DepositoError } from "../../base/errors.ts";
+import { readMirrorByName, readMirrors } from "../../catalog/remotes/mirrors.ts";
 import { readRemotes } from "../../catalog/remotes/read-remotes.ts";
 import type { BackupOptions } from "../../maintenance/remote-backup/write-backup.ts";
 import type { ServiceOptions } from "../options.ts";
@@ -19,6 +20,18 @@ export function remoteOperations(options: ServiceOptions & BackupOptions): Remot
       await replication.barrier();
       return readRemotes(replication.catalog).map((record) => summaryOf(replication.catalog, record));
     },
+    mirrors: {
+      async list() {
+        await replication.barrier();
+        return readMirrors(replication.catalog);
+      },
+      add: async (mirror, context = {}) => (await import("./mirrors.ts")).addMirror(options, mirror, context),
+      set: async (name, change, context = {}) =>
+        (await import("./mirrors.ts")).changeMirror(options, name, change, context),
+      remove: async (name, request = {}) => (await import("./mirrors.ts")).removeMirror(options, name, request),
+      promote: async (name, request = {}) => (await import("./mirrors.ts")).promoteMirror(options, name, request),
+      cancel: async (name, context = {}) => (await import("./mirrors.ts")).cancelMirrorChange(options, name, context),
+    },
     add: async (remote, context = {}) => (await import("./add-remote.ts")).addRemote(options, remote, context),
     set: async (name, change, context = {}) =>
       (await import("./change-remote.ts")).changeRemote(options, name, change, context),
@@ -27,16 +40,26 @@ export function remoteOperations(options: ServiceOptions & BackupOptions): Remot
       (await import("./remove-remote.ts")).cancelRemoval(options, name, context),
     async verify(name, after, signal) {
       await replication.barrier();
+      const { inStep } = await import("./try-store.ts");
+      const found = readMirrorByName(replication.catalog, name);
+      if (found !== undefined) {
+        const { verifyMirror } = await import("../../maintenance/mirror/verify-mirror.ts");
+        return await inStep("verify", () => verifyMirror(options, found, after, signal));
+      }
       const remote = findRemote(replication.catalog, name);
       const { verifyRemote } = await import("../../maintenance/remote/verify-remote.ts");
-      const { inStep } = await import("./try-store.ts");
       return await inStep("verify", () => verifyRemote(options, remote, after, signal));
     },
     async prune(name, request) {
       await replication.barrier();
+      const { inStep } = await import("./try-store.ts");
+      const found = readMirrorByName(replication.catalog, name);
+      if (found !== undefined) {
+        const { pruneMirror } = await import("../../maintenance/mirror/prune-mirror.ts");
+        return await inStep("prune", () => pruneMirror(options, found, request));
+      }
       const remote = findRemote(replication.catalog, name);
       const { pruneRemote } = await import("../../maintenance/remote/prune.ts");
-      const { inStep } = await import("./try-store.ts");
       return await inStep("prune", () => pruneRemote(options, remote, request));
     },
     backups: async (name, retention) => (await import("./history.ts")).listBackups(options, name, retention),

@@ -4,15 +4,14 @@ import { DepositoError } from "../../base/errors.ts";
 import type { CommandOf } from "../../catalog/commands/command-types.ts";
 import { hasFeature } from "../../catalog/model/level.ts";
 import type { RemoteRecord } from "../../catalog/model/remote-types.ts";
-import { isStandby } from "../../catalog/remotes/standby.ts";
+import { backupEveryMs, isStandby } from "../../catalog/remotes/standby.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
 import { hasSuccessor } from "../../maintenance/remote/find-successor.ts";
 import { isFolder } from "../../remote/types.ts";
 import type { ServiceOptions } from "../options.ts";
 import type { RemoteChange } from "./types.ts";
 
-export const backupEveryMs = { ordinary: 15 * 60_000, standby: 10_000 } as const;
-const successorTimeoutMs = 5000;
+export const successorTimeoutMs = 5000;
 
 /** @throws {DepositoError} `node-mismatch`, `remote-unusable` */
 export function requireStandbyFit(

@@ -1,8 +1,9 @@
 /** The `RemoteOperations` interface, with its requests and results. */
 
 import type { ClientId } from "../../base/ids.ts";
-import type { RemoteId, RemoteRecord, RemoteSettings } from "../../catalog/model/remote-types.ts";
+import type { MirrorSettings, RemoteId, RemoteRecord, RemoteSettings } from "../../catalog/model/remote-types.ts";
 import type { FinishedBackup } from "../../catalog/remotes/backups.ts";
+import type { FoundMirror } from "../../catalog/remotes/mirrors.ts";
 import type { FilesAtStake } from "../../maintenance/health/risk-counter.ts";
 import type { PrunedPage, PruneRequest } from "../../maintenance/remote/prune.ts";
 import type { VerifiedPage } from "../../maintenance/remote/verify-remote.ts";
@@ -116,6 +117,41 @@ export interface ForgetRequest {
 
 export type { VerifiedPage };
 
+export interface NewMirror extends RemotePlace, ConnectionChange {
+  readonly name: string;
+  readonly credentials: RemoteCredentials;
+  readonly settings?: Partial<MirrorSettings>;
+}
+
+export interface MirrorChange extends ConnectionChange {
+  readonly address?: RemotePlace | undefined;
+  readonly credentials?: RemoteCredentials | undefined;
+  readonly settings?: Partial<MirrorSettings>;
+}
+
+export interface PromotionRequest extends MembershipContext {
+  readonly isStandby?: boolean;
+  /** Switches at once, without what the mirror has not copied yet. For a backup that is gone for good. */
+  readonly acceptLoss?: boolean;
+}
+
+/** For operators. They pass the read barrier, and throw as `RemoteOperations` do. */
+export interface MirrorOperations {
+  list(): Promise<readonly FoundMirror[]>;
+  /** @throws `name-taken`, `node-mismatch`, `precondition-failed` */
+  add(
+    mirror: NewMirror,
+    context?: MembershipContext,
+  ): Promise<FoundMirror & Deletion & { readonly sharesDisk: boolean }>;
+  set(name: string, change: MirrorChange, context?: MembershipContext): Promise<FoundMirror>;
+  /** With `deletesObjects`, the leader empties the mirror first. */
+  remove(name: string, request?: MembershipContext & { readonly deletesObjects?: boolean }): Promise<void>;
+  /** Returns the mirror until the leader has switched, and then undefined. It can be repeated. */
+  promote(name: string, request?: PromotionRequest): Promise<FoundMirror | undefined>;
+  /** Ends a promotion or an emptying. */
+  cancel(name: string, context?: MembershipContext): Promise<FoundMirror>;
+}
+
 /**
  * All but the first two are for operators, and pass the read barrier. Names ignore case. Operations throw
  * `remote-unknown` for a wrong name, and `remote-unusable` if the store fails.
@@ -126,6 +162,8 @@ export interface RemoteOperations {
   /** Returns the value of a folder's rule for a name, or for `none`. */
   resolve(name: string): RemoteId | "none";
   list(): Promise<readonly RemoteSummary[]>;
+  /** `verify`, `prune` and `backups` take a mirror's name too. */
+  readonly mirrors: MirrorOperations;
   /** A retry with the same idempotency key returns the recovery key again. @throws `name-taken`, `node-mismatch` */
   add(
     remote: NewRemote,

@@ -24,7 +24,7 @@ import { proposeAs } from "./propose.ts";
 type SettingCommand = FolderCommand | UserCommand | CommandOf<"replace-rules" | "add-key" | "remove-key">;
 export type SettingContext = Partial<Pick<RequestContext, "isAborted" | "idempotency">>;
 export type MemberCommand = CommandOf<"add-member" | "remove-member" | "drain-member" | "set-member">;
-export type RemoteAdminCommand = CommandOf<"add-remote" | "set-remote" | "forget-remote">;
+export type RemoteAdminCommand = CommandOf<"add-remote" | "set-remote" | "forget-remote" | "add-mirror" | "set-mirror">;
 
 /** Provides the stored response of a retried request, and the id for its next command. */
 type Idempotency = Pick<RequestIdempotency, "storedResponse" | "next">;

@@ -30,6 +30,14 @@ const settings = {
 };
 const address = { url: text, bucket: text, prefix: text, region: text };
 const secrets = { sealedCredentials: sealed, sealedKeys: sealed, keyCheck: text };
+const place = record({
+  name: text,
+  ...address,
+  sealedCredentials: sealed,
+  addressing: orUndefined(addressing),
+  caCertificate: orUndefined(text),
+});
+const mirrorSettings = record({ maxBytesPerSecond: integer, copyEveryMs: integer, warnAfterMs: integer });
 const checkedBlobs = few(record({ blobId: uuid, objectId: uuid }));
 
 export const anyRemoteRule: fc.Arbitrary<RemoteId | "none"> = fc.oneof(remoteId, fc.constant("none" as const));
@@ -151,6 +159,37 @@ export const remoteCommands: readonly fc.Arbitrary<Command>[] = [
     "note-owner",
     { remoteId, isForeign: fc.boolean() },
     { provenInTerm: integer, isContested: fc.constant(true) },
+  ),
+  command("add-mirror", { place, settings: mirrorSettings, at: integer }, { storesResponse }),
+  command(
+    "set-mirror",
+    { mirrorId: remoteId },
+    {
+      storesResponse,
+      seen: integer,
+      place,
+      settings: mirrorSettings,
+      promotion: record({
+        at: integer,
+        isStandby: fc.boolean(),
+        backupEveryMs: integer,
+        formerSettings: mirrorSettings,
+      }),
+      request: fc.constantFrom("remove", "empty", "cancel", "switch-now"),
+    },
+  ),
+  command(
+    "note-mirror",
+    { mirrorId: remoteId },
+    {
+      isClaimed: fc.constant(true),
+      hasLoss: fc.constant(true),
+      begun: few(text),
+      copied: few(text),
+      deleted: few(text),
+      unknownBackups: integer,
+      step: fc.constantFrom("pause", "resume", "switch", "forget"),
+    },
   ),
   command("note-scrub", { remoteId, position: record({ objectId: uuid, slices: integer, since: integer }) }),
 ];

@@ -1,0 +1,177 @@
+/** Decides the commands about the backup's mirrors (`remotes/mirrors.ts`). */
+
+import type { LogIndex } from "../../base/ids.ts";
+import type { CommandOf } from "../commands/command-types.ts";
+import type { MirrorCommand } from "../commands/mirror-commands.ts";
+import { refuse } from "../model/preconditions.ts";
+import {
+  type MirrorId,
+  type MirrorRecord,
+  maxMirrors,
+  type Promotion,
+  placeOf,
+  type RemoteRecord,
+  type StorePlace,
+} from "../model/remote-types.ts";
+import {
+  refuseChangedRemote,
+  refuseRemovedRemote,
+  refuseTakenRemoteName,
+  refuseTakenRemotePrefix,
+} from "../model/stored-refusals.ts";
+import type { Outcome } from "../model/types.ts";
+import { isFinished, stateOf } from "../remotes/backups.ts";
+import { type FoundMirror, readMirror, readMirrorByName, withLag } from "../remotes/mirrors.ts";
+import { readBackupRemote, readRemoteByName, readRemotes } from "../remotes/read-remotes.ts";
+import { putRemote } from "../remotes/write-remotes.ts";
+import type { Draft } from "../tables/draft.ts";
+
+const done: Outcome = { type: "done" };
+
+export function decideMirrors(draft: Draft, index: LogIndex, command: MirrorCommand): Outcome {
+  if (command.type === "add-mirror") return addMirror(draft, index, command);
+  const found = readMirror(draft, command.mirrorId);
+  if (found === undefined) return refuseRemovedRemote();
+  return command.type === "set-mirror"
+    ? setMirror(draft, index, found, command)
+    : noteMirror(draft, index, found, command);
+}
+
+function addMirror(draft: Draft, index: LogIndex, { place, settings, at }: CommandOf<"add-mirror">): Outcome {
+  const backup = readBackupRemote(draft);
+  if (backup === undefined)
+    return refuse("forbidden", "a mirror copies the backup: first add one with deposito remote add --backup");
+  if (readRemoteByName(draft, place.name) ?? readMirrorByName(draft, place.name))
+    return refuseTakenRemoteName(place.name);
+  if ((backup.mirrors?.length ?? 0) >= maxMirrors)
+    return refuse("forbidden", `a backup can have ${maxMirrors} mirrors: remove one first`);
+  const mirror = { ...newMirror(backup, index, at), ...place, settings };
+  return refuseSharedPlace(draft, place) ?? putMirror(draft, backup, mirror.id, mirror);
+}
+
+function newMirror({ mark }: RemoteRecord, index: LogIndex, addedAt: number) {
+  const id = index as number as MirrorId;
+  const unclaimedAt = mark?.name ?? "";
+  return { id, state: "active", changedBy: index, addedAt, unclaimedAt, backups: [], pendingIds: [] } as const;
+}
+
+function refuseSharedPlace(draft: Draft, { url, bucket, prefix }: StorePlace): Outcome | undefined {
+  const other = readRemotes(draft).find((each) => each.url === url && each.bucket === bucket && each.prefix === prefix);
+  // Disks that take turns at one path are told apart by their markers.
+  return other && url !== "file:" ? refuseTakenRemotePrefix(other.name) : undefined;
+}
+
+function setMirror(draft: Draft, index: LogIndex, found: FoundMirror, command: CommandOf<"set-mirror">): Outcome {
+  const { backup, mirror: before } = found;
+  const { seen, place, settings = before.settings, promotion, request } = command;
+  if (seen !== undefined && seen !== before.changedBy) return refuseChangedRemote(before.name);
+  if (request === "remove") return putMirror(draft, backup, before.id, undefined);
+  const mirror = { ...before, ...(place && placeOf(place)), settings, changedBy: index };
+  const put = (fields: Partial<MirrorRecord>) => putMirror(draft, backup, before.id, { ...mirror, ...fields });
+  if (request !== undefined && request !== "switch-now")
+    return put({ state: request === "empty" ? "emptying" : "active", promotion: undefined });
+  if (promotion === undefined) return (place && refuseSharedPlace(draft, place)) ?? put({});
+  const other = backup.mirrors?.find((each) => each.id !== before.id && each.promotion !== undefined);
+  if (other !== undefined)
+    return refuse(
+      "forbidden",
+      `${other.name} is being promoted: wait for that, or run deposito remote promote ${other.name} --cancel`,
+    );
+  if (before.state === "emptying" || backup.state !== "active" || backup.standby === "handing-over")
+    return refuse("forbidden", `a removal or a hand-over is under way: cancel it before you promote ${before.name}`);
+  if (request === "switch-now") return switchPlaces(draft, index, { backup, mirror }, promotion, { isInDoubt: true });
+  return put({ state: before.state === "active" ? "promoting" : before.state, promotion });
+}
+
+function noteMirror(draft: Draft, index: LogIndex, found: FoundMirror, note: CommandOf<"note-mirror">): Outcome {
+  const { backup, mirror: before } = found;
+  const { begun = [], copied = [], deleted = [], step } = note;
+  // One that has expired meanwhile may lack objects, and stays pending until it is deleted.
+  const added = backup.backups.filter((each) => copied.includes(each.id) && isFinished(each));
+  const isReplaced = (id: string) => deleted.includes(id) || added.some((each) => each.id === id);
+  const counted = note.hasLoss ? [] : before.backups.filter(({ id }) => !isReplaced(id));
+  const backups = [...counted, ...added].sort((one, other) => one.index - other.index);
+  const known = [...before.backups.map(({ id }) => id), ...before.pendingIds.filter((id) => !begun.includes(id))];
+  const mirror: MirrorRecord = {
+    ...before,
+    backups,
+    pendingIds: [...new Set([...known, ...begun])].filter(
+      (id) => !deleted.includes(id) && !backups.some((each) => each.id === id),
+    ),
+    ...(note.isClaimed && { unclaimedAt: undefined }),
+    ...(note.unknownBackups !== undefined && { unknownBackups: note.unknownBackups || undefined }),
+  };
+  const { state, promotion } = mirror;
+  if (step === "forget" && state === "emptying") return putMirror(draft, backup, mirror.id, undefined);
+  if (step === "resume" && state === "switching")
+    return putMirror(draft, backup, mirror.id, { ...mirror, state: "promoting" });
+  if (step === "pause" && state === "promoting") {
+    // No late upload can follow, so a coming point stays partial.
+    const paused = { ...backup, backups: backup.backups.map((each) => ({ ...each, isAwaited: undefined })) };
+    return putMirror(draft, paused, mirror.id, { ...mirror, state: "switching" });
+  }
+  if (step !== "switch") return putMirror(draft, backup, mirror.id, mirror);
+  const hasAll = backup.backups.filter(isFinished).every(({ id }) => backups.some((each) => each.id === id));
+  if (state !== "switching" || promotion === undefined || !hasAll) return refuseChangedRemote(mirror.name);
+  return switchPlaces(draft, index, { backup, mirror }, promotion, { isInDoubt: false });
+}
+
+/** The remote keeps its id, so no file record changes. */
+function switchPlaces(
+  draft: Draft,
+  index: LogIndex,
+  { backup, mirror }: FoundMirror,
+  { isStandby, backupEveryMs, at, formerSettings }: Promotion,
+  { isInDoubt }: { readonly isInDoubt: boolean },
+): Outcome {
+  // These would finish in the former place.
+  const backups = backup.backups.filter((each) => stateOf(each) !== "writing");
+  const former: MirrorRecord = {
+    ...newMirror(backup, index, at),
+    ...placeOf(backup),
+    settings: { ...formerSettings, maxBytesPerSecond: backup.settings.maxBytesPerSecond },
+    isOnOwnMachine: backup.isOnOwnMachine,
+    backups: backups.filter((each) => isFinished(each) && !each.isAwaited),
+    pendingIds: backup.backups.filter((each) => !isFinished(each) || each.isAwaited).map(({ id }) => id),
+  };
+  putRemote(draft, backup.id, {
+    ...backup,
+    ...placeOf(mirror),
+    settings: { ...backup.settings, backupEveryMs, maxBytesPerSecond: mirror.settings.maxBytesPerSecond },
+    standby: isStandby ? "following" : undefined,
+    isOnOwnMachine: mirror.isOnOwnMachine,
+    changedBy: index,
+    backups: backups.map((each) => ({ ...each, isAwaited: undefined })),
+    mirrors: [...(backup.mirrors ?? []).filter(({ id }) => id !== mirror.id), former],
+    unknown: undefined,
+    // Until an inventory has looked, as after a take-over.
+    ...((isInDoubt || mirror.unknownBackups !== undefined) && { doubtedAt: index, heldUpTo: index }),
+  });
+  return done;
+}
+
+function putMirror(draft: Draft, backup: RemoteRecord, id: MirrorId, mirror: MirrorRecord | undefined): Outcome {
+  const { mirrors: before = [] } = backup;
+  const earlier = before.find((each) => each.id === id);
+  const changed = mirror === undefined ? [] : [withLag(mirror, backup.backups, earlier)];
+  const mirrors = [...before.filter((each) => each !== earlier), ...changed].sort((one, other) => one.id - other.id);
+  putRemote(draft, backup.id, { ...backup, mirrors: mirrors.length > 0 ? mirrors : undefined });
+  return done;
+}
+
+/**
+ * The mirrors after a change of the backup's list. `lostIds` have left it because the backup could not return them. A
+ * mirror forgets those, so that they count as unknown there, and only an operator deletes them.
+ */
+export function mirrorsAfter(
+  { mirrors, backups }: RemoteRecord,
+  lostIds: readonly string[],
+): Pick<RemoteRecord, "mirrors"> {
+  if (mirrors === undefined) return {};
+  const changed = mirrors.map((mirror) => {
+    const kept = mirror.backups.filter(({ id }) => !lostIds.includes(id));
+    const pendingIds = mirror.pendingIds.filter((id) => !lostIds.includes(id));
+    return withLag({ ...mirror, backups: kept, pendingIds }, backups, mirror);
+  });
+  return { mirrors: changed };
+}

@@ -1,0 +1,34 @@
+/** Walks a mirror's listing and the backup's object rows together, which have the same order. */
+
+import type { ObjectId, RemoteObject } from "../../catalog/model/remote-types.ts";
+import { dataPrefix, listObjects } from "../../remote/layout.ts";
+import type { RemoteStore } from "../../remote/types.ts";
+import type { RemoteContext } from "../remote/context.ts";
+import { idInKey } from "../remote/unknown.ts";
+
+export type Difference =
+  /** The mirror lacks it, has it in another size, or has it in an archive. */
+  | { readonly type: "absent"; readonly object: RemoteObject }
+  /** The catalog has no row for it. */
+  | { readonly type: "surplus"; readonly objectId: ObjectId };
+
+/** A row that is written meanwhile may be missed. @throws the errors of `RemoteStore` */
+export async function* differences(context: RemoteContext, store: RemoteStore): AsyncGenerator<Difference, void> {
+  const rows = context.objectsFrom(undefined);
+  let row = await rows.next();
+  for await (const page of listObjects(store, dataPrefix, context.signal))
+    for (const { key, sizeBytes, isArchived } of page) {
+      const objectId = idInKey(dataPrefix, key);
+      if (objectId === undefined) continue;
+      for (; !row.done && row.value.objectId < objectId; row = await rows.next())
+        yield { type: "absent", object: row.value };
+      if (row.done || row.value.objectId !== objectId) {
+        yield { type: "surplus", objectId };
+        continue;
+      }
+      // A restored catalog lacks the size of its own run.
+      if (isArchived || ![0, sizeBytes].includes(row.value.sizeBytes)) yield { type: "absent", object: row.value };
+      row = await rows.next();
+    }
+  for (; !row.done; row = await rows.next()) yield { type: "absent", object: row.value };
+}

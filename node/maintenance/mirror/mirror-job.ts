@@ -1,0 +1,230 @@
+/**
+ * The leader's job for one mirror (decision 73). In this order, the mirror is a whole backup at every moment:
+ *
+ *   find surplus objects ─► choose the backups ─► copy objects ─► copy covers ─► delete covers ─► delete the surplus
+ *
+ * Listing the objects, for what is absent and for the surplus, is left to one round a day.
+ */
+
+import { asExpectedError, hasCode } from "../../base/errors.ts";
+import { waitForAbort } from "../../base/flow/abort.ts";
+import type { MirrorId, ObjectId, RemoteBackup } from "../../catalog/model/remote-types.ts";
+import { isFinished, isPoint } from "../../catalog/remotes/backups.ts";
+import { type FoundMirror, uncopiedBackups } from "../../catalog/remotes/mirrors.ts";
+import { isBackupDamage } from "../../remote/backups/backup-object.ts";
+import { copyCover } from "../../remote/backups/copy-backup.ts";
+import { ownerKey } from "../../remote/layout.ts";
+import type { OpenRemote } from "../../remote/open-remote.ts";
+import { maxSuspects } from "../confirm-unused.ts";
+import type { MaintenanceOptions } from "../options.ts";
+import { checkBackup } from "../remote/check-backup.ts";
+import { RemoteContext } from "../remote/context.ts";
+import { sharedUpTo } from "../remote-ownership.ts";
+import { ObjectCopier } from "./object-copier.ts";
+import { noteMirror, openMirror, openOwnedMirror, requireMirror } from "./open-mirror.ts";
+import {
+  abortAbandoned,
+  deleteFreed,
+  emptyMirror,
+  expiredIds,
+  findSurplus,
+  mayPrune,
+  surveyCovers,
+} from "./prune-mirror.ts";
+
+/** Resolves once `signal` has aborted and the job has ended. */
+export async function runMirror(options: MaintenanceOptions, found: FoundMirror, signal: AbortSignal): Promise<void> {
+  if (signal.aborted) return;
+  const { id, name } = found.mirror;
+  const context = new RemoteContext(options, { ...found.backup, name }, signal);
+  const mirror = new MirrorJob(context, id);
+  const { retryMs, maxRetryMs } = context.tuning;
+  const backoff = () => ({ firstMs: retryMs, maxMs: maxRetryMs, random: options.random.random });
+  const job = options.jobs.add({ name: "mirror", remote: name, step: () => mirror.step(), backoff, until: signal });
+  job.wake();
+  await waitForAbort(signal);
+  await job.close();
+  mirror.close();
+}
+
+/** How many polls pass between two looks for a mirror that is away. */
+const pollsWhileAway = 10;
+
+class MirrorJob {
+  readonly #context: RemoteContext;
+  readonly #id: MirrorId;
+  readonly #copier: ObjectCopier;
+  #roundMs = Number.NEGATIVE_INFINITY;
+  #comparedMs = Number.NEGATIVE_INFINITY;
+  #needsCollection = true;
+  #hasFailed = true;
+
+  constructor(context: RemoteContext, id: MirrorId) {
+    this.#context = context;
+    this.#id = id;
+    this.#copier = new ObjectCopier(context, id);
+  }
+
+  close(): void {
+    this.#copier.close();
+  }
+
+  async step(): Promise<number> {
+    const context = this.#context;
+    const { pollMs } = context.tuning;
+    try {
+      if (!this.#isDue()) return pollMs;
+      // A disk may be away for weeks. That is no failure of this job, and must cost the backup no requests.
+      if (this.#hasFailed && !(await this.#answers())) return pollsWhileAway * pollMs;
+      this.#hasFailed = true;
+      await (this.#found.mirror.state === "emptying" ? emptyMirror(context, this.#id) : this.#advance());
+      this.#hasFailed = false;
+      return 0;
+    } finally {
+      // The backup must not wait for a mirror that fails.
+      if (!context.signal.aborted && this.#found.mirror.state === "switching")
+        await noteMirror(context, this.#id, { step: "resume" });
+    }
+  }
+
+  get #found(): FoundMirror {
+    return requireMirror(this.#context, this.#id);
+  }
+
+  /** Until a new leader knows that no copy uses the backup, it could not delete what the backup must not inherit. */
+  get #isPromoting(): boolean {
+    const { options, id } = this.#context;
+    return this.#found.mirror.promotion !== undefined && sharedUpTo(options, id) === undefined;
+  }
+
+  #isDue(): boolean {
+    const context = this.#context;
+    const { clock, tuning } = context;
+    const found = this.#found;
+    const { backup, mirror } = found;
+    if (backup.isReadOnly || backup.isForeign) return false;
+    if (mirror.state === "emptying") return sharedUpTo(context.options, context.id) === undefined;
+    const nowMs = clock.monotonicMs();
+    if (nowMs - this.#comparedMs >= tuning.listEveryMs) this.#copier.forget();
+    if (this.#hasFailed || this.#copier.needsComparison || this.#isPromoting) return true;
+    const { copyEveryMs } = mirror.settings;
+    const hasPaused = nowMs - this.#roundMs >= copyEveryMs;
+    const { backupEveryMs } = backup.settings;
+    const isSlowerThanBackup = backupEveryMs > 0 && backupEveryMs < copyEveryMs;
+    if (uncopiedBackups(found).length > 0 && (hasPaused || !isSlowerThanBackup)) return true;
+    return hasPaused && (this.#needsCollection || expiredIds(found).length > 0) && mayPrune(context, this.#id);
+  }
+
+  async #answers(): Promise<boolean> {
+    const context = this.#context;
+    try {
+      await (await openMirror(context, this.#id)).store.list(ownerKey, undefined, context.signal);
+      return true;
+    } catch (error) {
+      if (!hasCode(error, "remote-unreachable")) throw error;
+      return false;
+    }
+  }
+
+  async #advance(): Promise<void> {
+    const context = this.#context;
+    const isPromoting = this.#isPromoting;
+    const isWhole = await this.#round({ collects: isPromoting });
+    if (!isWhole || !isPromoting) return;
+    await noteMirror(context, this.#id, { step: "pause" });
+    // From here on the backup stands still, so one more round leaves nothing out.
+    if (this.#found.mirror.state !== "switching" || !(await this.#round({ collects: true }))) return;
+    // Applying the command stops this job, so the outcome is awaited without its signal.
+    const outcome = await context.options.replication.propose({
+      type: "note-mirror",
+      mirrorId: this.#id,
+      step: "switch",
+    });
+    if (outcome.type === "done") context.logger.info("a mirror has become the backup");
+  }
+
+  /** Returns whether it has left nothing to do. */
+  async #round({ collects }: { readonly collects: boolean }): Promise<boolean> {
+    const context = this.#context;
+    const { remote: target, wasOwnerless } = await openOwnedMirror(context, this.#id);
+    this.#roundMs = context.clock.monotonicMs();
+    try {
+      if (wasOwnerless || this.#copier.needsComparison) await this.#compare(target);
+      const isCollecting = (collects || this.#needsCollection) && mayPrune(context, this.#id);
+      const surplus = isCollecting ? await findSurplus(context, target.store) : [];
+      const ids = expiredIds(this.#found);
+      if (!(await this.#copyBackups(target))) return false;
+      if (!(await deleteFreed(context, this.#id, { ids, surplus }))) return true;
+      if (isCollecting) await abortAbandoned(context, target.store);
+      if (isCollecting) this.#needsCollection = surplus.length >= maxSuspects;
+      return !this.#needsCollection;
+    } catch (error) {
+      if (hasCode(error, "remote-full")) await this.#makeRoom(target).catch(asExpectedError);
+      throw error;
+    }
+  }
+
+  async #compare(target: OpenRemote): Promise<void> {
+    const startedMs = this.#context.clock.monotonicMs();
+    this.#copier.forget();
+    await surveyCovers(this.#context, this.#id, target.store);
+    await this.#copier.compare(target);
+    this.#comparedMs = startedMs;
+    this.#needsCollection = true;
+  }
+
+  /** Deletes before the new backups are there, so the mirror falls back to an older one for a while. */
+  async #makeRoom(target: OpenRemote): Promise<void> {
+    const context = this.#context;
+    if (!mayPrune(context, this.#id)) return;
+    const surplus = await findSurplus(context, target.store);
+    await deleteFreed(context, this.#id, { ids: expiredIds(this.#found), surplus });
+  }
+
+  async #copyBackups(target: OpenRemote): Promise<boolean> {
+    const context = this.#context;
+    const { healed, objectIds } = healedBackups(this.#found);
+    const wanted = uncopiedBackups(this.#found);
+    if (wanted.length > 0) await noteMirror(context, this.#id, { begun: wanted.map(({ id }) => id) });
+    if (!(await this.#copier.catchUp(target, objectIds))) return false;
+    const copied = healed.map(({ id }) => id);
+    try {
+      for (const backup of wanted.toReversed()) if (await this.#copyCover(target, backup)) copied.push(backup.id);
+    } finally {
+      if (copied.length > 0 && !context.signal.aborted) await noteMirror(context, this.#id, { copied });
+    }
+    return true;
+  }
+
+  async #copyCover(target: OpenRemote, { id }: RemoteBackup): Promise<boolean> {
+    const context = this.#context;
+    const listed = () =>
+      context
+        .record()
+        .backups.filter(isFinished)
+        .find((each) => each.id === id);
+    const backup = listed();
+    // The objects of one that has expired may have gone before they were copied.
+    if (backup === undefined) return false;
+    try {
+      const cover = await copyCover({ source: await context.open(), target, id }, context.signal);
+      // The backup may still return the cover from before the late uploads.
+      return isPoint(cover) || !isPoint(backup);
+    } catch (error) {
+      if (!isBackupDamage(error)) throw error;
+      await checkBackup(context, backup);
+      if (listed() !== undefined) throw error;
+      return false;
+    }
+  }
+}
+
+/** The backups that lacked objects when they were copied, and that the backup has whole again, or has expired. */
+function healedBackups({ backup, mirror }: FoundMirror): {
+  readonly healed: readonly RemoteBackup[];
+  readonly objectIds: readonly ObjectId[];
+} {
+  const damaged = new Set(backup.backups.flatMap(({ damagedObjects = [] }) => damagedObjects));
+  const healed = mirror.backups.filter(({ damagedObjects = [] }) => damagedObjects.some((id) => !damaged.has(id)));
+  return { healed, objectIds: healed.flatMap(({ damagedObjects = [] }) => damagedObjects) };
+}

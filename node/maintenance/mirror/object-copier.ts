@@ -1,0 +1,154 @@
+/**
+ * Brings the backup's objects to one mirror. After one comparison of the whole listing, it follows the rows that the
+ * log creates, so a round costs what has changed. It stores nothing: the next leader compares again.
+ */
+
+import { asExpectedError } from "../../base/errors.ts";
+import type { MirrorId, ObjectId, RemoteObject } from "../../catalog/model/remote-types.ts";
+import { isFinished, isNeededByBackup, isRun, mayRefer } from "../../catalog/remotes/backups.ts";
+import { table } from "../../catalog/tables/key-space.ts";
+import { parseObjectKey } from "../../catalog/tables/remote-keys.ts";
+import { isBackupDamage } from "../../remote/backups/backup-object.ts";
+import { copyRun } from "../../remote/backups/copy-backup.ts";
+import { dataKey } from "../../remote/layout.ts";
+import type { OpenRemote } from "../../remote/open-remote.ts";
+import { checkRun, isKeptRun } from "../remote/check-backup.ts";
+import { finishCheck, neededBlobsOf } from "../remote/check-object.ts";
+import type { RemoteContext } from "../remote/context.ts";
+import { copyBlobs } from "../remote/copy-object.ts";
+import { HistoryReader } from "../remote/history-reader.ts";
+import { mirrorReaders } from "../remote/repair-from-mirrors.ts";
+import { differences } from "./compare.ts";
+import { noteMirror, requireMirror } from "./open-mirror.ts";
+
+/** Bounds the memory while the mirror is away. With more, the next round compares instead. */
+const maxWaiting = 32_768;
+
+export class ObjectCopier {
+  readonly #context: RemoteContext;
+  readonly #id: MirrorId;
+  readonly #unsubscribe: () => void;
+  /** The objects that the mirror lacks, or may soon. Undefined if that takes a comparison. */
+  #waiting: Set<ObjectId> | undefined;
+  /** An object that was sent, and not read back. A listing would take it for good. */
+  readonly #unverified = new Set<ObjectId>();
+
+  constructor(context: RemoteContext, id: MirrorId) {
+    this.#context = context;
+    this.#id = id;
+    this.#unsubscribe = context.options.replication.changes.listen(({ writes }) => {
+      for (const { key, isNew } of this.#waiting === undefined ? [] : writes) {
+        const row = isNew && key[0] === table.remoteObject ? parseObjectKey(key) : undefined;
+        if (row?.remoteId === context.id) this.#wait(row.objectId);
+      }
+    });
+  }
+
+  get needsComparison(): boolean {
+    return this.#waiting === undefined;
+  }
+
+  forget(): void {
+    this.#waiting = undefined;
+  }
+
+  close(): void {
+    this.#unsubscribe();
+  }
+
+  /** Copies what the listing lacks. @throws the errors of both stores and of `propose` */
+  async compare(target: OpenRemote): Promise<void> {
+    const context = this.#context;
+    const history = new HistoryReader(context);
+    this.#waiting = new Set(this.#unverified);
+    try {
+      for await (const difference of differences(context, target.store)) {
+        if (difference.type !== "absent") continue;
+        const { backups } = requireMirror(context, this.#id).mirror;
+        const { object } = difference;
+        const isLoss = backups.some((each) => mayRefer(each, object) && !each.hasDamage) && object.sizeBytes > 0;
+        if (isLoss) await noteMirror(context, this.#id, { hasLoss: true });
+        await this.#copyOrWait(target, history, object.objectId);
+      }
+    } catch (error) {
+      this.forget();
+      throw error;
+    }
+  }
+
+  /**
+   * Copies the objects that were waiting at the call, and `alsoIds`. If it returns true, the mirror has every object of
+   * the backups that were finished at the call, except what they are marked as lacking.
+   * @throws the errors of both stores and of `propose`
+   */
+  async catchUp(target: OpenRemote, alsoIds: readonly ObjectId[]): Promise<boolean> {
+    if (this.#waiting === undefined) return false;
+    const history = new HistoryReader(this.#context);
+    for (const objectId of new Set([...this.#waiting, ...alsoIds])) await this.#copyOrWait(target, history, objectId);
+    return true;
+  }
+
+  #wait(objectId: ObjectId): void {
+    if ((this.#waiting?.add(objectId).size ?? 0) > maxWaiting) this.forget();
+  }
+
+  async #copyOrWait(target: OpenRemote, history: HistoryReader, objectId: ObjectId): Promise<void> {
+    const object = this.#context.object(objectId);
+    const need = object === undefined ? "never" : this.#needOf(object);
+    if (object !== undefined && need === "now") this.#unverified.add(objectId);
+    const isDone = need === "never" || (object && need === "now" && (await this.#copy(target, history, object)));
+    this.#unverified.delete(objectId);
+    if (isDone) this.#waiting?.delete(objectId);
+    else this.#wait(objectId);
+  }
+
+  #needOf(object: RemoteObject): "now" | "later" | "never" {
+    const context = this.#context;
+    const { state, liveBlobs, liveBytes, sizeBytes, storedAtIndex = 0 } = object;
+    if (state !== "stored") return state === "uploading" ? "later" : "never";
+    if (isRun(object)) return isKeptRun(context, object) ? "now" : "later";
+    if (liveBlobs === 0 && !isNeededByBackup(context.options.replication.catalog, object)) return "never";
+    // Only the cover of a coming point will name the blobs that were dead on arrival.
+    const isLate = context.record().backups.some(({ isAwaited, index }) => isAwaited && index <= storedAtIndex);
+    return isLate && liveBytes < sizeBytes ? "later" : "now";
+  }
+
+  /** Returns false if it must be tried again. Damage in the backup is recorded, and holds up no other object. */
+  async #copy(target: OpenRemote, history: HistoryReader, object: RemoteObject): Promise<boolean> {
+    const context = this.#context;
+    const { objectId } = object;
+    if (isRun(object)) return await this.#copyRun(target, object);
+    const blobs = await neededBlobsOf(context, history, object);
+    const transfer = { context, sources: [context, ...mirrorReaders(context, this.#id)], target };
+    // Through a backup's mark, a later round learns that the object has been repaired.
+    const isMarked = () =>
+      context.record().backups.some((each) => isFinished(each) && each.hasDamage && mayRefer(each, object));
+    let isRecorded = false;
+    const record = async (damaged: typeof blobs.all) => {
+      if (!isRecorded) await finishCheck(context, history, object, blobs, damaged);
+      isRecorded = true;
+      return isMarked();
+    };
+    try {
+      const damaged = await copyBlobs(transfer, object, blobs.all, record);
+      return damaged.length === 0 || (await record(damaged));
+    } catch (error) {
+      if (isBackupDamage(error)) await target.store.delete([dataKey(objectId)], context.signal).catch(asExpectedError);
+      throw error;
+    }
+  }
+
+  async #copyRun(target: OpenRemote, run: RemoteObject): Promise<boolean> {
+    const context = this.#context;
+    try {
+      await copyRun({ source: await context.open(), target }, run.objectId, run.sizeBytes, context.signal);
+      return true;
+    } catch (error) {
+      if (!isBackupDamage(error)) throw error;
+      // This withdraws the backups that are lost with the run. One that was never written belongs to none.
+      await checkRun(context, run);
+      if (run.sizeBytes > 0 && isKeptRun(context, run)) throw error;
+      return false;
+    }
+  }
+}
