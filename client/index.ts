@@ -40,6 +40,7 @@ export { DepositoProblem, DigestMismatch, NodesUnreachable } from "./errors.ts";
 export type { ClusterEvent, WatchEvent } from "./operations/cluster-events.ts";
 export type { CopyOptions } from "./operations/copy.ts";
 export type { CommonPrefix } from "./operations/listing.ts";
+export type { Mirrors } from "./operations/mirrors.ts";
 export type { Notifications } from "./operations/notifications.ts";
 export type { Policies } from "./operations/policies.ts";
 export type {
@@ -102,10 +103,18 @@ export type {
 } from "./wire/health.ts";
 export type { InvitationJson, InvitationRequest } from "./wire/invitation.ts";
 export type { ClusterJobsJson, JobJson } from "./wire/jobs.ts";
+export type {
+  AddedMirror,
+  AddMirrorRequest,
+  MirrorEdit,
+  MirrorJson,
+  MirrorProgress,
+  PromotionRequest,
+} from "./wire/mirrors.ts";
 export type { PlainCountJson, PlainFilesJson } from "./wire/plain-files.ts";
 export type { BucketPolicy, Policy, PolicyContent, PolicyDraft, PolicyFolders, PolicyPreview } from "./wire/policy.ts";
 export type { PublicFolderJson } from "./wire/publish.ts";
-export type { BackupStatusJson, RemoteStatusJson } from "./wire/remote-status.ts";
+export type { BackupStatusJson, MirrorStatusJson, RemoteStatusJson } from "./wire/remote-status.ts";
 export type {
   AddedRemote,
   AddRemoteRequest,

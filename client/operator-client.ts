@@ -17,6 +17,7 @@ import {
   newSecret,
   storeSettings,
 } from "./connection/response-checks.ts";
+import { Mirrors } from "./operations/mirrors.ts";
 import { Notifications } from "./operations/notifications.ts";
 import { registerClient } from "./operations/register-client.ts";
 import { Remotes } from "./operations/remotes.ts";
@@ -59,6 +60,8 @@ export interface RootKeyOptions extends ConnectionOptions {
 export class OperatorClient extends ClusterView {
   /** The S3 buckets that hold encrypted replicas. */
   readonly remotes: Remotes;
+  /** The copies of the backup in other stores. */
+  readonly mirrors: Mirrors;
   /** The addresses that receive events. */
   readonly webhooks: Webhooks;
   /** Where problems and the heartbeat are sent. */
@@ -69,6 +72,7 @@ export class OperatorClient extends ClusterView {
       "adminToken" in options ? bearer(options.adminToken) : basic(options.clientId, options.secret);
     super(new Connection(options, authorization));
     this.remotes = new Remotes(this.connection, (call) => this.cluster(call));
+    this.mirrors = new Mirrors(this.connection);
     this.webhooks = new Webhooks(this.connection);
     this.notifications = new Notifications(this.connection);
   }

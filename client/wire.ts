@@ -6,7 +6,7 @@
 
 import { z } from "zod";
 import { failureCost, healthProblem, writes } from "./wire/health.ts";
-import { backupStatus, remoteStatus } from "./wire/remote-status.ts";
+import { backupStatus, mirrorStatus, remoteStatus } from "./wire/remote-status.ts";
 import { right, rightExceptions, rights } from "./wire/right.ts";
 import { storeSettings } from "./wire/store-settings.ts";
 import { webhookEntry } from "./wire/webhook.ts";
@@ -824,6 +824,7 @@ export const clusterStatus = z
       description:
         "For an operator, of all files; for a client, of its own. Omitted if the key may not list them all, or if they were not counted",
     }),
+    mirrors: z.array(mirrorStatus).optional().meta({ description: "The copies of the backup. Omitted if it has none" }),
     remotes: z.array(remoteStatus).optional().meta({ description: "Omitted if the cluster has none" }),
     webhooks: z.array(webhookEntry).optional().meta({ description: "Only for operators, and if there are any" }),
     problems: z

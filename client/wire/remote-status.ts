@@ -62,6 +62,38 @@ export const remoteStatus = z.object({
 });
 export type RemoteStatusJson = z.infer<typeof remoteStatus>;
 
+export const mirrorStatus = remoteStatus
+  .pick({ name: true, state: true, folder: true, lastError: true })
+  .extend({
+    until: time.optional().meta({
+      description:
+        "A restore from the mirror alone gives the state at this time. Omitted if it has no undamaged recovery point, or is `refused`, `foreign` or being emptied",
+    }),
+    missingFiles: count.optional().meta({
+      description: "For operators: the files of that time that the backup lacks too. Omitted if there are none",
+    }),
+    behindSince: time
+      .optional()
+      .meta({ description: "Since when the backup has had a newer point. Omitted otherwise" }),
+    overdue: z.boolean().optional().meta({
+      description: "True if it has been behind for longer than its `warnAfterSeconds`. Omitted otherwise",
+    }),
+    emptying: z
+      .boolean()
+      .optional()
+      .meta({ description: "True while its objects are being deleted. Omitted otherwise" }),
+    promotion: z
+      .object({
+        since: time,
+        standby: z.boolean().meta({ description: "Whether it becomes a standby" }),
+        switching: z.boolean().meta({ description: "Whether the backup waits for the mirror's last round" }),
+      })
+      .optional()
+      .meta({ description: "Set while the mirror is becoming the backup" }),
+  })
+  .meta({ id: "MirrorStatus" });
+export type MirrorStatusJson = z.infer<typeof mirrorStatus>;
+
 export const backupStatus = z
   .object({
     state: z.enum(["none", "empty", "partial", "complete"]).meta({

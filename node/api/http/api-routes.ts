@@ -24,6 +24,7 @@ import { encryptionKeyRoutes } from "./routes/cluster/encryption-keys.ts";
 import { clusterEventsRoute } from "./routes/cluster/events.ts";
 import { inviteRoute } from "./routes/cluster/invitations.ts";
 import { jobsRoute } from "./routes/cluster/jobs.ts";
+import { mirrorRoutes } from "./routes/cluster/mirrors.ts";
 import {
   addNodeRoute,
   drainNodeRoutes,
@@ -137,6 +138,7 @@ export function apiRoutes(
     heldFilesRoute(options),
     pruneNodeRoute(options),
     ...remoteRoutes(options),
+    ...mirrorRoutes(options),
     ...webhookRoutes(options),
     ...notificationRoutes(options),
     moveLeadershipRoute(options),

@@ -4,7 +4,8 @@
  */
 
 import type { NodeId } from "../../base/ids.ts";
-import type { RemoteRecord } from "../../catalog/model/remote-types.ts";
+import type { MirrorRecord, RemoteBackup, RemoteRecord } from "../../catalog/model/remote-types.ts";
+import { isFinished } from "../../catalog/remotes/backups.ts";
 import { readRemotes } from "../../catalog/remotes/read-remotes.ts";
 import type { Gossip, Replication } from "../../consensus/types.ts";
 import type { RemoteReport } from "../../peers/streams/node-status.ts";
@@ -30,6 +31,11 @@ export interface RemoteView {
   readonly space?: RemoteReport["space"];
   /** The node whose disk also holds this folder. */
   readonly sharesDiskWith?: NodeId | undefined;
+  readonly mirrors?: readonly MirrorView[];
+}
+
+export interface MirrorView extends Pick<RemoteView, "condition" | "lastError" | "sharesDiskWith"> {
+  readonly record: MirrorRecord;
 }
 
 const noRemotes: readonly RemoteView[] = [];
@@ -42,19 +48,30 @@ export function currentRemotes(
   if (records.length === 0) return noRemotes;
   const { leader } = replication.raft();
   const reports = leader === undefined ? undefined : gossip.of(leader)?.status.remotes;
+  const reachOf = (report: RemoteReport | undefined) => ({
+    condition: conditionOf(report),
+    lastError: report?.lastError,
+    ...(report?.diskName !== undefined && { sharesDiskWith: nodeOnDisk(replication, gossip, report.diskName) }),
+  });
+  const viewOf = (record: MirrorRecord) => ({ record, ...reachOf(reports?.find(({ id }) => id === record.id)) });
   return records.map((record) => {
     const report = reports?.find(({ id }) => id === record.id);
     return {
       record,
-      condition: conditionOf(report),
-      lastError: report?.lastError,
+      ...reachOf(report),
       backupCurrentAt: report?.backupCurrentAt,
       ...(report?.isPointStalled && { isPointStalled: true }),
       ...(report?.refused && { refused: report.refused }),
       ...(report?.space && { space: report.space }),
-      ...(report?.diskName !== undefined && { sharesDiskWith: nodeOnDisk(replication, gossip, report.diskName) }),
+      ...(record.mirrors && { mirrors: record.mirrors.map(viewOf) }),
     };
   });
+}
+
+/** An unchanged catalog is not backed up again, so the newest backup reaches up to when the leader last found that. */
+export function currentUntil({ record, backupCurrentAt = 0 }: RemoteView, backup: RemoteBackup): number {
+  const isNewest = backup.id === record.backups.findLast(isFinished)?.id;
+  return Math.max(backup.at, isNewest ? backupCurrentAt : 0);
 }
 
 /** Only for a cluster on one machine, because each machine names its own disks. */

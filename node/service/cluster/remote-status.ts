@@ -10,6 +10,7 @@ import { readRemoteTotals } from "../../catalog/remotes/read-remotes.ts";
 import { readClient, readFileByBlob } from "../../catalog/tables/read-rows.ts";
 import type { RemoteView } from "../../maintenance/health/remote-state.ts";
 import type { FilesAtStake } from "../../maintenance/health/risk-counter.ts";
+import { type MirrorStatus, mirrorStatus, registerMirrorMetrics } from "./mirror-status.ts";
 
 export interface RemoteStatus extends RemoteView {
   /** The files that have a replica there, including those that are about to leave. */
@@ -22,6 +23,7 @@ export interface RemoteStatus extends RemoteView {
   readonly lastBackup: { readonly at: WallMs; readonly ageMs: number } | undefined;
   readonly isBackupOverdue: boolean;
   readonly history?: History | undefined;
+  readonly mirrors?: readonly MirrorStatus[];
 }
 
 export interface History {
@@ -55,7 +57,12 @@ export function remoteStatus(catalog: CatalogView, remote: RemoteView, nowMs: Wa
     isPointStalled:
       remote.isPointStalled && remote.record.state === "active" && newest !== undefined && isPartial(newest),
     history: describeHistory(remote.record, totals),
+    mirrors: (remote.mirrors ?? []).map((mirror) => mirrorStatus(remote, mirror, nowMs)),
   };
+}
+
+export function mirrorsOf(remotes: readonly RemoteStatus[]): readonly MirrorStatus[] {
+  return remotes.flatMap(({ mirrors = [] }) => mirrors);
 }
 
 function nameOf(catalog: CatalogView, blobId: BlobId): string | undefined {
@@ -82,6 +89,7 @@ export function isBackupUnfinished({ record: { backups } }: RemoteView): boolean
 }
 
 export function registerRemoteMetrics(metrics: Metrics | undefined, remotes: () => readonly RemoteStatus[]): void {
+  registerMirrorMetrics(metrics, () => mirrorsOf(remotes()));
   const { labeledGauge } = meterOf(metrics);
   const byState = (name: string, help: string, read: (remote: RemoteStatus) => Readonly<Record<string, number>>) =>
     labeledGauge(name, help, ["remote", "state"], () =>

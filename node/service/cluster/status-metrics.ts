@@ -5,7 +5,7 @@ import { type Metrics, meterOf } from "../../base/telemetry/metrics.ts";
 import { countMachines } from "../../maintenance/health/machine-layout.ts";
 import type { BlobTally } from "../../storage/set-aside.ts";
 import type { ClusterStatus } from "../types.ts";
-import { registerRemoteMetrics } from "./remote-status.ts";
+import { mirrorsOf, registerRemoteMetrics } from "./remote-status.ts";
 
 const problemLabels = ["code", "severity", "subject", "own"] as const;
 
@@ -85,7 +85,7 @@ export function registerStatusMetrics(metrics: Metrics | undefined, readStatus: 
 function problemSamples({ self, problems, nodes, remotes, webhooks }: ClusterStatus) {
   const named = new Set([
     ...nodes.map(({ member }) => member.id),
-    ...remotes.map(({ record }) => record.name),
+    ...[...remotes, ...mirrorsOf(remotes)].map(({ record }) => record.name),
     ...webhooks.map(({ name }) => name),
   ]);
   const samples = new Map<string, readonly [Record<(typeof problemLabels)[number], string>, number]>();

@@ -5,7 +5,7 @@
 
 import { hasFeature } from "../../catalog/model/level.ts";
 import type { RemoteId } from "../../catalog/model/remote-types.ts";
-import type { CatalogView, WallMs } from "../../catalog/model/types.ts";
+import type { CatalogView } from "../../catalog/model/types.ts";
 import {
   type CountedBackup,
   doubtSince,
@@ -17,7 +17,7 @@ import { isFinished, isPartial } from "../../catalog/remotes/backups.ts";
 import { readClusterKeys } from "../../catalog/tables/cluster-keys.ts";
 import { readClient, readLevel } from "../../catalog/tables/read-rows.ts";
 import { currentFileTotals } from "../../catalog/tables/totals.ts";
-import { currentRemotes, type RemoteView } from "../../maintenance/health/remote-state.ts";
+import { currentRemotes, currentUntil, type RemoteView } from "../../maintenance/health/remote-state.ts";
 import { type RemoteStatus, remoteStatus } from "../cluster/remote-status.ts";
 import { bucketTotalsFor } from "../folders/bucket-usage.ts";
 import type { ServiceOptions } from "../options.ts";
@@ -129,17 +129,11 @@ function judge(
   if (files === 0) return needsBackup ? { ...facts, state: "none" } : { ...facts, ...nothing, state: "empty" };
   if (excluded + waiting + unavailable > 0) return { ...facts, state: "partial" };
   const missing = { ...facts.missing, waiting: scope === scopeOf() ? waitingAfter(source) : 0 };
-  return { ...facts, missing, state: "complete", until: completeUntil(source) };
+  return { ...facts, missing, state: "complete", until: currentUntil(source.remote, source.backup) };
 }
 
 /** The files that a later, partial backup lacks. By these, release 0.8.0's `remote backup --wait` sees that it is not done. */
 function waitingAfter({ backup, remote }: Source): number {
   const newest = remote.record.backups.findLast(isFinished) ?? backup;
   return isPartial(newest) ? (newest.summary?.missingFiles ?? 0) : 0;
-}
-
-/** An unchanged catalog is not backed up again, so the newest backup reaches up to when the leader last found that. */
-function completeUntil({ backup, remote }: Source): WallMs {
-  const isNewest = backup.id === remote.record.backups.findLast(isFinished)?.id;
-  return Math.max(backup.at, isNewest ? (remote.backupCurrentAt ?? 0) : 0);
 }

@@ -15,6 +15,7 @@ import { isFolder, type RemoteAddress, type RemoteCredentials } from "../../remo
 import type { ServiceOptions } from "../options.ts";
 import type { MembershipContext } from "../request/propose-once.ts";
 import { refuseOverlap, requireFreeName } from "./add-remote.ts";
+import { changeRemote } from "./change-remote.ts";
 import { findMirror } from "./find-remote.ts";
 import { checkFolder } from "./folder-remote.ts";
 import { changeOnce } from "./operator-request.ts";
@@ -165,7 +166,11 @@ export async function promoteMirror(
   const { replication, clock, logger } = options;
   await replication.barrier();
   const isBackup = () => readBackupRemote(replication.catalog)?.name.toLowerCase() === name.toLowerCase();
-  if (isBackup()) return undefined;
+  if (isBackup()) {
+    if (isStandby && readBackupRemote(replication.catalog)?.standby === undefined)
+      await changeRemote(options, name, { isStandby }, context);
+    return undefined;
+  }
   await setMirror(options, { name, context, fingerprint: ["promote", isStandby, acceptLoss] }, async (found) => {
     const { backup, mirror } = found;
     requireOwnBackup(options);

@@ -53,6 +53,12 @@ export const auditChangeNames = [
   "forget-backups",
   "drain-remote",
   "give-up-remote",
+  "add-mirror",
+  "set-mirror",
+  "promote-mirror",
+  "force-promote-mirror",
+  "remove-mirror",
+  "empty-mirror",
   "add-node",
   "use-invitation",
 ] as const;

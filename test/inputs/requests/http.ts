@@ -213,13 +213,18 @@ const uploads = [
 const versionPage = ({ version, fileName }: Account) => ({ after: optional(`${version}/${fileName}`) });
 
 // The address is no URL, and no bad value makes it one, so the node connects to nothing.
-const remoteFields = {
+const placeFields = {
   address: "nowhere",
   region: optional("us-east-1"),
   addressing: optional("path"),
   caCertificate: optional(""),
   credentials: { accessKeyId: "id", secretAccessKey: "secret" },
   maxBytesPerSecond: optional(1000),
+};
+const mirrorFields = { ...placeFields, copyEverySeconds: optional(300), warnAfterSeconds: optional(86_400) };
+const mirrorParams = () => ({ params: { mirror: "offsite" } });
+const remoteFields = {
+  ...placeFields,
   scrubRequestsPerDay: optional(10),
   scrubBytesPerDay: optional(1000),
   backupEverySeconds: optional(900),
@@ -265,6 +270,16 @@ const remotes = [
     noRemote,
   ),
   route("POST /v1/cluster/remotes/{remote}/backups", remoteParams, noRemote),
+  route("GET /v1/cluster/mirrors", undefined, operator),
+  route("POST /v1/cluster/mirrors", () => withJson({ name: "offsite", ...mirrorFields }), noAddress),
+  route("PATCH /v1/cluster/mirrors/{mirror}", () => withJson(mirrorFields, mirrorParams()), noAddress),
+  route("DELETE /v1/cluster/mirrors/{mirror}", mirrorParams, noRemote),
+  route(
+    "POST /v1/cluster/mirrors/{mirror}/promote",
+    () => withJson({ standby: optional(true), acceptDataLoss: optional(true) }, mirrorParams()),
+    noRemote,
+  ),
+  route("POST /v1/cluster/mirrors/{mirror}/cancel", mirrorParams, noRemote),
 ];
 
 // The client is unknown, and other routes use another name, so that the node never connects to a bad address.

@@ -88,8 +88,7 @@ export function remoteRoutes({ service, config }: ApiOptions): readonly Route[] 
       .body(addRemoteRequest, config.limits)
       .json(201, "The remote and its recovery key", addedRemote, async ({ exchange, body }) => {
         const { name, credentials } = body;
-        if (Object.hasOwn(config.s3?.storageClasses ?? {}, name.toUpperCase()))
-          throw new DepositoError("name-taken", `${name} is a storage class in the configuration: choose another name`);
+        refuseStorageClass(config, name);
         const request = {
           name,
           ...addressOf(body.address),
@@ -270,17 +269,22 @@ export function remoteRoutes({ service, config }: ApiOptions): readonly Route[] 
   ];
 }
 
-function audit({ response }: Exchange, change: AuditChange["change"], name: string): void {
+export function refuseStorageClass({ s3 }: ApiOptions["config"], name: string): void {
+  if (Object.hasOwn(s3?.storageClasses ?? {}, name.toUpperCase()))
+    throw new DepositoError("name-taken", `${name} is a storage class in the configuration: choose another name`);
+}
+
+export function audit({ response }: Exchange, change: AuditChange["change"], name: string): void {
   response.locals.audit?.onChange({ change, name }, true);
 }
 
-function addressOf(text: string): RemoteAddress {
+export function addressOf(text: string): RemoteAddress {
   const address = parseRemoteAddress(text);
   if ("problem" in address) throw new DepositoError("invalid-body", `'address': ${address.problem}`);
   return address;
 }
 
-function connectionOf(edit: RemoteEdit): ConnectionChange {
+export function connectionOf(edit: RemoteEdit): ConnectionChange {
   const implied = readProviderAddress(edit.address ?? "");
   const { region = implied.region, addressing = implied.addressing, caCertificate } = edit;
   return { region, addressing, caCertificate: caCertificate && certificatesOf(caCertificate) };

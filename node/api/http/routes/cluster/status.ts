@@ -4,7 +4,7 @@
  */
 
 import type { DomainCostJson, FailureCostJson } from "../../../../../client/wire/health.ts";
-import type { RemoteStatusJson } from "../../../../../client/wire/remote-status.ts";
+import type { MirrorStatusJson, RemoteStatusJson } from "../../../../../client/wire/remote-status.ts";
 import {
   type ClusterNodeJson,
   type ClusterStatusJson,
@@ -20,8 +20,9 @@ import { machineOf } from "../../../../catalog/placement/machines.ts";
 import { oldestVerifiedAt, roundRatio } from "../../../../maintenance/scrub-progress.ts";
 import type { NodeStatus } from "../../../../peers/streams/node-status.ts";
 import { isFolder } from "../../../../remote/types.ts";
+import type { MirrorStatus } from "../../../../service/cluster/mirror-status.ts";
 import type { NodeEndpoint } from "../../../../service/cluster/node-endpoint.ts";
-import type { RemoteStatus } from "../../../../service/cluster/remote-status.ts";
+import { mirrorsOf, type RemoteStatus } from "../../../../service/cluster/remote-status.ts";
 import { type RequestRate, sampleEveryMs } from "../../../../service/cluster/traffic-history.ts";
 import type { FollowerProgress } from "../../../../service/health/facts.ts";
 import type { FailureCost } from "../../../../service/health/failure-cost.ts";
@@ -94,6 +95,7 @@ function clusterStatusJson(
   const { short, colocated, atRisk, unreadable, lost, isExact } = risk;
   const members = nodes.map(({ member }) => member);
   const nameOf = machineNamer(members, endpoints, grant);
+  const mirrors = mirrorsOf(remotes).map((mirror) => mirrorJson(mirror, grant === undefined));
   return {
     cluster,
     leader: leader ?? null,
@@ -119,6 +121,7 @@ function clusterStatusJson(
     failureCost: failureCostJson(failureCost, nameOf),
     sizesRounded: false,
     ...(remotes.length > 0 && { remotes: remotes.map((remote) => remoteJson(remote, grant === undefined)) }),
+    ...(mirrors.length > 0 && { mirrors }),
     problems: problemsJson(problems, grant === undefined),
     trouble: trouble ?? null,
   };
@@ -144,11 +147,32 @@ function remoteJson(remote: RemoteStatus, isOperator: boolean): RemoteStatusJson
     ...(history && { history: { since: isoTime(history.since), bytes: sizeOf(history.bytes) } }),
     ...(isOperator && record.contestedAt !== undefined && { contested: true }),
     ...(isOperator && record.unknown && { unknown: record.unknown }),
-    lastError:
-      lastError === undefined
-        ? null
-        : { at: isoTime(lastError.at), code: lastError.code, ...(isOperator && { message: lastError.message }) },
+    lastError: errorJson(lastError, isOperator),
   };
+}
+
+function mirrorJson(mirror: MirrorStatus, isOperator: boolean): MirrorStatusJson {
+  const { record, condition, until, missingFiles, isOverdue, lastError } = mirror;
+  const { name, state, behindSince, promotion } = record;
+  return {
+    name,
+    state: condition,
+    ...(isFolder(record) && { folder: true }),
+    ...(until !== undefined && { until: isoTime(until) }),
+    ...(isOperator && missingFiles > 0 && { missingFiles }),
+    ...(behindSince !== undefined && { behindSince: isoTime(behindSince) }),
+    ...(isOverdue && { overdue: true }),
+    ...(state === "emptying" && { emptying: true }),
+    ...(promotion && {
+      promotion: { since: isoTime(promotion.at), standby: promotion.isStandby, switching: state === "switching" },
+    }),
+    lastError: errorJson(lastError, isOperator),
+  };
+}
+
+function errorJson(error: RemoteStatus["lastError"], isOperator: boolean): RemoteStatusJson["lastError"] {
+  if (error === undefined) return null;
+  return { at: isoTime(error.at), code: error.code, ...(isOperator && { message: error.message }) };
 }
 
 export function noncurrentTotalsJson({ files, bytes }: NoncurrentTotals = { files: 0, bytes: 0 }) {
