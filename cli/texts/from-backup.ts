@@ -15,6 +15,7 @@ const deletedPt = (files: number, isAll: boolean) =>
 export const englishFromBackup = {
   planned: {
     head: (time: string) => `would restore from the backup of ${time}:`,
+    emptyHead: (time: string) => `would restore nothing from the backup of ${time}`,
     revertedNames: "files to restore",
     deletedNames: "later files to delete (--keep-added keeps them)",
     destroyedNames: "files whose newer content would be destroyed for good",
@@ -22,6 +23,7 @@ export const englishFromBackup = {
   },
   done: {
     head: (time: string) => `restored from the backup of ${time}:`,
+    emptyHead: (time: string) => `nothing was restored from the backup of ${time}`,
     revertedNames: "files restored",
     deletedNames: "later files deleted",
     destroyedNames: "files whose newer content was destroyed",
@@ -34,6 +36,10 @@ export const englishFromBackup = {
     lostNames: "files that are missing or damaged in the backup, or that no key opens",
     busyNames: "files left because they changed meanwhile",
   },
+  doubtful: "of these, files that may be damaged in the backup, and may not come back",
+  intactEarlier: (name: string, time: string, command: string) =>
+    `${name} may be damaged in this recovery point. The point of ${time} has it with no known damage, perhaps with older content: ${command}`,
+  noEarlierVersions: "earlier versions of these files do not return from the backup",
   unchanged: "files unchanged",
   settingsRestored: (bucket: string, settings: string) => `settings that return with ${bucket}: ${settings}`,
   settingsOmitted: (bucket: string, settings: string) => `settings of ${bucket} that do not return: ${settings}`,
@@ -76,6 +82,12 @@ export const englishFromBackup = {
   listHead: "in the backup:",
   columns: { first: "first point", last: "last point", change: "since then" },
   changes: { unchanged: "unchanged", changed: "changed", deleted: "deleted", lost: "content lost" },
+  mayBeDamaged: (change: string) => `${change}, may be damaged`,
+  noHistory: {
+    file: (name: string) => `No history of ${name} was found. Check the name. For a folder, end it with /.`,
+    folder: (name: string) => `No earlier versions were found in ${name}.`,
+    deleted: (name: string) => `No deleted files were found in ${name}.`,
+  },
   listHint: (command: string) => `To restore, give the time of a point: ${command}`,
   nothingElse: "The backup has no such files in this folder.",
   earlierState: (time: string, command: string) => `The backup of ${time} has an earlier state: ${command}`,
@@ -86,6 +98,7 @@ export const englishFromBackup = {
 export const portugueseFromBackup: typeof englishFromBackup = {
   planned: {
     head: (time) => `restauraria do backup de ${time}:`,
+    emptyHead: (time) => `não restauraria nada do backup de ${time}`,
     revertedNames: "arquivos a restaurar",
     deletedNames: "arquivos posteriores a excluir (--keep-added os mantém)",
     destroyedNames: "arquivos cujo conteúdo mais novo seria destruído para sempre",
@@ -93,6 +106,7 @@ export const portugueseFromBackup: typeof englishFromBackup = {
   },
   done: {
     head: (time) => `restaurado do backup de ${time}:`,
+    emptyHead: (time) => `nada foi restaurado do backup de ${time}`,
     revertedNames: "arquivos restaurados",
     deletedNames: "arquivos posteriores excluídos",
     destroyedNames: "arquivos cujo conteúdo mais novo foi destruído",
@@ -105,6 +119,10 @@ export const portugueseFromBackup: typeof englishFromBackup = {
     lostNames: "arquivos que faltam ou estão danificados no backup, ou que nenhuma chave abre",
     busyNames: "arquivos mantidos porque mudaram nesse meio-tempo",
   },
+  doubtful: "destes, arquivos que podem estar danificados no backup, e podem não voltar",
+  intactEarlier: (name, time, command) =>
+    `${name} pode estar danificado neste ponto de recuperação. O ponto de ${time} o contém sem dano conhecido, talvez com conteúdo mais antigo: ${command}`,
+  noEarlierVersions: "as versões anteriores destes arquivos não voltam do backup",
   unchanged: "arquivos sem alteração",
   settingsRestored: (bucket, settings) => `configurações que voltam com ${bucket}: ${settings}`,
   settingsOmitted: (bucket, settings) => `configurações de ${bucket} que não voltam: ${settings}`,
@@ -147,6 +165,12 @@ export const portugueseFromBackup: typeof englishFromBackup = {
   listHead: "no backup:",
   columns: { first: "primeiro ponto", last: "último ponto", change: "desde então" },
   changes: { unchanged: "sem alteração", changed: "alterado", deleted: "excluído", lost: "conteúdo perdido" },
+  mayBeDamaged: (change) => `${change}, pode estar danificado`,
+  noHistory: {
+    file: (name) => `Nenhum histórico de ${name} foi encontrado. Confira o nome. Para uma pasta, termine-o com /.`,
+    folder: (name) => `Nenhuma versão anterior foi encontrada em ${name}.`,
+    deleted: (name) => `Nenhum arquivo excluído foi encontrado em ${name}.`,
+  },
   listHint: (command) => `Para restaurar, informe o horário de um ponto: ${command}`,
   nothingElse: "O backup não tem arquivos assim nesta pasta.",
   earlierState: (time, command) => `O backup de ${time} tem um estado anterior: ${command}`,

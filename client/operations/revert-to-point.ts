@@ -80,6 +80,7 @@ function confirmationParts(plan: PointRevertResult, planned: readonly string[]):
 
 function addTo(sum: PointRevertResult, part: PointRevertResult): PointRevertResult {
   for (const list of nameLists) sum[list].push(...part[list]);
+  sum.doubtfulNames?.push(...(part.doubtfulNames ?? []));
   // In a dry run, each batch finds its bucket deleted.
   const buckets = new Map([...(sum.buckets ?? []), ...(part.buckets ?? [])].map((each) => [each.name, each]));
   return {

@@ -266,6 +266,9 @@ const savedState = z.object({
   change: z.enum(["unchanged", "changed", "deleted", "lost"]).meta({
     description: "What has become of the file since. `lost`: the backup lacks this content, or no key opens it",
   }),
+  mayBeDamaged: z.boolean().optional().meta({
+    description: "Set if a check has found damage in the object that has this content, perhaps only in other files",
+  }),
   first: recoveryPoint.meta({ description: "The oldest of the consecutive points that have this content" }),
   last: recoveryPoint.meta({ description: "The newest of them" }),
 });
@@ -342,6 +345,7 @@ export const pointReverted = z
         description:
           "Deleted buckets that return, with the settings that return and those that do not, such as `denials` or `publication`",
       }),
+    doubtfulNames: names("In a dry run, those reverted files that may be damaged in the backup").optional(),
     unguardedBuckets: names("Buckets whose denials in the point do not cover the new names under `into`").optional(),
     unchanged: nonNegativeInt,
     bytes: nonNegativeInt.meta({ description: "The size of the reverted files" }),

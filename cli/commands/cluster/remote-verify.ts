@@ -3,6 +3,7 @@
 import { timeWithSeconds } from "../../../client/display/format.ts";
 import { sizeText } from "../../../client/display/sizes.ts";
 import type { RemoteVerification } from "../../../client/index.ts";
+import { attempt } from "../../attempt.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import type { Session } from "../../session.ts";
 
@@ -36,17 +37,22 @@ export async function verify(session: Session, name: string): Promise<void> {
 }
 
 async function lossLines(
-  { output }: Session,
+  session: Session,
   { lostFiles = 0, losses = [], damagedPoints = [] }: RemoteVerification,
 ): Promise<readonly string[]> {
+  const { output } = session;
   const { remotes: texts } = output.texts;
   if (lostFiles === 0) return [];
+  const labels = new Map<string, string | null>();
+  await attempt(session, async (options) => {
+    for await (const { clientId, label } of session.operator().clients(options)) labels.set(clientId, label);
+  });
   const rows = losses.map(({ clientId, kind, name, points, firstAt, lastAt }) => [
     kind === "file" ? name : `${name} (${texts.lossKinds[kind]})`,
     points,
     timeWithSeconds(firstAt),
     timeWithSeconds(lastAt),
-    clientId,
+    labels.get(clientId) ?? clientId,
   ]);
   return [
     texts.losses(lostFiles, damagedPoints.length),

@@ -11,7 +11,7 @@ import { toFolderPrefix, toPrefix } from "../../options/common-options.ts";
 import { lockText } from "../../output/lock-text.ts";
 import type { CommonOptions, Session } from "../../session.ts";
 import type { Texts } from "../../texts/texts.ts";
-import { addBackupList, isMissing, listBackup, suggestBackup } from "./search-backup.ts";
+import { addBackupList, isMissing, listBackup } from "./search-backup.ts";
 
 interface HistoryOptions extends CommonOptions {
   readonly deleted?: boolean;
@@ -55,15 +55,16 @@ async function history(session: Session, name: string, { deleted = false, fromBa
     throw new CommandError("notFound", texts.inNoPoint(name), texts.checkName);
   }
   // Programs expect only versions in the JSON.
-  const addBackup = async (hasVersions: boolean) => {
-    if (!output.isJson) await addBackupList(session, name, scopes, hasVersions);
-    else if (!hasVersions) await suggestBackup(session, name);
-  };
+  const addBackup = async (hasVersions: boolean) =>
+    !output.isJson && (await addBackupList(session, name, scopes, hasVersions));
   const hasVersions = await listVersions(session, name, isFolder, deleted).catch(async (error: unknown) => {
     if (isMissing(error)) await addBackup(false);
     throw error;
   });
-  if (!output.isStdoutClosed) await addBackup(hasVersions);
+  if (output.isStdoutClosed) return;
+  const isInBackup = await addBackup(hasVersions);
+  const kind = deleted ? "deleted" : isFolder ? "folder" : "file";
+  if (!hasVersions && !isInBackup) output.note(output.texts.fromBackup.noHistory[kind](name));
 }
 
 /** Returns whether there were any. */

@@ -11,7 +11,14 @@ import { toFolderPrefix } from "../../options/common-options.ts";
 import { isFolderName } from "../../options/option-rules.ts";
 import { canPrompt, confirm } from "../../output/confirm.ts";
 import type { Session } from "../../session.ts";
-import { findName, hintForTime, noteOtherPoints, suggestBackup, unsearchedLines } from "./search-backup.ts";
+import {
+  findName,
+  hintForTime,
+  noteIntactPoint,
+  noteOtherPoints,
+  suggestBackup,
+  unsearchedLines,
+} from "./search-backup.ts";
 
 export interface FromBackupOptions {
   readonly into?: string;
@@ -59,6 +66,8 @@ export async function revertFromBackup(
     if (plan.deletedNames.length === 0) output.note(texts.sameAsNow);
     if (!hasOthers) await suggestBackup(session, name);
   }
+  if (asOf === undefined && (plan.doubtfulNames ?? []).length > 0)
+    await noteIntactPoint(session, target, point, options.into);
   if (dryRun) return report(plan);
   const needsForce = plan.destroyedNames.length > 0 && !force;
   const needsPublish = plan.publishedNames.length > 0 && !publish;
@@ -144,23 +153,31 @@ function describe(
   stage: "dryRun" | "prompt" | "done",
 ): readonly string[] {
   const { fromBackup: texts, locale } = output.texts;
-  const { head, ...labels } = { ...(stage === "done" ? texts.done : texts.planned), ...texts.left };
+  const { head, emptyHead, ...labels } = {
+    ...(stage === "done" ? texts.done : texts.planned),
+    ...texts.left,
+    doubtfulNames: texts.doubtful,
+  };
   const linesOf = (list: keyof typeof labels) => {
-    const names = result[list];
+    const names = result[list] ?? [];
     const isCut =
       stage !== "dryRun" && (list === "revertedNames" || list === "deletedNames") && names.length > maxShownNames;
     const shown = isCut ? [...names.slice(0, maxShownNames), "…"] : names;
     const size = list === "revertedNames" ? ` (${sizeText(result.bytes, locale)})` : "";
     return names.length === 0 ? [] : [`${labels[list]}: ${names.length}${size}`, ...shown.map((name) => `  ${name}`)];
   };
+  const restores = result.revertedNames.length > 0;
   return [
-    head(timeWithSeconds(at)),
+    (restores ? head : emptyHead)(timeWithSeconds(at)),
     ...(result.unchanged > 0 ? [`${texts.unchanged}: ${result.unchanged}`] : []),
-    ...(["revertedNames", "deletedNames", ...leftLists, "publishedNames", "destroyedNames"] as const).flatMap(linesOf),
+    ...(
+      ["revertedNames", "doubtfulNames", "deletedNames", ...leftLists, "publishedNames", "destroyedNames"] as const
+    ).flatMap(linesOf),
     ...(result.buckets ?? []).flatMap(({ name, restored, omitted }) => [
       ...(restored.length > 0 ? [texts.settingsRestored(name, restored.join(", "))] : []),
       ...(omitted.length > 0 ? [texts.settingsOmitted(name, omitted.join(", "))] : []),
     ]),
     ...(result.unguardedBuckets ?? []).map(texts.unguarded),
+    ...(restores ? [texts.noEarlierVersions] : []),
   ];
 }

@@ -23,6 +23,11 @@ function revertCommand(name: string, at: string | undefined, ...flags: readonly 
   return ["deposito revert", shellQuote(name), ...time, "--from-backup", ...flags, "--dry-run"].join(" ");
 }
 
+/** For a user who has only asked what there is. It deletes nothing, and does not propose to revert the whole store. */
+function cautiousCommand(name: string, at: string, isFile: boolean): string {
+  return revertCommand(toFolderPrefix(name) === "" ? "NAME" : name, at, ...(isFile ? [] : ["--keep-added"]));
+}
+
 /** The first page of changes for a file or a folder. A point's `hasFiles` says whether it has either. */
 export async function findName(
   session: Session,
@@ -39,12 +44,13 @@ export async function findName(
   return { ...folder, points, files: [...file.files, ...folder.files] };
 }
 
-/** The newest point that has one of the files in a state that a revert would bring back. */
+/** The newest point that has one of the files in a state that a revert would bring back, if possible undamaged. */
 function newestChange(files: readonly SavedFile[]): RecoveryPoint | undefined {
-  const states = files.flatMap((file) => file.states);
-  return choosePoint(
-    states.filter(({ change }) => change === "changed" || change === "deleted").map(({ last }) => last),
-  );
+  const states = files
+    .flatMap((file) => file.states)
+    .filter(({ change }) => change === "changed" || change === "deleted");
+  const intact = states.filter(({ mayBeDamaged }) => mayBeDamaged !== true);
+  return choosePoint((intact.length > 0 ? intact : states).map(({ last }) => last));
 }
 
 /** The point for that time among those that have the name, or else the first that has it. */
@@ -133,6 +139,30 @@ export async function noteOtherPoints(
   return sides.earlier.files + sides.later.files > 0;
 }
 
+/** Names an earlier point that has one of the files that may be damaged in `point`, without known damage. */
+export async function noteIntactPoint(
+  session: Session,
+  { prefix, exact }: Scope,
+  point: RecoveryPoint,
+  into: string | undefined,
+): Promise<void> {
+  const { output } = session;
+  await attempt(session, async (options) => {
+    for await (const page of session.client().versions.searchPointPages({ prefix, exact, only: "changed", ...options }))
+      for (const { name, states } of page.files) {
+        if (
+          !states.some(({ mayBeDamaged, first, last }) => mayBeDamaged && first.at <= point.at && point.at <= last.at)
+        )
+          continue;
+        const intact = states.filter(({ mayBeDamaged, last }) => !mayBeDamaged && last.at < point.at);
+        const earlier = newestChange([{ name, states: intact }]);
+        if (earlier === undefined) continue;
+        const command = revertCommand(name, earlier.at, ...(into === undefined ? [] : ["--into", shellQuote(into)]));
+        return output.note(output.texts.fromBackup.intactEarlier(name, timeWithSeconds(earlier.at), command));
+      }
+  });
+}
+
 function historyCommand(name: string): string {
   return `deposito history ${shellQuote(name)} --from-backup`;
 }
@@ -191,9 +221,9 @@ export async function listBackup(
       isFound = true;
       newest = choosePoint([newest ?? [], newestChange(page.files) ?? []].flat());
     }
+    if (newest !== undefined) output.note(texts.listHint(cautiousCommand(name, newest.at, scope.exact === true)));
     if (isFound) break;
   }
-  if (newest !== undefined) output.note(texts.listHint(revertCommand(name, newest.at)));
   for (const line of unsearched) output.note(line);
   return isFound;
 }
@@ -204,24 +234,26 @@ export async function addBackupList(
   name: string,
   scopes: readonly Scope[],
   hasVersions: boolean,
-): Promise<void> {
+): Promise<boolean> {
+  let isFound = false;
   const error = await attempt(session, async (options) => {
     // Otherwise every listing would count as a refused request of the key.
     if (hasVersions && (await session.client().account(options)).fullAccess !== true) return;
-    await listBackup(session, name, scopes, options);
+    isFound = await listBackup(session, name, scopes, options);
   });
   const isExpected = slugOf(error) === "forbidden" || slugOf(error) === "no-such-route";
   if (error !== undefined && !(hasVersions && isExpected)) await noteFailedSearch(session, name, error);
+  return isFound;
 }
 
 function tableOf({ output }: Session, { files }: PointSearchPage, { exact }: Scope): Promise<readonly string[]> {
   const { fromBackup: texts, fields, columns, locale } = output.texts;
   const rows = files.flatMap(({ name, states }) =>
-    states.map(({ first, last, size, change }) => [
+    states.map(({ first, last, size, change, mayBeDamaged }) => [
       timeWithSeconds(first.at),
       timeWithSeconds(last.at),
       sizeText(size, locale),
-      texts.changes[change],
+      mayBeDamaged ? texts.mayBeDamaged(texts.changes[change]) : texts.changes[change],
       ...(exact ? [] : [name]),
     ]),
   );

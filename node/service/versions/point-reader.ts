@@ -68,6 +68,7 @@ export class PointReader {
   readonly #scope: PointScope;
   #range: KeyRange;
   #opened: OpenedBackup | undefined;
+  #point: RemoteBackup | undefined;
 
   constructor(options: ServiceOptions, scope: PointScope) {
     this.#options = options;
@@ -103,6 +104,12 @@ export class PointReader {
     }
   }
 
+  /** Call it after `names` has yielded the file. */
+  mayBeDamaged(saved: FileRecord): boolean {
+    invariant(this.#point !== undefined, () => "the point has not been opened");
+    return mayBeDamaged(this.#options, this.#point, saved);
+  }
+
   async *#rows(withAdded: boolean): AsyncGenerator<Row, void> {
     const { replication, remotes } = this.#options;
     const { grant, folder, pointId: id, signal } = this.#scope;
@@ -112,6 +119,7 @@ export class PointReader {
         "precondition-failed",
         `the backup has no recovery point ${id}, or no longer: choose another`,
       );
+    this.#point = point;
     requireThroughout(grant, ["list"], folder);
     if (!isListable(folder)) return;
     await notePointRead(this.#options, point.remote.id, point);
@@ -163,6 +171,16 @@ export function pointStateOf(
   const lacksKey = seal?.kind !== "customer" && staysMasked(clusterKeys, seal);
   const isLost = lacksKey || (storedVersion(options, saved) ?? savedReplica(options, saved)) === undefined;
   return { type: isLost ? "lost" : "differs", source: isLost ? undefined : saved, current };
+}
+
+/**
+ * Whether a revert would read the file from an object in which a check has found damage. An object can be a pack of many
+ * files, so only reading the file tells whether it is lost.
+ */
+export function mayBeDamaged(options: ServiceOptions, point: RemoteBackup, saved: FileRecord): boolean {
+  if (point.hasDamage !== true || storedVersion(options, saved) !== undefined) return false;
+  const replica = savedReplica(options, saved);
+  return replica !== undefined && point.damagedObjects?.includes(replica.objectId) !== false;
 }
 
 /** The version that still has the bytes of a point's file, under any name. */

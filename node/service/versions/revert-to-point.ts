@@ -47,6 +47,8 @@ export interface PointRevertRequest extends PointScope, RevertContext {
 
 export interface PointRevertPage extends Readonly<Record<Result | "destroyed" | "published", readonly FileName[]>> {
   readonly revertedBytes: number;
+  /** Those reverted files of a dry run that may be damaged in the backup. */
+  readonly doubtful: readonly FileName[];
   readonly buckets: readonly ReturnedBucket[];
   readonly unguardedBuckets: readonly string[];
   readonly upTo: LogIndex;
@@ -78,6 +80,7 @@ export async function revertToPoint(options: RestoreOptions, request: PointRever
   const reader = new PointReader(options, request);
   const buckets = new SavedBuckets(options, request, reader);
   const plans = new Map<FileName, Plan>();
+  const doubtful = new Set<FileName>();
   let next: FileName | undefined;
   let endMs: number | undefined;
   for await (const { name, saved } of reader.names({ withAdded: deletes })) {
@@ -87,6 +90,7 @@ export async function revertToPoint(options: RestoreOptions, request: PointRever
       deletes === (saved === undefined) ? planOf(options, request, { name, saved }) : leave(name, "unchanged");
     if (plan.step.type !== "nothing") plans.set(plan.name, plan);
     if (plan.step.type === "copy") await buckets.prepare(name, plan.name);
+    if (request.isDryRun && saved !== undefined && reader.mayBeDamaged(saved)) doubtful.add(plan.name);
     await executor.add(plan.name, plan.step);
     if (!executor.isFull && clock.monotonicMs() < endMs) continue;
     next = name;
@@ -102,6 +106,7 @@ export async function revertToPoint(options: RestoreOptions, request: PointRever
     destroyed: done.filter((name) => plans.get(name)?.destroys ?? confirmed.destroyed.has(name)),
     published: done.filter((name) => plans.get(name)?.publishes ?? confirmed.published.has(name)),
     revertedBytes: done.reduce((sum, name) => sum + bytesOfStep(plans.get(name)?.step), 0),
+    doubtful: names.reverted.filter((name) => doubtful.has(name)),
     buckets: buckets.returned,
     unguardedBuckets: buckets.unguarded,
     upTo,

@@ -11,6 +11,7 @@
 import { isTombstone } from "../../backup/merge.ts";
 import { Pacer } from "../../base/flow/pacer.ts";
 import type { FileName } from "../../catalog/model/names.ts";
+import type { RemoteBackup } from "../../catalog/model/remote-types.ts";
 import { sizeOf } from "../../catalog/model/seal.ts";
 import type { FileRecord } from "../../catalog/model/types.ts";
 import { readRemotes } from "../../catalog/remotes/read-remotes.ts";
@@ -26,7 +27,7 @@ import type { UnknownPoint } from "../remotes/types.ts";
 import { readUnknownPoints } from "../remotes/unknown-points.ts";
 import { type Grant, isListable } from "../request/grant.ts";
 import { requireAction, requireThroughout } from "../request/permissions.ts";
-import { listPoints, pointStateOf, unavailable } from "./point-reader.ts";
+import { listPoints, mayBeDamaged, pointStateOf, unavailable } from "./point-reader.ts";
 
 export interface PointSearchRequest {
   readonly grant: Grant;
@@ -57,6 +58,7 @@ export interface SavedState {
   readonly sha256: string;
   /** How the file in `last` compares with the present one. */
   readonly change: "unchanged" | "changed" | "deleted" | "lost";
+  readonly mayBeDamaged: boolean;
   first: SearchedPoint;
   readonly last: SearchedPoint;
 }
@@ -71,6 +73,7 @@ export interface PointSearchPage {
 }
 
 interface Source extends SearchedPoint {
+  readonly backup: RemoteBackup;
   readonly open: () => Promise<OpenedBackup>;
   /** The newest first. None if the point is damaged, or has no file in the range. */
   layers: readonly Layer[];
@@ -93,12 +96,13 @@ export async function searchPoints(options: ServiceOptions, request: PointSearch
   const { replication, remotes } = options;
   const { grant, prefix, after, signal } = request;
   const cache = new RunCache();
-  const points = listPoints(replication.catalog, grant).map(({ id, at, remote }): Source => {
+  const points = listPoints(replication.catalog, grant).map((backup): Source => {
+    const { id, at, remote } = backup;
     const open = async () => {
       const { store, keys } = await remotes.open(remote);
       return await openRemoteBackup({ store, keys, id }, signal, cache);
     };
-    return { id, at, hasFiles: false, isDamaged: false, open, layers: [] };
+    return { id, at, hasFiles: false, isDamaged: false, backup, open, layers: [] };
   });
   requireThroughout(grant, ["list"], prefix);
   try {
@@ -239,10 +243,13 @@ function statesOf(
       if (!point.isDamaged) newer = undefined;
       continue;
     }
-    // Mostly the next point has its row from the same run, and needs no decoding.
-    if (newer === undefined || newer.value !== value) {
+    // Mostly the next point has its row from the same run, and needs no decoding. Damage is marked for each point.
+    if (newer === undefined || newer.value !== value || newer.state.mayBeDamaged || point.backup.hasDamage) {
       const state = stateOf(options, fileOfRow({ key, value }), current, point);
-      const isSame = newer?.state.sha256 === state.sha256 && newer.state.change === state.change;
+      const isSame =
+        newer?.state.sha256 === state.sha256 &&
+        newer.state.change === state.change &&
+        newer.state.mayBeDamaged === state.mayBeDamaged;
       if (!isSame) states.push(state);
       newer = { value, state: states.at(-1) ?? state };
     }
@@ -255,7 +262,7 @@ function stateOf(
   options: ServiceOptions,
   saved: FileRecord,
   current: FileRecord | undefined,
-  point: SearchedPoint,
+  point: Source,
 ): SavedState {
   const { type } = pointStateOf(options, saved, current);
   const differs = current === undefined ? "deleted" : "changed";
@@ -263,6 +270,7 @@ function stateOf(
     sizeBytes: sizeOf(saved),
     sha256: shownSha256(options.clusterKeys, saved.blob),
     change: type === "same" ? "unchanged" : type === "lost" ? type : differs,
+    mayBeDamaged: type === "differs" && mayBeDamaged(options, point.backup, saved),
     first: point,
     last: point,
   };

@@ -129,3 +129,56 @@ test("revert --from-backup: a server that cannot search still takes a time, and 
   });
   assert.partialDeepStrictEqual(await run("history", "far/a"), { code: 0, stderr: "" });
 });
+
+test("A file in a damaged object may be damaged: the revert still tries it, and an earlier point is named", async (t) => {
+  const { run, save, follow, read, dataKeys, store, pass, cluster, replication, id: remoteId } = await start(t);
+  await replication.propose({ type: "set-remote", remoteId, historyMs: 30 * 86_400_000 });
+  await save({ "far/a": "first", "far/apart": "apart" });
+  const intact = dataKeys();
+  await save({ "far/a": "second" });
+  const lost = new Map([...store.objects].filter(([key]) => dataKeys().includes(key) && !intact.includes(key)));
+  await save({ "far/a": undefined, "far/apart": undefined });
+  await pass(6000);
+  for (const key of lost.keys()) store.objects.delete(key);
+  assert.equal((await run("client", "set", cluster.client, "--label", "office")).code, 0);
+
+  const [verified] = await Promise.all([run("remote", "verify", offsite.name), pass(5000)]);
+
+  assert.match(verified.stdout, /^far\/a .* office$/m);
+  assert.match(
+    (await run("history", "far/")).stdout,
+    /6 B +deleted, may be damaged +far\/a\n.* 5 B +deleted +far\/a\n.* deleted +far\/apart\n/,
+  );
+  const plan = await run("revert", "far/", "--from-backup", "--dry-run");
+  assert.match(plan.stdout, /may be damaged.*: 1\n {2}far\/a\n/);
+  await follow(plan.stderr);
+  assert.equal(await read("far/a"), "first");
+  // An intact neighbour of a damaged file is in the same position: marked, but readable.
+  for (const [key, object] of lost) store.objects.set(key, object);
+  assert.equal((await run("revert", "far/", "--from-backup", "--force")).code, 0);
+  assert.equal(await read("far/a"), "second");
+});
+
+test("history: it says when it finds nothing, and its hints neither delete files nor revert the whole store", async (t) => {
+  const { run, save } = await start(t);
+  await save({ "far/d/a": "1" });
+  await save({ "far/d/a": undefined });
+
+  const history = (name: string) => run("history", name);
+  const { code, stdout, stderr } = await history("far/never");
+  assert.deepEqual([code, stdout], [0, ""]);
+  assert.match(stderr, /No history of far\/never/);
+  assert.doesNotMatch((await history("far/d/a")).stderr, /No history|--keep-added/);
+  for (const name of ["far/d/", "far/d"]) assert.match((await history(name)).stderr, /revert far\/d.* --keep-added/);
+  assert.match((await history("/")).stderr, /revert NAME .* --keep-added/);
+});
+
+test("revert --from-backup: it says that earlier versions do not return, and when nothing was restored", async (t) => {
+  const { run, save } = await start(t);
+  await save({ "far/a": "1" });
+  await save({ "far/a": undefined });
+  const revert = async () => (await run("revert", "far/", "--from-backup")).stdout;
+
+  assert.match(await revert(), /^restored from.*earlier versions of these files do not return/s);
+  assert.match(await revert(), /^nothing was restored from.*\nfiles unchanged: 1\n$/);
+});

@@ -97,10 +97,11 @@ function searchJson({ files, points, unknownPoints, next }: PointSearchPage): Po
   return {
     files: files.map(({ name, states }) => ({
       name,
-      states: states.map(({ sizeBytes: size, sha256, change, first, last }) => ({
+      states: states.map(({ sizeBytes: size, sha256, change, mayBeDamaged, first, last }) => ({
         size,
         sha256,
         change,
+        ...(mayBeDamaged && { mayBeDamaged }),
         first: pointJson(first),
         last: pointJson(last),
       })),
@@ -120,6 +121,7 @@ function pageJson(page: PointRevertPage): PointReverted {
     unconfirmedNames: [...page.unconfirmed],
     refusedNames: [...page.refused],
     lostNames: [...page.lost],
+    doubtfulNames: [...page.doubtful],
     busyNames: [...page.busy],
     buckets: page.buckets.map(({ name, restored, omitted }) => ({
       name,
