@@ -126,9 +126,10 @@ export class Remotes {
   /** Lists the backups, oldest first. Given settings change nothing: `wouldExpire` marks the backups that they would delete. */
   async backups(
     name: string,
-    { historySeconds, keepBackups, signal }: Abortable & Pick<RemoteEdit, "historySeconds" | "keepBackups"> = {},
+    options: Abortable & Pick<RemoteEdit, "historySeconds" | "keepBackups" | "backupEverySeconds" | "standby"> = {},
   ): Promise<readonly ListedBackup[]> {
-    const query = Object.entries({ historySeconds, keepBackups })
+    const { historySeconds, keepBackups, backupEverySeconds, standby, signal } = options;
+    const query = Object.entries({ historySeconds, keepBackups, backupEverySeconds, standby })
       .flatMap(([key, value]) => (value === undefined ? [] : `${key}=${value}`))
       .join("&");
     const request = { method: "GET", path: pathOf(name, `/backups${query && `?${query}`}`), signal };

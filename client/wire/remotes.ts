@@ -37,7 +37,7 @@ const credentials = z
 
 const leavesObjects = z.boolean().optional().meta({
   description:
-    "Whether a removal leaves objects there, because another cluster owns them, they are unknown, or an unknown backup may need them",
+    "Whether a removal leaves objects there, because another cluster owns them, they are unknown, or an unknown or protected backup may need them",
 });
 
 const backup = onlyTrue.optional().meta({
@@ -48,6 +48,25 @@ const backup = onlyTrue.optional().meta({
 
 const standby =
   "The backup's machine stands by: it gets a recovery point every 10 seconds, and the nodes stop once it has taken over. Needs cluster level 9";
+
+const protect = z
+  .boolean()
+  .optional()
+  .meta({
+    description:
+      "Protects the backup and its mirrors: shorter settings take effect after seven days, and no request deletes recovery points. " +
+      "False takes effect after seven days too, and true cancels whatever waits. Needs cluster level 10",
+  });
+
+const protection = z
+  .object({
+    historySeconds: count.meta({ description: "How far back points are kept for now. It is at least seven days" }),
+    shortensAt: z.iso.datetime().optional().meta({
+      description: "When a lower `historySeconds` or `keepBackups` takes effect, at the earliest",
+    }),
+    endsAt: z.iso.datetime().optional().meta({ description: "When the protection ends, at the earliest" }),
+  })
+  .meta({ id: "RemoteProtection", description: "Omitted unless the remote is protected" });
 
 const settings = z.object({
   maxBytesPerSecond: count.meta({ description: "Each node's rate limit for transfers; 0 means none" }),
@@ -80,6 +99,7 @@ export const addRemoteRequest = z
     credentials,
     backup,
     standby: onlyTrue.optional().meta({ description: `${standby}. It implies \`backup\`` }),
+    protect,
     ...settings.partial().shape,
   })
   .meta({ id: "AddRemoteRequest" });
@@ -99,6 +119,7 @@ export const remoteEdit = z
     }),
     acceptDataLoss: onlyTrue.optional().meta({ description: "With `address`: accept that it lacks some objects" }),
     standby: z.boolean().optional().meta({ description: standby }),
+    protect,
     handOver: z.boolean().optional().meta({
       description: "True refuses all changes, so that the standby's next point has everything. False cancels that",
     }),
@@ -117,6 +138,7 @@ export const remoteEntry = z
     state: z.enum(["active", "draining", "lost"]).meta({ description: "`lost`: given up, and about to be forgotten" }),
     backup,
     standby: z.enum(["following", "handing-over"]).optional().meta({ description: standby }),
+    protection: protection.optional(),
     readOnly: onlyTrue.optional().meta({ description: "The cluster was restored to rehearse. `takeOver` ends that" }),
     keyCheck: z.string().meta({ description: "A fingerprint of the recovery key" }),
     ...settings.shape,
@@ -250,7 +272,7 @@ const listedBackup = z
     }),
     keptFor: z.array(z.string()).optional().meta({
       description:
-        "Why it stays: `recent`, `newest-point`, `before-gaps`, `first`, `hour`, `day`, `read` or `mirror`. Later releases may add reasons. Empty if it is about to be deleted, and omitted by older nodes",
+        "Why it stays: `recent`, `newest-point`, `before-gaps`, `first`, `hour`, `day`, `read`, `mirror` or `protected`. Later releases may add reasons. Empty if it is about to be deleted, and omitted by older nodes",
     }),
     wouldExpire: onlyTrue.optional().meta({ description: "The settings in the query would delete it" }),
   })
@@ -311,7 +333,14 @@ export const remoteRemoval = z
     onlyThere: filesAndBytes.meta({ description: "Those of them that no node holds" }),
     neededBytes: count.meta({ description: "The most space that the nodes need to take the replicas back" }),
     freeBytes: count.meta({ description: "The space that the nodes have for replicas" }),
+    lacksSpace: onlyTrue.optional().meta({
+      description: "The nodes have no room for `onlyThere`, so the removal is refused, except with `accept-data-loss`",
+    }),
     leavesObjects,
+    detaches: onlyTrue.optional().meta({
+      description: "Nothing is deleted there, because a backup is protected. The recovery key still opens the points",
+    }),
+    history: remoteHistory.optional(),
     backups: count.optional().meta({ description: "How many backups go with the remote. Omitted by older nodes" }),
     dependentRemotes: z
       .array(z.string())

@@ -58,6 +58,8 @@ const examples: { readonly [Each in Name]?: readonly Parameters<(typeof refusals
   refuseTakenRemotePrefix: [["<name>"]],
   refuseRemoteInUse: [["<name>", 3, 4, 5]],
   refuseInactiveRemote: [["<name>"]],
+  refuseProtected: [["<name>"]],
+  refuseStillProtected: [["<name>"]],
   refuseTooManyBackups: [[maxRemoteBackups]],
   refuseNeededObject: [["<objectId>"]],
   refuseMissingWebhook: [["<name>"]],

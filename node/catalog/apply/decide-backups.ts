@@ -26,6 +26,7 @@ import {
 import type { Outcome, WallMs } from "../model/types.ts";
 import { forgetBackupContents, putBackupContents } from "../remotes/backup-contents.ts";
 import { isRun, isUnreadable, mayRefer, overtakenBackups, runKeyNumber } from "../remotes/backups.ts";
+import { afterWaits } from "../remotes/protection.ts";
 import { readObject, readRemotes } from "../remotes/read-remotes.ts";
 import { changeObject, putRemote } from "../remotes/write-remotes.ts";
 import type { Draft } from "../tables/draft.ts";
@@ -82,7 +83,7 @@ export function decideNoteBackup(draft: Draft, index: LogIndex, remote: RemoteRe
     backups,
     ...(hasPoints && (note.damaged ?? lostObject ?? checked?.damagedIn[0]) !== undefined && { damagedAt: index }),
   };
-  putRemote(draft, remote.id, changed);
+  putRemote(draft, remote.id, note.waitedUntil === undefined ? changed : afterWaits(changed, note.waitedUntil));
   if (hasPoints && note.damaged === undefined) forgetBackupContents(draft, remote, expire);
   if (contents !== undefined) putBackupContents(draft, changed, contents);
   if (lostObject !== undefined) markDamage(draft, remote.id, lostObject);

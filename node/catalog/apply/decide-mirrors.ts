@@ -22,6 +22,7 @@ import {
 import type { Outcome } from "../model/types.ts";
 import { isFinished, stateOf } from "../remotes/backups.ts";
 import { type FoundMirror, readMirror, readMirrorByName, withLag } from "../remotes/mirrors.ts";
+import { refuseIfProtected } from "../remotes/protection.ts";
 import { readBackupRemote, readRemoteByName, readRemotes } from "../remotes/read-remotes.ts";
 import { putRemote } from "../remotes/write-remotes.ts";
 import type { Draft } from "../tables/draft.ts";
@@ -66,6 +67,8 @@ function setMirror(draft: Draft, index: LogIndex, found: FoundMirror, command: C
   const { seen, place, settings = before.settings, promotion, request } = command;
   if (seen !== undefined && seen !== before.changedBy) return refuseChangedRemote(before.name);
   if (request === "remove") return putMirror(draft, backup, before.id, undefined);
+  const refusal = request === "empty" ? refuseIfProtected(backup) : undefined;
+  if (refusal !== undefined) return refusal;
   const mirror = { ...before, ...(place && placeOf(place)), settings, changedBy: index };
   const put = (fields: Partial<MirrorRecord>) => putMirror(draft, backup, before.id, { ...mirror, ...fields });
   if (request !== undefined && request !== "switch-now")

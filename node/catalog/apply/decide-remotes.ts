@@ -13,7 +13,9 @@ import { refuse } from "../model/preconditions.ts";
 import { maxRemotes, type RemoteId, type RemoteRecord } from "../model/remote-types.ts";
 import {
   refuseChangedRemote,
+  refuseInactiveRemote,
   refuseLostRemote,
+  refuseProtection,
   refuseRemoteInUse,
   refuseRemovedRemote,
   refuseTakenRemoteName,
@@ -22,6 +24,7 @@ import {
 } from "../model/stored-refusals.ts";
 import type { Outcome } from "../model/types.ts";
 import { isSwitching, readMirrorByName } from "../remotes/mirrors.ts";
+import { keptBy, readProtected, withInheritedProtection, withProtection } from "../remotes/protection.ts";
 import {
   countRemoteFiles,
   readBackupRemote,
@@ -168,7 +171,7 @@ function noteUnknown(
 function addRemote(
   draft: Draft,
   index: LogIndex,
-  { remote: info, isBackup, historyMs, isStandby }: CommandOf<"add-remote">,
+  { remote: info, isBackup, historyMs, isStandby, isProtected }: CommandOf<"add-remote">,
 ): Outcome {
   // The migration marks the capped counts of older records, without which such a file would lose its only local copy.
   if (draft.get(migrationKey) !== undefined)
@@ -178,6 +181,7 @@ function addRemote(
   if (other !== undefined || draft.cluster.members.some(({ id }) => id === name.toLowerCase()))
     return refuseTakenRemoteName(name);
   if (readRemotes(draft).length >= maxRemotes) return refuseTooManyRemotes(maxRemotes);
+  if (isProtected && !isBackup) return refuseProtection();
   const id = index as number as RemoteId;
   const outcome = putUnlessShared(draft, {
     ...info,
@@ -185,6 +189,7 @@ function addRemote(
     isBackup,
     historyMs,
     ...(isStandby && { standby: "following" }),
+    ...(isProtected && { protection: keptBy({ historyMs, settings: info.settings }) }),
     state: "active",
     changedBy: index,
     backups: [],
@@ -197,8 +202,12 @@ function setRemote(draft: Draft, index: LogIndex, before: RemoteRecord, change: 
   if (change.seen !== undefined && change.seen !== before.changedBy) return refuseChangedRemote(before.name);
   if (before.state === "lost") return refuseLostRemote(before.name);
   const { type: _, remoteId: __, seen: ___, storesResponse: ____, settings: _____, ...given } = change;
-  const { caCertificate, standby, ...fields } = given;
+  const { caCertificate, standby, isProtected, at: _at, ...fields } = given;
   const { state = before.state } = change;
+  if (isProtected && !before.isBackup) return refuseProtection();
+  // Its points may be going already.
+  if (isProtected && before.protection === undefined && before.state !== "active")
+    return refuseInactiveRemote(before.name);
   const [mirror] = before.mirrors ?? [];
   if (mirror !== undefined && state !== "active")
     return refuse(
@@ -208,7 +217,7 @@ function setRemote(draft: Draft, index: LogIndex, before: RemoteRecord, change: 
   const patched = applyPatch(before, fields) ?? before;
   // A copy may lack objects or the newest backup, even if no loss was accepted: the comparison before it is partial.
   const isInDoubt = !isSamePlace(before, patched) && hasFeature(draft.cluster.level, "backupContents");
-  const outcome = putUnlessShared(draft, {
+  const changed: RemoteRecord = {
     ...patched,
     ...(isInDoubt && { doubtedAt: index }),
     ...(standby !== undefined && { standby: standby === "none" ? undefined : standby }),
@@ -217,7 +226,8 @@ function setRemote(draft: Draft, index: LogIndex, before: RemoteRecord, change: 
     settings: applyPatch(before.settings, change.settings ?? {}) ?? before.settings,
     changedBy: index,
     ...(change.takeOverFrom !== undefined && before.isReadOnly && { isReadOnly: undefined, isOnDemand: undefined }),
-  });
+  };
+  const outcome = putUnlessShared(draft, withProtection(before, changed, change));
   if (outcome.type === "done" && state !== before.state) putRemoteScanDue(draft, index);
   return outcome;
 }
@@ -244,17 +254,22 @@ function forgetRemote(
   draft: Draft,
   index: LogIndex,
   remote: RemoteRecord,
-  { acceptLoss }: CommandOf<"forget-remote">,
+  { acceptLoss, at = 0 }: CommandOf<"forget-remote">,
 ): Outcome {
   const { id, name } = remote;
   const totals = readRemoteTotals(draft, id);
   const files = countRemoteFiles(totals);
+  const isDetached = remote.state === "draining" && files === 0 && readProtected(draft) !== undefined;
   if (files + totals.objects === 0 && (acceptLoss || remote.state !== "active" || totals.rules === 0))
     putRemote(draft, id, undefined);
-  else if (!acceptLoss) return refuseRemoteInUse(name, files, totals.objects, totals.rules);
+  else if (!acceptLoss && !isDetached) return refuseRemoteInUse(name, files, totals.objects, totals.rules);
   else if (remote.state !== "lost") {
-    putRemote(draft, id, { ...remote, state: "lost", changedBy: index, backups: [], mirrors: undefined });
+    const rest = { backups: [], mirrors: undefined, protection: undefined };
+    putRemote(draft, id, { ...remote, state: "lost", changedBy: index, ...rest });
     putRemoteScanDue(draft, index);
   }
+  if (remote.isBackup && remote.protection !== undefined && remote.backups.length > 0)
+    for (const other of readRemotes(draft).filter(({ isBackup, state }) => !isBackup && state !== "lost"))
+      putRemote(draft, other.id, withInheritedProtection(other, at));
   return { type: "done" };
 }

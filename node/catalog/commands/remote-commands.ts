@@ -99,6 +99,7 @@ export type RemoteCommand =
       readonly isBackup?: true | undefined;
       readonly historyMs?: number | undefined;
       readonly isStandby?: true | undefined;
+      readonly isProtected?: true | undefined;
     } & ByOperator)
   /** Changes the given fields. */
   | ({
@@ -120,14 +121,19 @@ export type RemoteCommand =
       readonly historyMs?: number | undefined;
       readonly standby?: StandbyState | "none" | undefined;
       readonly state?: "active" | "draining" | undefined;
+      readonly isProtected?: boolean | undefined;
+      /** The time from which a change of a protected backup waits. */
+      readonly at?: WallMs | undefined;
     } & OfRemote &
       ByOperator)
   /**
    * Removes a remote that has no files and no objects. The rules that name a draining remote do not hold this up, since
    * only clients can change them, and they have no effect. With `acceptLoss`, a remote that has files or objects becomes
-   * `lost`; the leader then clears those and proposes this command again.
+   * `lost`; the leader then clears those and proposes this command again. While a backup is protected, a drained
+   * remote becomes `lost` too, so that its objects stay.
    */
-  | ({ readonly type: "forget-remote"; readonly acceptLoss: boolean } & OfRemote & ByOperator)
+  | ({ readonly type: "forget-remote"; readonly acceptLoss: boolean; readonly at?: WallMs | undefined } & OfRemote &
+      ByOperator)
   /** Makes each file's remote replica agree with the rules as they are when the command is applied. */
   | { readonly type: "assign-remote"; readonly blobIds: readonly BlobId[] }
   /** Ends the scan that was due since `dueSince`. Ignored if a later change has made another one due. */
@@ -190,6 +196,8 @@ export type RemoteCommand =
       readonly damaged?: string | undefined;
       /** Adds to the remote's `agedMs`. */
       readonly agedByMs?: number | undefined;
+      /** The leader's time, once it finds that a change of a protected backup has waited long enough. */
+      readonly waitedUntil?: WallMs | undefined;
       /** A backup that a client is reading. */
       readonly read?: Pick<RemoteBackup, "id" | "at"> | undefined;
     } & OfRemote)
@@ -215,6 +223,7 @@ const level = featureLevels.remotes;
 const at = integer;
 const extra = <T>(number: number, field: Field<T>) => ({ number, level, ...field });
 const pointExtra = <T>(number: number, field: Field<T>) => ({ number, level: featureLevels.recoveryPoints, ...field });
+const protectionExtra = <T>(number: number, field: Field<T>) => ({ number, level: featureLevels.protection, ...field });
 const storesResponse = extra(1, verbatim(flagOf));
 const blobIds = repeated(blobId);
 const objectIds = repeated(objectId);
@@ -238,6 +247,7 @@ export const remoteCommandLayouts = {
       isBackup: { number: 2, level: featureLevels.backupRemote, ...verbatim(flagOf) },
       historyMs: pointExtra(3, integer),
       isStandby: { number: 4, level: featureLevels.standby, ...verbatim(flagOf) },
+      isProtected: protectionExtra(5, verbatim(flagOf)),
     },
   },
   "set-remote": {
@@ -263,9 +273,15 @@ export const remoteCommandLayouts = {
       takeOverFrom: extra(14, clusterIdField),
       historyMs: pointExtra(15, integer),
       standby: { number: 16, level: featureLevels.standby, ...choice(["none", ...standbyStates] as const) },
+      isProtected: protectionExtra(17, bool),
+      at: protectionExtra(18, at),
     },
   },
-  "forget-remote": { level, fields: { remoteId, acceptLoss: bool }, extras: { storesResponse } },
+  "forget-remote": {
+    level,
+    fields: { remoteId, acceptLoss: bool },
+    extras: { storesResponse, at: protectionExtra(2, at) },
+  },
   "assign-remote": { level, fields: { blobIds } },
   "finish-remote-scan": { level, fields: { dueSince: logIndex } },
   "begin-object": {
@@ -322,6 +338,7 @@ export const remoteCommandLayouts = {
         level: featureLevels.checkedHistory,
         ...rowOf<CheckedObject>({ objectId, damagedIn: repeated(remoteText), intactIn: repeated(remoteText) }),
       },
+      waitedUntil: protectionExtra(15, at),
     },
   },
 } as const;

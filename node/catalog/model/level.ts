@@ -237,6 +237,8 @@ export const featureLevels = {
   faithfulReverts: 10,
   /** The backup can have mirrors, and change places with one (`remotes/mirrors.ts`). */
   mirrors: 10,
+  /** The backup can be protected (`remotes/protection.ts`). */
+  protection: 10,
 } as const satisfies Readonly<Record<string, number>>;
 
 export type Feature = keyof typeof featureLevels;

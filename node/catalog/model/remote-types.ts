@@ -200,6 +200,17 @@ export interface RemoteEvidence {
 export type StandbyState = (typeof standbyStates)[number];
 export const standbyStates = ["following", "handing-over"] as const;
 
+/** See `remotes/protection.ts`. */
+export interface Protection {
+  /** The highest settings since the last wait ended. Points stay by these, whatever the remote's own settings say. */
+  readonly historyMs: number;
+  readonly keepBackups: number;
+  /** When the remote's own settings were last lowered. Undefined while they are the same as these. */
+  readonly shortening?: Moment | undefined;
+  /** When the end of the protection was requested. */
+  readonly ending?: Moment | undefined;
+}
+
 export interface RemoteRecord extends RemoteInfo, RemoteEvidence {
   readonly id: RemoteId;
   /** It holds an extra copy of every file whose rules say nothing about remotes. This never changes. */
@@ -208,6 +219,7 @@ export interface RemoteRecord extends RemoteInfo, RemoteEvidence {
   readonly historyMs?: number | undefined;
   /** How far the history may have aged, whatever the clock says. It grows only while a leader runs, at most twice as fast. */
   readonly agedMs?: number | undefined;
+  readonly protection?: Protection | undefined;
   readonly standby?: StandbyState | undefined;
   /** The store has taken over on the machine that holds this remote. A new address ends that. */
   readonly isOnOwnMachine?: true | undefined;

@@ -301,6 +301,20 @@ export function refuseInactiveRemote(name: string): Refusal {
   return failed(`the remote ${name} is being removed`);
 }
 
+export function refuseProtection(): Refusal {
+  return failed("only the backup can be protected: see deposito remote add --backup");
+}
+
+export function refuseProtected(name: string): Refusal {
+  return failed(
+    `${name} is protected, so no request deletes recovery points: run deposito remote set ${name} --no-protect, and wait seven days`,
+  );
+}
+
+export function refuseStillProtected(name: string): Refusal {
+  return failed(`${name} is still protected, so no request deletes recovery points: deposito status shows until when`);
+}
+
 export function refuseExpiredBackup(): Refusal {
   return failed("the backup expired before it was finished");
 }

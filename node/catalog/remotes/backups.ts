@@ -11,6 +11,7 @@
 
 import type { RemoteBackup, RemoteObject, RemoteRecord } from "../model/remote-types.ts";
 import type { CatalogView, TaskRow } from "../model/types.ts";
+import { protectionMs, readProtected } from "./protection.ts";
 import { readRemote, readRemotes } from "./read-remotes.ts";
 
 export type FinishedBackup = RemoteBackup & { readonly sizeBytes: number };
@@ -82,18 +83,22 @@ export interface RetentionPolicy {
   readonly keepsNewestPoint: boolean;
   /** The backups that mirrors are copying. */
   readonly copiedIds: readonly string[];
+  /** What a protection keeps besides. */
+  readonly protection?: Pick<RetentionPolicy, "keepBackups" | "historyMs"> | undefined;
 }
 
-/** The remote's policy, or the one that it would have with these settings. */
+/** The remote's policy, or the one that it would have once these settings are in force. */
 export function policyOf(
   record: RemoteRecord,
-  {
-    historyMs = record.historyMs ?? 0,
-    keepBackups = record.settings.keepBackups,
-  }: { readonly historyMs?: number | undefined; readonly keepBackups?: number | undefined } = {},
+  given: { readonly historyMs?: number | undefined; readonly keepBackups?: number | undefined } = {},
 ): RetentionPolicy {
+  const { historyMs = record.historyMs ?? 0, keepBackups = record.settings.keepBackups } = given;
+  const protection = record.protection && {
+    historyMs: Math.max(protectionMs, given.historyMs ?? record.protection.historyMs),
+    keepBackups: given.keepBackups ?? record.protection.keepBackups,
+  };
   const copiedIds = (record.mirrors ?? []).flatMap(({ pendingIds }) => pendingIds.slice(-1));
-  return { keepBackups, historyMs, keepsNewestPoint: record.isBackup === true || historyMs > 0, copiedIds };
+  return { keepBackups, historyMs, keepsNewestPoint: record.isBackup === true || historyMs > 0, copiedIds, protection };
 }
 
 /** The finished backups that stay whatever their age, oldest first. A point replaces the partial backups before it. */
@@ -136,8 +141,11 @@ export function mayRefer(backup: RemoteBackup, object: RemoteObject): boolean {
 export function isNeededByBackup(view: CatalogView, object: RemoteObject): boolean {
   const { remoteId, deadAtIndex } = object;
   if (deadAtIndex === undefined) return false;
+  const remote = readRemote(view, remoteId);
+  // The points of a detached backup may need any file there.
+  if (remote?.protection !== undefined && !remote.isBackup && !isRun(object)) return true;
   // A remote that is being removed waits for its own backups only: those on other remotes could delay it for weeks.
-  const isShared = readRemote(view, remoteId)?.state === "active" && !isRun(object);
+  const isShared = (remote?.state === "active" || readProtected(view) !== undefined) && !isRun(object);
   const remotes = readRemotes(view).filter(({ id, state }) => state !== "lost" && (id === remoteId || isShared));
   return remotes.some(({ backups }) => backups.some((backup) => mayRefer(backup, object)));
 }

@@ -41,6 +41,7 @@ import {
   type ObjectId,
   objectStates,
   type Promotion,
+  type Protection,
   type RemoteBackup,
   type RemoteEvidence,
   type RemoteId,
@@ -124,6 +125,14 @@ export const summaryField = rowOf<BackupSummary>({
   hasGaps: optional(bool),
 });
 
+const momentField = rowOf<Moment>({ at: integer, agedMs: integer });
+const protectionField = rowOf<Protection>({
+  historyMs: integer,
+  keepBackups: integer,
+  shortening: optional(momentField),
+  ending: optional(momentField),
+});
+
 type BackupExtras = Pick<
   RemoteBackup,
   "summary" | "isAwaited" | "hasDamage" | "damagedObjects" | "agedMs" | "lastRead"
@@ -141,7 +150,7 @@ const backupExtras = new OptionalFields<BackupExtras>({
   isAwaited: { number: 2, level: featureLevels.recoveryPoints, ...verbatim(flagOf) },
   hasDamage: { number: 3, level: featureLevels.recoveryPoints, ...verbatim(flagOf) },
   agedMs: { number: 4, level: featureLevels.historyEvidence, ...integer },
-  lastRead: { number: 5, level: featureLevels.historyEvidence, ...rowOf<Moment>({ at: integer, agedMs: integer }) },
+  lastRead: { number: 5, level: featureLevels.historyEvidence, ...momentField },
   damagedObjects: { number: 6, level: featureLevels.checkedHistory, ...repeated(objectIdField) },
 });
 
@@ -202,7 +211,7 @@ const mirrorField = rowWithExtras<Omit<MirrorRecord, keyof MirrorExtras>, Mirror
 );
 
 type RemoteExtras = RemoteEvidence &
-  Pick<RemoteRecord, "isBackup" | "historyMs" | "agedMs" | "standby" | "isOnOwnMachine" | "mirrors">;
+  Pick<RemoteRecord, "isBackup" | "historyMs" | "agedMs" | "standby" | "isOnOwnMachine" | "mirrors" | "protection">;
 const remoteLayout: Layout<Omit<RemoteRecord, keyof RemoteExtras>> = {
   id: remoteIdField,
   state: choice(remoteStates),
@@ -230,6 +239,7 @@ const remoteExtras = new OptionalFields<RemoteExtras>({
   isOnOwnMachine: { number: 16, level: featureLevels.standby, ...verbatim(flagOf) },
   agedMs: { number: 17, level: featureLevels.historyEvidence, ...integer },
   mirrors: { number: 18, level: featureLevels.mirrors, ...repeated<MirrorRecord>(mirrorField) },
+  protection: { number: 19, level: featureLevels.protection, ...protectionField },
 });
 
 export const remotesRow = repeated<RemoteRecord>(rowWithExtras(remoteLayout, remoteExtras));

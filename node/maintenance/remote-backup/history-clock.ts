@@ -5,11 +5,13 @@
  * would find that lead ready, and take as much of the history at once.
  *
  * Each record is a log entry, and wakes all disks. So the records of an idle leader grow rarer, down to one a day, and
- * end once no backup needs more evidence. A leader that stops loses at most half of its time.
+ * end once no backup needs more evidence. A leader that stops loses at most half of its time. While a change of a
+ * protected backup waits, the leader never counts as idle, so that the change comes on time.
  */
 
 import { hasFeature } from "../../catalog/model/level.ts";
 import type { RemoteRecord } from "../../catalog/model/remote-types.ts";
+import { isOver, waitsOf } from "../../catalog/remotes/protection.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
 import { noteBackup } from "./expire.ts";
 import { unprovenMs } from "./retention.ts";
@@ -37,13 +39,17 @@ export class HistoryClock {
   /** @throws {DepositoError} as `noteBackup` */
   async advance(record: RemoteRecord, { isIdle }: { readonly isIdle: boolean }): Promise<void> {
     const { replication, clock } = this.#options;
+    const waits = waitsOf(record);
+    const waitedUntil = clock.wallMs();
+    if (waits.some((since) => isOver(since, record, waitedUntil)))
+      await noteBackup(this.#options, record.id, { waitedUntil });
     const nowMs = clock.monotonicMs();
     const ranMs = Math.min(nowMs - this.#recordedMs, maxRanMs);
     const lagMs = unprovenMs(record, clock.wallMs());
     const agedByMs = Math.floor(Math.min(this.#rate * ranMs, Math.max(ranMs, lagMs ?? 0)));
     const idleStepMs = Math.min(this.#recordedMs - this.#startedMs, maxStepMs / this.#rate, maxRanMs);
     const isNeeded = lagMs !== undefined && hasFeature(readLevel(replication.catalog), "historyEvidence");
-    if (isNeeded && (agedByMs < minStepMs || (isIdle && ranMs < idleStepMs))) return;
+    if (isNeeded && (agedByMs < minStepMs || (isIdle && waits.length === 0 && ranMs < idleStepMs))) return;
     // First, so that a command whose outcome is lost does not count twice.
     this.#recordedMs = nowMs;
     if (isNeeded) await noteBackup(this.#options, record.id, { agedByMs });

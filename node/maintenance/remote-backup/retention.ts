@@ -29,8 +29,19 @@ import {
   recentBackups,
   stateOf,
 } from "../../catalog/remotes/backups.ts";
+import { protectionMs, waitsOf } from "../../catalog/remotes/protection.ts";
 
-export const keepReasons = ["recent", "newest-point", "before-gaps", "first", "hour", "day", "read", "mirror"] as const;
+export const keepReasons = [
+  "recent",
+  "newest-point",
+  "before-gaps",
+  "first",
+  "hour",
+  "day",
+  "read",
+  "mirror",
+  "protected",
+] as const;
 export type KeepReason = (typeof keepReasons)[number];
 /** Has only the backups that stay. */
 export type KeepReasons = ReadonlyMap<RemoteBackup, readonly KeepReason[]>;
@@ -60,11 +71,25 @@ export function applyPolicy(backups: readonly RemoteBackup[], policy: RetentionP
     mirror: backups.filter(
       (each) => isFinished(each) && policy.copiedIds.includes(each.id) && now.at - each.at < 7 * dayMs,
     ),
+    protected: protectedBackups(backups, policy, now),
   };
   const reasons = new Map<RemoteBackup, readonly KeepReason[]>();
   for (const reason of keepReasons)
     for (const backup of new Set(kept[reason])) reasons.set(backup, [...(reasons.get(backup) ?? []), reason]);
   return reasons;
+}
+
+/** A new backup replaces a counted one, so the count protects only while lower settings wait. */
+function protectedBackups(
+  backups: readonly RemoteBackup[],
+  policy: RetentionPolicy,
+  now: Moment,
+): readonly RemoteBackup[] {
+  const { protection } = policy;
+  if (protection === undefined) return [];
+  const counted =
+    protection.keepBackups > policy.keepBackups ? recentBackups(backups, { ...policy, ...protection }) : [];
+  return [...counted, ...Object.values(historyOf(backups, protection.historyMs, now)).flat()];
 }
 
 export function reasonsToKeep(record: RemoteRecord, nowMs: WallMs, policy = policyOf(record)): KeepReasons {
@@ -88,12 +113,16 @@ export function supersededBackups(
 }
 
 /** By how much the clock is ahead of the evidence, among the periods that still lack some. Undefined if none does. */
-export function unprovenMs({ backups, agedMs = 0, historyMs = 0 }: RemoteRecord, nowMs: WallMs): number | undefined {
+export function unprovenMs(record: RemoteRecord, nowMs: WallMs): number | undefined {
+  const { backups, agedMs = 0 } = record;
+  const policy = policyOf(record);
+  const { historyMs } = policy.protection ?? policy;
   const lagOf = (sinceMs: number, provenMs: number, periodMs: number) =>
     provenMs < periodMs ? [nowMs - sinceMs - provenMs] : [];
   const lags = [
     ...[...provenAges(backups, { at: nowMs, agedMs })].flatMap(([{ at }, provenMs]) => lagOf(at, provenMs, historyMs)),
     ...backups.flatMap(({ lastRead: read }) => (read ? lagOf(read.at, agedMs - read.agedMs, keptAfterReadMs) : [])),
+    ...waitsOf(record).flatMap((since) => lagOf(since.at, agedMs - since.agedMs, protectionMs)),
   ];
   return lags.length === 0 ? undefined : Math.max(...lags);
 }

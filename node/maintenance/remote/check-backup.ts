@@ -54,7 +54,9 @@ export async function checkBackup(
     const isThinned = inherited.some((each) => each.id === id && each !== backups.findLast(isPoint));
     if (isGone && ((isThinned && heldUpTo !== undefined) || (await mayBeThinned(context, id)))) {
       context.logger.info({ backup: id }, "a backup from before the restore is no longer on the remote");
-      await context.propose({ ...note, expire: [id] });
+      // Anybody's store can be made the backup, so its word must not delete a protected point on a mirror.
+      const { protection, mirrors } = context.record();
+      await context.propose({ ...note, expire: [id], ...(protection && mirrors && { damaged: id }) });
       return true;
     }
     context.logger.warn({ backup: id, error: error.message }, "a backup on the remote is damaged or gone");

@@ -23,6 +23,7 @@ import { findRemote, summaryOf } from "./find-remote.ts";
 import { checkFolder } from "./folder-remote.ts";
 import { requireHistoryLevel } from "./history.ts";
 import { changeOnce, requireUnchanged } from "./operator-request.ts";
+import { protectionFields } from "./protection.ts";
 import { requireStandbyFit } from "./standby.ts";
 import { inStep, refuseEnclosingRemote, requireEmpty, tryStore, withDeadline } from "./try-store.ts";
 import type { NewRemote, RemoteOperations, RemotePlace } from "./types.ts";
@@ -46,7 +47,8 @@ export async function addRemote(
   const { replication, remotes, random, logger } = options;
   const { name, url, bucket, prefix, region = "us-east-1", addressing, caCertificate, isBackup, historyMs } = request;
   const address = { url, bucket, prefix, region, addressing, caCertificate: caCertificate || undefined };
-  const { isStandby } = request;
+  const { isStandby, isProtected } = request;
+  protectionFields(options, isProtected);
   if (isStandby) requireStandbyFit(options, request);
   const interval = isStandby && { backupEveryMs: backupEveryMs.standby };
   const settings = { ...defaultSettings, ...interval, ...request.settings };
@@ -55,7 +57,7 @@ export async function addRemote(
   const fields = { name, ...address, settings, standby, ...(historyMs !== undefined && { historyMs }) };
   const sharesDisk = await checkFolder(options, address, credentials, request);
   const repeated = isBackup && (await findSameBackup(options, fields, credentials));
-  if (repeated) {
+  if (repeated && (!isProtected || repeated.protection !== undefined)) {
     const { keys } = await inStep("open the remote", () => remotes.open(repeated));
     const seen = await tryAgain(options, { address, credentials });
     return { ...summaryOf(replication.catalog, repeated), recoveryKey: formatRecoveryKey(keys), ...seen, sharesDisk };
@@ -82,6 +84,7 @@ export async function addRemote(
       remote: { name, ...address, ...sealed, keyCheck: keyCheckOf(keys), settings },
       isBackup,
       isStandby,
+      isProtected,
       historyMs: historyMs ?? (getsHistory ? defaultHistoryMs : undefined),
     };
   });

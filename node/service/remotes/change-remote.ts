@@ -24,6 +24,7 @@ import { findRemote, summaryOf } from "./find-remote.ts";
 import { checkFolder } from "./folder-remote.ts";
 import { requireHistoryLevel } from "./history.ts";
 import { changeOnce, requireUnchanged } from "./operator-request.ts";
+import { protectionFields } from "./protection.ts";
 import { standbyFields } from "./standby.ts";
 import { inStep, tryStore, withDeadline } from "./try-store.ts";
 import type { RemoteChange, RemoteOperations } from "./types.ts";
@@ -41,16 +42,17 @@ export async function changeRemote(
   context: MembershipContext,
 ): ReturnType<RemoteOperations["set"]> {
   const { replication, remotes, logger } = options;
-  const { settings: _, isStandby: __, isHandingOver: ___, historyMs, ...others } = change;
+  const { settings: _, isStandby: __, isHandingOver: ___, historyMs, isProtected, ...others } = change;
   const { credentials, rotateKey, takeOver } = others;
   const fingerprint = ["set-remote", name, { ...change, credentials: credentials !== undefined }];
   const earlier = await changeOnce(replication, context, fingerprint, async () => {
     const before = findRemote(replication.catalog, name);
     if (historyMs !== undefined) requireHistoryLevel(options);
+    const protection = protectionFields(options, isProtected);
     const standby = await standbyFields(options, before, change);
     const needsTrial = Object.values(others).some((value) => value !== undefined);
     const tried = needsTrial ? await tryChange(options, before, change) : {};
-    return { type: "set-remote", remoteId: before.id, ...standby, historyMs, ...tried };
+    return { type: "set-remote", remoteId: before.id, ...standby, ...protection, historyMs, ...tried };
   });
   const record = findRemote(replication.catalog, name);
   const summary = summaryOf(replication.catalog, record);

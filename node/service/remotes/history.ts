@@ -12,12 +12,14 @@ import {
   policyOf,
 } from "../../catalog/remotes/backups.ts";
 import { mirrorAsRemote, readMirrorByName } from "../../catalog/remotes/mirrors.ts";
+import { backupEveryMs } from "../../catalog/remotes/standby.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
 import { expireBackups } from "../../maintenance/remote-backup/expire.ts";
 import { applyPolicy, reasonsToKeep } from "../../maintenance/remote-backup/retention.ts";
 import { requireUnshared } from "../../maintenance/remote-ownership.ts";
 import type { ServiceOptions } from "../options.ts";
 import { findRemote } from "./find-remote.ts";
+import { requireUnprotected } from "./protection.ts";
 import { inStep } from "./try-store.ts";
 import type { BackupList, ForgetRequest, Retention } from "./types.ts";
 
@@ -48,12 +50,34 @@ export async function listBackups(
   const isShorter = (retention.historyMs ?? Number.POSITIVE_INFINITY) < (record.historyMs ?? 0);
   const agedMs = isShorter ? Number.POSITIVE_INFINITY : (record.agedMs ?? 0);
   const changed = applyPolicy(record.backups, policyOf(record, retention), { at: nowMs, agedMs });
-  const stays = (backup: RemoteBackup) => changed.get(backup)?.some((reason) => !isShorter || reason !== "read");
+  const displaced = displacedBackups(record, retention, nowMs);
+  const stays = (backup: RemoteBackup) =>
+    !displaced.includes(backup) && changed.get(backup)?.some((reason) => !isShorter || reason !== "read");
   return {
     ...listOf(record, listedBackups(record)),
     reasons: new Map(record.backups.map((backup) => [backup.id, reasons.get(backup) ?? []])),
     expiringIds: record.backups.filter((backup) => reasons.has(backup) && !stays(backup)).map(({ id }) => id),
   };
+}
+
+/** The backups that the new ones of a shorter interval push out of the count, and that those of the old one would not. */
+function displacedBackups(record: RemoteRecord, retention: Retention, nowMs: number): readonly RemoteBackup[] {
+  const { backups, settings, agedMs = 0 } = record;
+  const becomesStandby = retention.isStandby === true && record.standby === undefined;
+  const everyMs = retention.backupEveryMs ?? (becomesStandby ? backupEveryMs.standby : 0);
+  const newest = backups.findLast(isWhole);
+  const oldEveryMs = settings.backupEveryMs || Number.POSITIVE_INFINITY;
+  if (newest === undefined || everyMs === 0 || everyMs >= oldEveryMs) return [];
+  const policy = policyOf(record, retention);
+  const spanMs = policy.keepBackups * everyMs;
+  const keptWith = (stepMs: number) => {
+    const length = Math.floor(spanMs / stepMs);
+    const coming = Array.from({ length }, (_, step) => ({ ...newest, id: "", at: nowMs + (step + 1) * stepMs }));
+    // At the present time, so that no backup counts that the history would drop anyway.
+    return applyPolicy([...backups, ...coming], policy, { at: nowMs, agedMs });
+  };
+  const [before, after] = [keptWith(oldEveryMs), keptWith(everyMs)];
+  return backups.filter((backup) => before.has(backup) && !after.has(backup));
 }
 
 export async function forgetBackups(
@@ -82,10 +106,9 @@ function listOf(record: RemoteRecord, backups: readonly FinishedBackup[]): Backu
   return { name: record.name, backups, defaultId: defaultBackup(record.backups.filter(isFinished))?.id };
 }
 
-function select(
-  { name, backups }: RemoteRecord,
-  { ids = [], beforeMs, isDryRun }: ForgetRequest,
-): readonly FinishedBackup[] {
+function select(record: RemoteRecord, { ids = [], beforeMs, isDryRun }: ForgetRequest): readonly FinishedBackup[] {
+  requireUnprotected(record);
+  const { name, backups } = record;
   const finished = backups.filter(isFinished);
   const listed = listedBackups({ backups });
   const obstacleOf = (backup: FinishedBackup) => {

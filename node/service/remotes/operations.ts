@@ -2,10 +2,12 @@
 
 import { DepositoError } from "../../base/errors.ts";
 import { readMirrorByName, readMirrors } from "../../catalog/remotes/mirrors.ts";
+import { readProtected } from "../../catalog/remotes/protection.ts";
 import { readRemotes } from "../../catalog/remotes/read-remotes.ts";
 import type { BackupOptions } from "../../maintenance/remote-backup/write-backup.ts";
 import type { ServiceOptions } from "../options.ts";
 import { findRemote, summaryOf } from "./find-remote.ts";
+import { requireUnprotected } from "./protection.ts";
 import type { RemoteOperations } from "./types.ts";
 
 export function remoteOperations(options: ServiceOptions & BackupOptions): RemoteOperations {
@@ -52,6 +54,7 @@ export function remoteOperations(options: ServiceOptions & BackupOptions): Remot
     },
     async prune(name, request) {
       await replication.barrier();
+      if (!request.isDryRun) requireUnprotected(readProtected(replication.catalog));
       const { inStep } = await import("./try-store.ts");
       const found = readMirrorByName(replication.catalog, name);
       if (found !== undefined) {

@@ -7,6 +7,7 @@ import { decodeFolder } from "../../catalog/folders/folder.ts";
 import type { RemoteRecord } from "../../catalog/model/remote-types.ts";
 import { storingMembers } from "../../catalog/placement/members.ts";
 import { isFinished } from "../../catalog/remotes/backups.ts";
+import { readProtected } from "../../catalog/remotes/protection.ts";
 import { readRemote, readRemoteByName, readRemotes, readRemoteTotals } from "../../catalog/remotes/read-remotes.ts";
 import { prefixRange, table } from "../../catalog/tables/key-space.ts";
 import { textAfterClient } from "../../catalog/tables/keys.ts";
@@ -18,6 +19,7 @@ import type { ServiceOptions } from "../options.ts";
 import type { MembershipContext } from "../request/propose-once.ts";
 import { findRemote, summaryOf } from "./find-remote.ts";
 import { changeOnce } from "./operator-request.ts";
+import { protectionFields } from "./protection.ts";
 import type { RemoteSummary, Removal, RemovalRequest } from "./types.ts";
 
 const maxListedRules = 100;
@@ -37,8 +39,13 @@ export async function removeRemote(options: ServiceOptions, name: string, reques
   if (isDryRun) return removal;
   await changeOnce(replication, request, ["remove-remote", name, acceptLoss], () => {
     const { id: remoteId, state } = findRemote(replication.catalog, name);
+    if (removal.lacksSpace && !acceptLoss)
+      throw new DepositoError(
+        "precondition-failed",
+        `the nodes lack the space for the files that only ${removal.name} holds, so nothing was changed: add a node or delete files`,
+      );
     return acceptLoss || state === "lost"
-      ? { type: "forget-remote", remoteId, acceptLoss: true }
+      ? { type: "forget-remote", remoteId, acceptLoss: true, ...protectionFields(options) }
       : { type: "set-remote", remoteId, state: "draining" };
   });
   if (acceptLoss) logger.warn({ remote: name, lostFiles: removal.onlyThere.files }, "gave up a remote");
@@ -76,12 +83,14 @@ function emptyRemoval(name: string): Removal {
 async function describeRemoval(options: ServiceOptions, record: RemoteRecord): Promise<Removal> {
   const { replication, gossip, self, limits } = options;
   const totals = readRemoteTotals(replication.catalog, record.id);
-  const { stored, leavesObjects } = summaryOf(replication.catalog, record);
+  const { stored, leavesObjects, history } = summaryOf(replication.catalog, record);
   const nodes = storingMembers(replication.members());
   let freeBytes = 0;
   let assignedBytes = 0;
+  let isFreeKnown = true;
   for (const { id } of nodes) {
     const free = id === self ? options.freeBytes() : gossip.of(id)?.status.freeBytes;
+    isFreeKnown &&= free !== undefined;
     freeBytes += Math.max(0, usableBytesOf(free ?? 0, limits));
     assignedBytes += replication.totals().nodes.get(id)?.missingBytes ?? 0;
   }
@@ -94,7 +103,11 @@ async function describeRemoval(options: ServiceOptions, record: RemoteRecord): P
     // A single node cannot take a second replica, and the backup has replaced none. Leaving replicas are assigned to nodes already.
     neededBytes: nodes.length === 1 || record.isBackup ? totals.onlyBytes : totals.presentBytes + assignedBytes,
     freeBytes,
+    // `neededBytes` is only an upper bound, so a removal may finish with less.
+    ...(record.state === "active" && isFreeKnown && totals.onlyBytes > freeBytes && { lacksSpace: true }),
     leavesObjects,
+    ...(readProtected(replication.catalog) && { detaches: true }),
+    history,
     backups: record.backups.filter(isFinished).length,
     // A remote's id is the index of the entry that added it.
     dependentRemotes: readRemotes(replication.catalog)

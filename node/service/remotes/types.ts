@@ -27,6 +27,8 @@ export interface NewRemote extends RemotePlace, ConnectionChange {
   readonly isBackup?: true | undefined;
   /** Needs `isBackup`. */
   readonly isStandby?: true;
+  /** Needs `isBackup`. */
+  readonly isProtected?: true;
   readonly credentials: RemoteCredentials;
   readonly historyMs?: number;
   readonly settings?: SettingsChange;
@@ -40,6 +42,8 @@ export interface RemoteChange extends ConnectionChange {
   /** Accepts an address that lacks some objects. */
   readonly acceptLoss?: true | undefined;
   readonly isStandby?: boolean;
+  /** False takes effect after seven days. True also cancels whatever waits. */
+  readonly isProtected?: boolean;
   /** Starts or cancels a hand-over. */
   readonly isHandingOver?: boolean;
   readonly historyMs?: number;
@@ -52,7 +56,7 @@ export interface RemoteSummary {
   readonly stored: FilesAtStake;
   readonly pending: FilesAtStake;
   readonly history: History | undefined;
-  /** Whether a removal leaves objects there: another cluster owns them, they are unknown, or an unknown backup may need them. */
+  /** Whether a removal leaves objects there: another cluster owns them, they are unknown, or a backup may need them. */
   readonly leavesObjects: boolean;
 }
 
@@ -77,7 +81,12 @@ export interface Removal {
   /** The most space that the nodes need to take the replicas back, and the space that they have. */
   readonly neededBytes: number;
   readonly freeBytes: number;
+  /** The nodes have no room for the files that only the remote holds, so the removal is refused. */
+  readonly lacksSpace?: true;
   readonly leavesObjects?: boolean;
+  /** Nothing is deleted there, because a backup is protected. */
+  readonly detaches?: true;
+  readonly history?: History | undefined;
   /** The backups there, and the other remotes whose backups may need its files. */
   readonly backups?: number;
   readonly dependentRemotes?: string[];
@@ -90,6 +99,9 @@ export interface Removal {
 export interface Retention {
   readonly historyMs: number | undefined;
   readonly keepBackups: number | undefined;
+  readonly backupEveryMs?: number | undefined;
+  /** Stands for its interval, unless that is given. */
+  readonly isStandby?: boolean | undefined;
 }
 
 /** A recovery point on a remote that the catalog lacks. */

@@ -64,7 +64,13 @@ export const remoteCommands: readonly fc.Arbitrary<Command>[] = [
         settings: record(settings),
       }),
     },
-    { storesResponse, isBackup: fc.constant(true), historyMs: integer, isStandby: fc.constant(true) },
+    {
+      storesResponse,
+      isBackup: fc.constant(true),
+      historyMs: integer,
+      isStandby: fc.constant(true),
+      isProtected: fc.constant(true),
+    },
   ),
   command(
     "set-remote",
@@ -76,6 +82,8 @@ export const remoteCommands: readonly fc.Arbitrary<Command>[] = [
       addressing,
       seen: integer,
       historyMs: integer,
+      isProtected: fc.boolean(),
+      at: integer,
       standby: fc.constantFrom("none", "following", "handing-over"),
       caCertificate: text,
       takeOverFrom: uuid,
@@ -83,7 +91,7 @@ export const remoteCommands: readonly fc.Arbitrary<Command>[] = [
       state: fc.constantFrom("active", "draining"),
     },
   ),
-  command("forget-remote", { remoteId, acceptLoss: fc.boolean() }, { storesResponse }),
+  command("forget-remote", { remoteId, acceptLoss: fc.boolean() }, { storesResponse, at: integer }),
   command("assign-remote", { blobIds: few(uuid) }),
   command("finish-remote-scan", { dueSince: integer }),
   command(
@@ -109,6 +117,7 @@ export const remoteCommands: readonly fc.Arbitrary<Command>[] = [
       begin: record({ id: text, at: integer }),
       finish: record({ id: text, sizeBytes: integer, fingerprint: orUndefined(text) }),
       expire: few(text),
+      waitedUntil: integer,
       damaged: text,
       plan: record({ reused: few(uuid), created: few(uuid), isAwaited: fc.boolean() }),
       summary: record({

@@ -1,8 +1,12 @@
 /** The `backup` field of the cluster's status and of a bucket, a remote's list of backups, and their check. */
 
 import type { BackupStatusJson } from "../../../../client/wire/remote-status.ts";
-import type { BackupListJson, ListedBackup, VerificationPage } from "../../../../client/wire/remotes.ts";
+import type { BackupListJson, ListedBackup, RemoteJson, VerificationPage } from "../../../../client/wire/remotes.ts";
 import { isHidden, originalName, sortedTargetIn } from "../../../catalog/model/names.ts";
+import type { RemoteRecord } from "../../../catalog/model/remote-types.ts";
+import { policyOf } from "../../../catalog/remotes/backups.ts";
+import { protectionMs } from "../../../catalog/remotes/protection.ts";
+import type { History } from "../../../service/cluster/remote-status.ts";
 import type { BackupList, BackupStatus, VerifiedPage } from "../../../service/remotes/types.ts";
 import { isoTime } from "../../iso-time.ts";
 
@@ -31,6 +35,22 @@ export function backupListJson({ name, backups, defaultId, reasons, expiringIds 
     };
   });
   return { name, backups: listed };
+}
+
+export function historyJson(history: History | undefined): RemoteJson["history"] {
+  return history && { ...history, since: isoTime(history.since) };
+}
+
+export function protectionJson(record: RemoteRecord): RemoteJson["protection"] {
+  const { shortening, ending } = record.protection ?? {};
+  const kept = policyOf(record).protection;
+  return (
+    kept && {
+      historySeconds: kept.historyMs / 1000,
+      shortensAt: shortening && isoTime(shortening.at + protectionMs),
+      endsAt: ending && isoTime(ending.at + protectionMs),
+    }
+  );
 }
 
 export function verificationJson({

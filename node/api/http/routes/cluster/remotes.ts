@@ -38,7 +38,7 @@ import type { ApiOptions } from "../../../options.ts";
 import { sendJson } from "../../../response.ts";
 import { disconnectSignal, sendSlowly } from "../../../transfer/slow-response.ts";
 import { clientRoute, operatorRoute } from "../../declare-route.ts";
-import { backupKind, backupListJson, verificationJson } from "../../json/backup-json.ts";
+import { backupKind, backupListJson, historyJson, protectionJson, verificationJson } from "../../json/backup-json.ts";
 import { jsonResponse } from "../../openapi/common-schemas.ts";
 import { pathSegment } from "../../path-parameters.ts";
 import type { Route } from "../../route.ts";
@@ -70,6 +70,8 @@ const previewed = z
 const backupsQuery = z.object({
   historySeconds: previewed,
   keepBackups: previewed,
+  backupEverySeconds: previewed,
+  standby: flag("Marks the backups that the frequent points of a standby would delete. It changes nothing"),
   unknown: flag("Also read `unknownPoints` from the remote"),
 });
 
@@ -97,6 +99,7 @@ export function remoteRoutes({ service, config }: ApiOptions): readonly Route[] 
           settings: settingsOf(body),
           ...(body.backup && { isBackup: body.backup }),
           ...(body.standby && { isBackup: body.standby, isStandby: body.standby }),
+          ...(body.protect && { isProtected: body.protect }),
           ...historyOf(body),
         };
         const { recoveryKey, keepsVersions, sharesDisk, ...remote } = await service.remotes.add(
@@ -143,6 +146,7 @@ export function remoteRoutes({ service, config }: ApiOptions): readonly Route[] 
           settings: settingsOf(body),
           ...historyOf(body),
           ...(body.standby !== undefined && { isStandby: body.standby }),
+          ...(body.protect !== undefined && { isProtected: body.protect }),
           ...(body.handOver !== undefined && { isHandingOver: body.handOver }),
         };
         const remote = await service.remotes.set(remoteName, change, membershipContextOf(exchange));
@@ -164,7 +168,7 @@ export function remoteRoutes({ service, config }: ApiOptions): readonly Route[] 
           const how = { isDryRun: query.dryRun, acceptLoss: query["accept-data-loss"] !== undefined };
           const removal = await service.remotes.remove(remoteName, { ...membershipContextOf(exchange), ...how });
           if (!how.isDryRun) audit(exchange, how.acceptLoss ? "give-up-remote" : "drain-remote", removal.name);
-          const json: RemoteRemoval = { ...removal, rules: [...removal.rules] };
+          const json: RemoteRemoval = { ...removal, history: historyJson(removal.history), rules: [...removal.rules] };
           sendJson(exchange, how.isDryRun ? 200 : 202, json);
         },
       ),
@@ -217,7 +221,12 @@ export function remoteRoutes({ service, config }: ApiOptions): readonly Route[] 
       .query(backupsQuery)
       .parameter(remoteParameter)
       .json(200, "The finished backups", backupList, async ({ exchange, query, remoteName }) => {
-        const retention = { historyMs: historyOf(query).historyMs, keepBackups: query.keepBackups };
+        const retention = {
+          historyMs: historyOf(query).historyMs,
+          keepBackups: query.keepBackups,
+          backupEveryMs: query.backupEverySeconds && 1000 * query.backupEverySeconds,
+          isStandby: query.standby,
+        };
         const list = backupListJson(await service.remotes.backups(remoteName, retention));
         if (!query.unknown) return list;
         const unknown = await service.remotes.unknownPoints(remoteName, disconnectSignal(exchange));
@@ -333,7 +342,8 @@ function remoteJson({ record, stored, pending, history, leavesObjects }: RemoteS
     historySeconds: record.historyMs && record.historyMs / 1000,
     stored,
     pending,
-    history: history && { ...history, since: new Date(history.since).toISOString() },
+    history: historyJson(history),
+    protection: protectionJson(record),
     ...(leavesObjects && { leavesObjects }),
     ...(record.contestedAt !== undefined && { contested: true }),
   };
