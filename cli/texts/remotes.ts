@@ -36,8 +36,9 @@ export const englishRemotes = {
   endsBackup: (name: string, files: number, size: string) =>
     `removing ${name} ends the backup of ${versionsEn(files)}, ${size}; the nodes keep their replicas`,
   oldKeyReplaced: "It replaces the previous recovery key.",
-  needsOldKey: "the key is rotated, but the remote could not be told yet",
-  needsOldKeyHint: (name: string) => `keep both recovery keys until deposito remote backup ${name} succeeds`,
+  needsOldKey: "the key is rotated, but the remote or a mirror could not be told yet",
+  needsOldKeyHint: (name: string) =>
+    `keep both recovery keys until deposito remote backup ${name} succeeds, and each mirror has that backup`,
   nextStep: (name: string) => `To put replicas there, a client runs: deposito rule set FOLDER/ --remote ${name}`,
   none: "There are no remotes. An operator adds one with deposito remote add.",
   columns: [
@@ -213,8 +214,9 @@ export const portugueseRemotes: typeof englishRemotes = {
   endsBackup: (name, files, size) =>
     `remover ${name} encerra o backup de ${versionsPt(files)}, ${size}; os nós mantêm suas réplicas`,
   oldKeyReplaced: "Ela substitui a chave de recuperação anterior.",
-  needsOldKey: "a chave foi trocada, mas o remoto ainda não pôde ser atualizado",
-  needsOldKeyHint: (name) => `guarde as duas chaves de recuperação até que deposito remote backup ${name} funcione`,
+  needsOldKey: "a chave foi trocada, mas o remoto ou um espelho ainda não pôde ser atualizado",
+  needsOldKeyHint: (name) =>
+    `guarde as duas chaves de recuperação até que deposito remote backup ${name} funcione, e cada espelho tenha esse backup`,
   nextStep: (name) => `Para pôr réplicas lá, um cliente executa: deposito rule set PASTA/ --remote ${name}`,
   none: "Não há remotos. Um operador adiciona um com deposito remote add.",
   columns: [

@@ -33,8 +33,9 @@ export async function openOwned(
   signal: AbortSignal,
   maxAgeMs = 0,
 ): Promise<OpenRemote> {
-  const remote = await options.remotes.open(requireRemote(options, id));
-  await remote.requireOwner(markLogOf(options, id, signal), signal, maxAgeMs);
+  const record = requireRemote(options, id);
+  const remote = await options.remotes.open(record);
+  await remote.requireOwner(markLogOf(options, record, signal), signal, maxAgeMs);
   return remote;
 }
 
@@ -45,8 +46,9 @@ export async function openOwned(
  */
 export async function openProbed(options: Options, id: RemoteId, signal: AbortSignal): Promise<OpenRemote> {
   if (lacksProof(options, id)) return await openOwned(options, id, signal);
-  const remote = await options.remotes.open(requireRemote(options, id));
-  await remote.probeOwner(markLogOf(options, id, signal), signal);
+  const record = requireRemote(options, id);
+  const remote = await options.remotes.open(record);
+  await remote.probeOwner(markLogOf(options, record, signal), signal);
   return remote;
 }
 
@@ -57,8 +59,9 @@ export async function takeOwnership(
   signal: AbortSignal,
   cause?: MarkCause,
 ): Promise<void> {
-  const remote = await options.remotes.open(requireRemote(options, id));
-  await remote.takeOver(markLogOf(options, id, signal), signal, cause);
+  const record = requireRemote(options, id);
+  const remote = await options.remotes.open(record);
+  await remote.takeOver(markLogOf(options, record, signal), signal, cause);
 }
 
 /** @throws {DepositoError} `precondition-failed` if the remote has been removed */
@@ -112,9 +115,14 @@ export function requireUnshared(options: Pick<Options, "replication">, id: Remot
   );
 }
 
-function markLogOf(options: Options, remoteId: RemoteId, signal: AbortSignal): MarkLog {
+function markLogOf(options: Options, { id: remoteId, name }: RemoteRecord, signal: AbortSignal): MarkLog {
   const { replication } = options;
-  const record = () => requireRemote(options, remoteId);
+  const record = () => {
+    const current = requireRemote(options, remoteId);
+    // The store that was opened is a mirror now. With a new mark or `owner`, it would pass for somebody's backup.
+    if (current.name !== name) throw new DepositoError("node-busy", "a mirror has just become the backup: try again");
+    return current;
+  };
   return {
     isReadOnly: () => record().isReadOnly === true,
     wasForeign: () => record().isForeign === true,

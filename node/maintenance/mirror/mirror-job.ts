@@ -3,7 +3,8 @@
  *
  *   find surplus objects ─► choose the backups ─► copy objects ─► copy covers ─► delete covers ─► delete the surplus
  *
- * Listing the objects, for what is absent and for the surplus, is left to one round a day.
+ * Each round first lists the covers, which shows a mirror that was emptied or rolled back. Listing the objects, for what
+ * is absent and for the surplus, is left to one round a day.
  */
 
 import { asExpectedError, hasCode } from "../../base/errors.ts";
@@ -58,6 +59,8 @@ class MirrorJob {
   #comparedMs = Number.NEGATIVE_INFINITY;
   #needsCollection = true;
   #hasFailed = true;
+  /** The backup has returned the cover of a point from before its late uploads, and may go on doing so. */
+  #hasStaleCover = false;
 
   constructor(context: RemoteContext, id: MirrorId) {
     this.#context = context;
@@ -71,15 +74,16 @@ class MirrorJob {
 
   async step(): Promise<number> {
     const context = this.#context;
-    const { pollMs } = context.tuning;
+    const { pollMs, maxRetryMs } = context.tuning;
     try {
       if (!this.#isDue()) return pollMs;
       // A disk may be away for weeks. That is no failure of this job, and must cost the backup no requests.
       if (this.#hasFailed && !(await this.#answers())) return pollsWhileAway * pollMs;
       this.#hasFailed = true;
-      await (this.#found.mirror.state === "emptying" ? emptyMirror(context, this.#id) : this.#advance());
+      this.#hasStaleCover = false;
+      await (this.#found.mirror.state === "emptying" ? this.#empty() : this.#advance());
       this.#hasFailed = false;
-      return 0;
+      return this.#hasStaleCover ? maxRetryMs : 0;
     } finally {
       // The backup must not wait for a mirror that fails.
       if (!context.signal.aborted && this.#found.mirror.state === "switching")
@@ -126,9 +130,17 @@ class MirrorJob {
     }
   }
 
+  #empty(): Promise<void> {
+    // The removal may be cancelled halfway.
+    this.#copier.forget();
+    return emptyMirror(this.#context, this.#id);
+  }
+
   async #advance(): Promise<void> {
     const context = this.#context;
     const isPromoting = this.#isPromoting;
+    // The former backup may be removed right after the switch, so the last listing is not enough.
+    if (isPromoting) this.#copier.forget();
     const isWhole = await this.#round({ collects: isPromoting });
     if (!isWhole || !isPromoting) return;
     await noteMirror(context, this.#id, { step: "pause" });
@@ -148,8 +160,10 @@ class MirrorJob {
     const context = this.#context;
     const { remote: target, wasOwnerless } = await openOwnedMirror(context, this.#id);
     this.#roundMs = context.clock.monotonicMs();
+    if (wasOwnerless) this.#copier.forget();
     try {
-      if (wasOwnerless || this.#copier.needsComparison) await this.#compare(target);
+      await this.#findLoss(target);
+      if (this.#copier.needsComparison) await this.#compare(target);
       const isCollecting = (collects || this.#needsCollection) && mayPrune(context, this.#id);
       const surplus = isCollecting ? await findSurplus(context, target.store) : [];
       const ids = expiredIds(this.#found);
@@ -164,10 +178,16 @@ class MirrorJob {
     }
   }
 
+  async #findLoss(target: OpenRemote): Promise<void> {
+    const { absentIds } = await surveyCovers(this.#context, this.#id, target.store);
+    if (absentIds.length === 0) return;
+    this.#copier.forget();
+    const deleted = expiredIds(this.#found).filter((id) => absentIds.includes(id));
+    await noteMirror(this.#context, this.#id, { deleted, ...(absentIds.length > deleted.length && { hasLoss: true }) });
+  }
+
   async #compare(target: OpenRemote): Promise<void> {
     const startedMs = this.#context.clock.monotonicMs();
-    this.#copier.forget();
-    await surveyCovers(this.#context, this.#id, target.store);
     await this.#copier.compare(target);
     this.#comparedMs = startedMs;
     this.#needsCollection = true;
@@ -208,8 +228,9 @@ class MirrorJob {
     if (backup === undefined) return false;
     try {
       const cover = await copyCover({ source: await context.open(), target, id }, context.signal);
-      // The backup may still return the cover from before the late uploads.
-      return isPoint(cover) || !isPoint(backup);
+      const isStale = isPoint(backup) && !isPoint(cover);
+      this.#hasStaleCover ||= isStale;
+      return !isStale;
     } catch (error) {
       if (!isBackupDamage(error)) throw error;
       await checkBackup(context, backup);

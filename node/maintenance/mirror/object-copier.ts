@@ -6,6 +6,7 @@
 import { asExpectedError } from "../../base/errors.ts";
 import type { MirrorId, ObjectId, RemoteObject } from "../../catalog/model/remote-types.ts";
 import { isFinished, isNeededByBackup, isRun, mayRefer } from "../../catalog/remotes/backups.ts";
+import { isSwitching } from "../../catalog/remotes/mirrors.ts";
 import { table } from "../../catalog/tables/key-space.ts";
 import { parseObjectKey } from "../../catalog/tables/remote-keys.ts";
 import { isBackupDamage } from "../../remote/backups/backup-object.ts";
@@ -108,9 +109,11 @@ export class ObjectCopier {
     if (state !== "stored") return state === "uploading" ? "later" : "never";
     if (isRun(object)) return isKeptRun(context, object) ? "now" : "later";
     if (liveBlobs === 0 && !isNeededByBackup(context.options.replication.catalog, object)) return "never";
-    // Only the cover of a coming point will name the blobs that were dead on arrival.
-    const isLate = context.record().backups.some(({ isAwaited, index }) => isAwaited && index <= storedAtIndex);
-    return isLate && liveBytes < sizeBytes ? "later" : "now";
+    const record = context.record();
+    if (liveBytes >= sizeBytes || isSwitching(record)) return "now";
+    // A dead blob cannot be authenticated until a backup names it. A coming point does so only with its second cover.
+    const isLate = record.backups.some(({ isAwaited, index }) => isAwaited && index <= storedAtIndex);
+    return isLate || !record.backups.some((each) => isFinished(each) && mayRefer(each, object)) ? "later" : "now";
   }
 
   /** Returns false if it must be tried again. Damage in the backup is recorded, and holds up no other object. */

@@ -46,12 +46,14 @@ export function mayPrune(context: RemoteContext, id: MirrorId): boolean {
   );
 }
 
-/** Compares the covers with the mirror's row, records the result, and returns the unknown ones. */
-export async function surveyCovers(
-  context: RemoteContext,
-  id: MirrorId,
-  store: RemoteStore,
-): Promise<readonly StoredBackup[]> {
+interface Survey {
+  readonly unknown: readonly StoredBackup[];
+  /** The backups that count as copied, and are not there. Objects may have gone with them. */
+  readonly absentIds: readonly string[];
+}
+
+/** Compares the covers with the mirror's row, and records the extra ones. Only the job that copies may record a loss. */
+export async function surveyCovers(context: RemoteContext, id: MirrorId, store: RemoteStore): Promise<Survey> {
   const { backups: expected } = requireMirror(context, id).mirror;
   const stored = await listBackupObjects(store, context.signal);
   await context.barrier();
@@ -61,16 +63,9 @@ export async function surveyCovers(
   // A restored catalog does not know of the last rounds, and the backup may expire those covers before they are sent again.
   const begun = stored.map((each) => each.id).filter((each) => known.has(each) && !knownIds(found).includes(each));
   const absent = expected.filter((each) => !stored.some((cover) => cover.id === each.id && !cover.isArchived));
-  const expired = expiredIds(found);
-  const deleted = absent.map((each) => each.id).filter((each) => expired.includes(each));
-  if (absent.length + begun.length > 0 || unknown.length !== (found.mirror.unknownBackups ?? 0))
-    await noteMirror(context, id, {
-      begun,
-      deleted,
-      unknownBackups: unknown.length,
-      ...(absent.length > deleted.length && { hasLoss: true }),
-    });
-  return unknown;
+  if (begun.length > 0 || unknown.length !== (found.mirror.unknownBackups ?? 0))
+    await noteMirror(context, id, { begun, unknownBackups: unknown.length });
+  return { unknown, absentIds: absent.map((each) => each.id) };
 }
 
 /** Lists the first objects that have no row, and confirms that. No backup that is listed from now on needs them. */
@@ -118,7 +113,7 @@ export async function emptyMirror(context: RemoteContext, id: MirrorId): Promise
   const { signal } = context;
   const { store } = (await openOwnedMirror(context, id)).remote;
   requireUnshared(context.options, context.id);
-  const unknown = await surveyCovers(context, id, store);
+  const { unknown } = await surveyCovers(context, id, store);
   const isEmptying = () => readMirror(context.options.replication.catalog, id)?.mirror.state === "emptying";
   if (!isEmptying()) return;
   const ids = knownIds(requireMirror(context, id));
@@ -146,7 +141,7 @@ export async function pruneMirror(
 ): Promise<PrunedPage> {
   const context = new RemoteContext(options, { ...backup, name }, signal);
   const { remote } = await openOwnedMirror(context, id);
-  const unknown = await surveyCovers(context, id, remote.store);
+  const { unknown } = await surveyCovers(context, id, remote.store);
   const backups = [];
   for (const each of unknown) backups.push({ ...each, at: await timeOf(remote, each.id, signal) });
   if (!isDryRun && unknown.length > 0) {

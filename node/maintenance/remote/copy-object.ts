@@ -41,12 +41,11 @@ export async function copyBlobs(
 ): Promise<readonly PackedBlob[]> {
   const { context, target } = transfer;
   const [first] = blobs;
-  if (
-    first !== undefined &&
-    first.sizeBytes > context.tuning.partBytes &&
-    sealedSize(first.sizeBytes) === object.sizeBytes
-  )
-    return (await copyLarge(transfer, object, asSealed(first))) ? [] : blobs;
+  const { partBytes } = context.tuning;
+  const isLarge = first
+    ? first.sizeBytes > partBytes && sealedSize(first.sizeBytes) === object.sizeBytes
+    : object.sizeBytes > partBytes;
+  if (isLarge) return (await copyLarge(transfer, object, first && asSealed(first))) ? [] : blobs;
   const { bytes, damaged } = await readPack(transfer, object, blobs);
   if (damaged.length > 0 && (!(await takesPart(damaged)) || damaged.length === blobs.length)) return damaged;
   await target.store.put(dataKey(object.objectId), bytes, context.signal);
@@ -90,13 +89,17 @@ async function readPack(
   return { bytes, damaged };
 }
 
-/** Resumes the upload that an earlier attempt has begun. Returns false if no source has some range. */
-async function copyLarge(transfer: Transfer, object: RemoteObject, blob: PackedBlob): Promise<boolean> {
+/**
+ * Resumes the upload that an earlier attempt has begun. Returns false if no source has some range. Without `blob`, it
+ * copies the bytes as they are, because a backup from below level 9 needs blobs without naming them.
+ */
+async function copyLarge(transfer: Transfer, object: RemoteObject, blob: PackedBlob | undefined): Promise<boolean> {
   const { context, target } = transfer;
   const { signal, tuning } = context;
   const { store } = target;
   const key = dataKey(object.objectId);
-  const ranges = rangesOf(blob.sizeBytes, Math.max(tuning.partBytes, blob.sizeBytes / uploadLimits.maxParts));
+  const { sizeBytes } = blob ?? object;
+  const ranges = rangesOf(sizeBytes, Math.max(tuning.partBytes, sizeBytes / uploadLimits.maxParts));
   const earlier = (await listUploads(store, key, signal)).find((upload) => upload.key === key)?.uploadId;
   const uploadId = earlier ?? (await store.beginUpload(key, signal, object.sizeBytes));
   try {
@@ -106,7 +109,7 @@ async function copyLarge(transfer: Transfer, object: RemoteObject, blob: PackedB
     const buffer = Buffer.allocUnsafe(sealedSize(ranges[0]?.length ?? 0));
     const parts: UploadedPart[] = [];
     for (const range of ranges) {
-      const [number, part] = [parts.length + 1, buffer.subarray(0, sealedSize(range.length))];
+      const [number, part] = [parts.length + 1, buffer.subarray(0, blob ? sealedSize(range.length) : range.length)];
       let etag = sent.get(number)?.sizeBytes === part.length ? sent.get(number)?.etag : undefined;
       if (etag === undefined && (await readPart(transfer, object, blob, range, part)))
         etag = await store.putPart(key, uploadId, number, part, signal);
@@ -120,20 +123,21 @@ async function copyLarge(transfer: Transfer, object: RemoteObject, blob: PackedB
     throw error;
   }
   const reader = readerOf(context, async () => target);
-  for (const range of ranges) await requireIntact(reader, { ...object, entries: [blob], range });
+  if (blob) for (const range of ranges) await requireIntact(reader, { ...object, entries: [blob], range });
   return true;
 }
 
 function readPart(
   { context, sources, target }: Transfer,
   { objectId, keyNumber }: RemoteObject,
-  blob: PackedBlob,
+  blob: PackedBlob | undefined,
   range: ByteSpan,
   part: Buffer,
 ): Promise<boolean> {
   return fromAnySource(sources, async (source) => {
     const remote = await source.open();
     await readTwice(async () => {
+      if (blob === undefined) return await fill(part, remote.store.get(dataKey(objectId), range, context.signal));
       const plain = remote.readBlob({ objectId, offset: 0 }, keyNumber, blob, range, context.signal);
       await fill(part, target.sealBlob(objectId, keyNumber, blob, plain, range.offset / blockBytes));
     });

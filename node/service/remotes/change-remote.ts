@@ -6,6 +6,7 @@ import type { CommandOf } from "../../catalog/commands/command-types.ts";
 import type { RemoteBackup, RemoteRecord } from "../../catalog/model/remote-types.ts";
 import { mayRefer } from "../../catalog/remotes/backups.ts";
 import { readMeta } from "../../catalog/tables/meta.ts";
+import { openOwnedMirror } from "../../maintenance/mirror/open-mirror.ts";
 import { RemoteContext } from "../../maintenance/remote/context.ts";
 import { compareObjects } from "../../maintenance/remote/inventory.ts";
 import { unknownBackups } from "../../maintenance/remote/unknown.ts";
@@ -70,13 +71,19 @@ export async function changeRemote(
   );
   if (!rotateKey) return await claim.then(() => ({ ...summary, keptBackups }));
   // The new key is committed, so the operator must get it whatever the store does.
-  const error = await claim.catch(asExpectedError);
+  const error = await claim.then(() => rekeyMirrors(options, record)).catch(asExpectedError);
   if (error !== undefined) logger.warn({ remote: name, err: error }, "the remote has not got its new key yet");
   return {
     ...summary,
     keptBackups,
     rotation: { recoveryKey: formatRecoveryKey(remote.keys), ...(error && { needsOldKey: true }) },
   };
+}
+
+/** Only the old recovery key opens a mirror until its `owner` has the new one. */
+async function rekeyMirrors(options: ServiceOptions, record: RemoteRecord): Promise<void> {
+  for (const { id } of record.mirrors ?? [])
+    await withDeadline(options, (signal) => openOwnedMirror(new RemoteContext(options, record, signal), id));
 }
 
 /** Two clusters that may each replace the other would take the remote in turns. */

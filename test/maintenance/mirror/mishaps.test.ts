@@ -1,0 +1,141 @@
+/** What a mirror counts as copied must restore, whatever has happened to it or to the backup meanwhile. */
+
+import assert from "node:assert/strict";
+import { randomUUID } from "node:crypto";
+import { type TestContext, test } from "node:test";
+import { DepositoError } from "../../../node/base/errors.ts";
+import { parseRecoveryKey } from "../../../node/remote/format/recovery-key.ts";
+import { readOwner } from "../../../node/remote/owner.ts";
+import { signal } from "../remote/support/remote-cluster.ts";
+import { largeBytes, startWithBackup } from "./support.ts";
+
+async function start(t: TestContext) {
+  const far = await startWithBackup(t);
+  await far.save({ first: 100 });
+  await far.addMirror("cloud");
+  await far.untilMirrored("cloud");
+  return far;
+}
+
+test("Mirror: one that was rolled back gets its objects again before the next point", async (t) => {
+  const { store, save, untilMirrored, assertRestores } = await start(t);
+  const { objects } = store("cloud");
+  const snapshot = new Map(objects);
+  await save({ second: 10 });
+  await untilMirrored("cloud");
+
+  objects.clear();
+  for (const [key, bytes] of snapshot) objects.set(key, bytes);
+
+  const last = await save({ third: 10 });
+  await untilMirrored("cloud");
+  await assertRestores("cloud", [last]);
+});
+
+test("Mirror: one that was emptied is filled again, although a prune has seen that first", async (t) => {
+  const { store, save, settle, remotes, untilMirrored, assertRestores } = await start(t);
+  store("cloud").objects.clear();
+
+  await settle(remotes.prune("cloud", { isDryRun: true, after: undefined, signal }));
+
+  const last = await save({ second: 10 });
+  await untilMirrored("cloud");
+  await assertRestores("cloud", [last]);
+});
+
+test("Mirror: after a cancelled removal, it gets back what was deleted", async (t) => {
+  const { store, settle, remotes, cluster, dataKeys, untilMirrored, assertRestores } = await start(t);
+  const cloud = store("cloud");
+  cloud.beforeCall = () => void (dataKeys("cloud").length === 0 && cloud.faults.set("down", 1));
+  await settle(remotes.mirrors.remove("cloud", { deletesObjects: true }));
+  await cluster.until(() => cloud.faults.size > 0, "the objects are deleted");
+
+  await settle(remotes.mirrors.cancel("cloud"));
+
+  cloud.beforeCall = undefined;
+  cloud.faults.clear();
+  await untilMirrored("cloud");
+  await assertRestores("cloud");
+});
+
+test("Mirror: a dead object waits for the backup that is being written, which alone can name its blobs", async (t) => {
+  const { replication, backup, settle, write, remotes, cluster, dataKeys, addMirror, save } = await startWithBackup(t);
+  await save({ first: 100 });
+  const before = dataKeys("usb");
+  const begin = { id: randomUUID(), at: backup().backups[0]?.at ?? 0 };
+  await settle(replication.propose({ type: "note-backup", remoteId: backup().id, begin }));
+  await write({ large: largeBytes });
+  await cluster.until(async () => (await remotes.list())[0]?.pending.files === 0, "the file is uploaded");
+  await write({ large: undefined });
+
+  await addMirror("cloud");
+
+  await cluster.until(() => backup().mirrors?.[0]?.backups.length === 1, "the point is copied");
+  assert.deepEqual(dataKeys("cloud"), before);
+});
+
+test("Mirror: a cover that stays behind in the backup is not fetched again and again", async (t) => {
+  const { replication, backup, settle, write, store, cluster, addMirror, remotes } = await startWithBackup(t);
+  store("usb").beforeCall = ({ method }) => {
+    if (method === "putPart") throw new DepositoError("remote-unreachable", "the line has broken");
+  };
+  await write({ large: largeBytes });
+  const { id, sizeBytes, fingerprint, summary } = await settle(remotes.backUp("usb", signal));
+  assert.equal(summary?.isPoint, false);
+  // As if the first cover of this point had arrived after the second.
+  const finished = { finish: { id, sizeBytes, fingerprint }, summary: { ...summary, isPoint: true } };
+  await settle(replication.propose({ type: "note-backup", remoteId: backup().id, ...finished }));
+  let copies = 0;
+  store("cloud").beforeCall = ({ method, key }) => {
+    if (method === "put" && key.endsWith(id) && ++copies > 20) store("cloud").faults.set("down", 1);
+  };
+
+  await addMirror("cloud");
+
+  await cluster.pass(5000);
+  assert.ok(copies > 0 && copies < 5, `${copies} copies`);
+  assert.deepEqual(backup().mirrors?.[0]?.backups, []);
+});
+
+test("Mirror: a new recovery key opens it, or the rotation says to keep the old one", async (t) => {
+  const { store, settle, remotes } = await start(t);
+  const rotate = async () => (await settle(remotes.set("usb", { rotateKey: true }))).rotation ?? assert.fail();
+
+  const { recoveryKey, needsOldKey } = await rotate();
+  assert.equal(needsOldKey, undefined);
+  assert.ok(await readOwner(store("cloud"), parseRecoveryKey(recoveryKey), signal));
+
+  store("cloud").faults.set("down", 1);
+  assert.equal((await rotate()).needsOldKey, true);
+});
+
+test("Promotion: the mirror first gets the objects that it has lost", async (t) => {
+  const { store, settle, remotes, cluster, backup, dataKeys, assertRestores } = await start(t);
+  for (const key of dataKeys("cloud")) store("cloud").objects.delete(key);
+  store("usb").beforeCall = () => void (backup().name === "cloud" && store("usb").faults.set("down", 1));
+  const ids = backup().backups.map(({ id }) => id);
+
+  await settle(remotes.mirrors.promote("cloud"));
+
+  await cluster.until(() => backup().name === "cloud", "the mirror is the backup");
+  await assertRestores("cloud", ids);
+});
+
+test("Promotion: a check of the owner that began before it leaves the former backup a mirror", async (t) => {
+  const { store, settle, remotes, cluster, backup, save, untilMirrored, mirror } = await start(t);
+  const held = Promise.withResolvers<void>();
+  store("usb").beforeCall = () => {
+    store("usb").beforeCall = undefined;
+    return held.promise;
+  };
+  const stale = remotes.backUp("usb", signal).catch(() => undefined);
+  await settle(remotes.mirrors.promote("cloud"));
+  await cluster.until(() => backup().name === "cloud" && mirror("usb")?.unclaimedAt === undefined, "they have swapped");
+
+  held.resolve();
+  await settle(stale);
+
+  assert.equal(backup().isForeign, undefined);
+  await save({ second: 10 });
+  await untilMirrored("usb");
+});
