@@ -28,6 +28,7 @@ export function replayCommand(seed: number, overrides: PlanOverrides): string {
     encryptsStore,
     damagesSoleNode,
     restoresPoints,
+    copiesToMirrors,
   } = overrides;
   const flags = [
     nodes === undefined ? "" : ` --nodes ${nodes}`,
@@ -39,6 +40,7 @@ export function replayCommand(seed: number, overrides: PlanOverrides): string {
     encryptsStore === undefined ? "" : encryptsStore ? " --encryption" : " --no-encryption",
     damagesSoleNode === undefined ? "" : damagesSoleNode ? " --spares" : " --no-spares",
     restoresPoints === undefined ? "" : restoresPoints ? " --points" : " --no-points",
+    copiesToMirrors === undefined ? "" : copiesToMirrors ? " --mirrors" : " --no-mirrors",
     ...without.map((name) => ` --without "${name}"`),
   ];
   return `npm run simulate -- --seed ${seed}${flags.join("")}`;

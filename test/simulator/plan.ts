@@ -14,7 +14,7 @@ import { SeededRandom } from "./runtime/seeded-random.ts";
 export interface Plan {
   readonly seed: number;
   /** `load` runs clients under brief faults. The other scenarios are in the folders of their names. */
-  readonly scenario: "load" | "claims" | "encryption" | "spares" | "points";
+  readonly scenario: "load" | "claims" | "encryption" | "spares" | "points" | "mirrors";
   readonly nodes: number;
   /** How many of the nodes store replicas but do not vote. */
   readonly storageNodes: number;
@@ -91,6 +91,8 @@ export interface PlanOverrides {
   readonly damagesSoleNode?: boolean | undefined;
   /** Whether to run the scenario `points`. By default, one in 24 seeds does, unless remotes are ruled out too. */
   readonly restoresPoints?: boolean | undefined;
+  /** Whether to run the scenario `mirrors`. By default, one in 24 seeds does, unless remotes are ruled out too. */
+  readonly copiesToMirrors?: boolean | undefined;
   readonly nodes?: number | undefined;
   readonly durationMs?: number | undefined;
   /** Faults to omit, even if the seed draws them. */
@@ -179,13 +181,15 @@ const lineFaults: readonly FaultName[] = [
 
 export function drawPlan(seed: number, overrides: PlanOverrides = {}): Plan {
   const { checksClaims, encryptsStore, damagesSoleNode, restoresPoints, nodes, upgradesFrom, hurtsCopies } = overrides;
-  const isChosen = checksClaims || encryptsStore || damagesSoleNode || restoresPoints;
+  const isChosen = checksClaims || encryptsStore || damagesSoleNode || restoresPoints || overrides.copiesToMirrors;
   const mayDraw = upgradesFrom === undefined && !hurtsCopies && !isChosen;
   if (checksClaims ?? (mayDraw && seed % 12 === 0)) return drawClaimsPlan(seed, overrides);
   if (encryptsStore ?? (mayDraw && seed % 24 === 22)) return drawEncryptionPlan(seed, overrides);
   if (damagesSoleNode ?? (mayDraw && nodes === undefined && seed % 24 === 17)) return drawSparesPlan(seed);
   if (restoresPoints ?? (mayDraw && overrides.remotes !== false && seed % 24 === 19))
     return drawPointsPlan(seed, overrides);
+  if (overrides.copiesToMirrors ?? (mayDraw && overrides.remotes !== false && seed % 24 === 7))
+    return drawMirrorsPlan(seed, overrides);
   return withLogForCatchUp(drawLoadPlan(seed, overrides));
 }
 
@@ -285,6 +289,22 @@ function drawPointsPlan(seed: number, overrides: PlanOverrides): Plan {
     faults: faults.filter((name) => !overrides.without?.includes(name)),
     faultIntervalMs: random.pick([5000, 12_000]),
     faultDurationMs: random.pick([200, 1000]),
+  };
+}
+
+function drawMirrorsPlan(seed: number, overrides: PlanOverrides): Plan {
+  const random = new SeededRandom(seed, "plan of mirrors");
+  const plan = drawPointsPlan(seed, overrides);
+  const fills = random.happens(0.3) && !overrides.without?.includes("fill a remote");
+  return {
+    ...plan,
+    scenario: "mirrors",
+    remotes: random.pick([2, 2, 3]),
+    // A leader deletes and promotes only after `objectionMs`, which must fit between two crashes.
+    remoteTuning: { ...plan.remoteTuning, probeEveryMs: 1500, objectionMs: 4000, listEveryMs: 8000 },
+    faults: fills ? [...plan.faults, "fill a remote"] : plan.faults,
+    faultIntervalMs: random.pick([2000, 5000]),
+    faultDurationMs: random.pick([500, 2000]),
   };
 }
 

@@ -3,6 +3,7 @@
 import type { Violation } from "./checkers/violation.ts";
 import { runClaims } from "./claims/run-claims.ts";
 import { runEncryption } from "./encryption/run-encryption.ts";
+import { runMirrors } from "./mirrors/run-mirrors.ts";
 import { drawPlan, type PlanOverrides } from "./plan.ts";
 import { runPoints } from "./points/run-points.ts";
 import { runScenario } from "./scenarios/run-scenario.ts";
@@ -15,6 +16,7 @@ const scenarios = {
   encryption: runEncryption,
   spares: runSpares,
   points: runPoints,
+  mirrors: runMirrors,
 };
 
 export interface SeedReport {

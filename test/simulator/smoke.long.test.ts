@@ -65,6 +65,16 @@ test("Simulator: every recovery point of a store in use restores the files of it
     assert.ok(reached.get(`state ${state}`), `the seeds no longer reach "${state}"; choose others`);
 });
 
+test("Simulator: every point on a mirror restores from there alone, through promotions and new keys", async () => {
+  const { violation, coverage } = await runSeed(1, { copiesToMirrors: true, durationMs: 10_000 });
+
+  assert.equal(violation, undefined);
+  const reached = new Map(coverage);
+  const changed = ["mirrors promoted", "keys of mirrors rotated", "remote replicas rewritten"];
+  for (const state of [...changed, "points restored from a mirror", "remote objects collected"])
+    assert.ok(reached.get(`state ${state}`), `the seed no longer reaches "${state}"; choose another`);
+});
+
 test("Simulator: an upgrade from the previous level under load passes all checks, and replays identically", async () => {
   const overrides = { upgradesFrom: currentLevel - 1, durationMs: 10_000, nodes: 3, remotes: false };
   const [first, replay] = [await runSeed(13, overrides), await runSeed(13, overrides, { keepsTrace: true })];

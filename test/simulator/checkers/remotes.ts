@@ -150,6 +150,8 @@ export class RemoteChecks {
 
   /** An object must stay while it has the last intact copy of a file, or a retained backup needs it. */
   beforeDelete(bucket: SimulatedBucket, key: string): void {
+    // No record points into a mirror. `mirrors/mirror-checks.ts` checks what goes there.
+    if (this.records.some(({ mirrors = [] }) => mirrors.some((each) => each.bucket === bucket.name))) return;
     // Only a deletion by the other cluster excuses a record without its object.
     if (bucket.memory.objects.has(key)) this.#copiedWith.delete(key);
     if (!this.#isCurrent || !bucket.memory.objects.has(key)) return;

@@ -26,6 +26,7 @@ for (let seed = 1; seed <= Number(maxSeeds) && found === undefined; seed += 1) {
     encryptsStore: mutant.encryptsStore ?? false,
     damagesSoleNode: mutant.damagesSoleNode ?? false,
     restoresPoints: mutant.restoresPoints ?? false,
+    copiesToMirrors: mutant.copiesToMirrors ?? false,
     nodes,
     hurtsCopies,
     others,

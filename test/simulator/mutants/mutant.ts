@@ -24,6 +24,8 @@ export interface Mutant {
   readonly damagesSoleNode?: boolean;
   /** Whether to use runs that restore every recovery point. Defaults to false. */
   readonly restoresPoints?: boolean;
+  /** Whether to use runs that copy the backup to mirrors. Defaults to false. */
+  readonly copiesToMirrors?: boolean;
   /** Set if three nodes are too few to expose the bug. By default the seed decides. */
   readonly nodes?: 5;
   /** Whether to use runs in which any copy may be damaged. Defaults to false. */

@@ -27,6 +27,8 @@ for (const name of [
   "points: a check skips the dead part of a pack in use",
   "points: only the first read of a point keeps it",
   "points: a point waits for a file that the remote refuses",
+  "mirrors: a cover is copied before its objects",
+  "mirrors: objects are deleted before their covers",
 ])
   test(`Mutants: the simulator detects that ${name.replace(/^\w+: /, "")}`, async () => {
     const mutant = mutants.find((each) => each.name === name);

@@ -9,6 +9,7 @@ import { healthMutants } from "./health.ts";
 import { journalMutants } from "./journal.ts";
 import { linkedBlobMutants } from "./linked-blobs.ts";
 import { lostCopyMutants } from "./lost-copies.ts";
+import { mirrorMutants } from "./mirrors.ts";
 import type { Mutant } from "./mutant.ts";
 import { pointMutants } from "./points.ts";
 import { remoteMutants } from "./remotes.ts";
@@ -39,6 +40,7 @@ export const mutants: readonly Mutant[] = [
   ...healthMutants,
   ...spareMutants,
   ...pointMutants,
+  ...mirrorMutants,
   ...eventMutants,
   ...roleMutants,
   ...remoteMutants,

@@ -261,7 +261,7 @@ export class PointChecks {
   }
 }
 
-function findingsOf(id: string, { index, runs = [] }: BackupCover, catalog: TestCatalog): Findings {
+export function findingsOf(id: string, { index, runs = [] }: BackupCover, catalog: TestCatalog): Findings {
   const records = allFiles(catalog).filter(({ remote }) => remote?.location !== undefined);
   const ofFiles = records.flatMap(({ remote }) => remote?.location?.objectId ?? []);
   const objectIds = [...ofFiles, ...runs.flatMap((run) => copiesOf(run.id))];

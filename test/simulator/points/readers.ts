@@ -33,8 +33,10 @@ export async function* listPoints(run: Run): AsyncGenerator<void, never> {
   }
 }
 
+type RevertRun = Omit<Run, "points"> & { readonly points: Pick<Run["points"], "listed" | "filesOf"> };
+
 /** Reverts a file that has changed since some point, after a dry run. Counts as a change of the `FileHistory`. */
-export async function revertFile({ world, points, reads, history, random }: Run): Promise<void> {
+export async function revertFile({ world, points, reads, history, random }: RevertRun): Promise<void> {
   const pointId = random.shuffled(points.listed)[0]?.id;
   if (pointId === undefined) return;
   const [changed] = random.shuffled([...points.filesOf(pointId)].filter(([name, sum]) => history.sumOf(name) !== sum));

@@ -5,6 +5,7 @@ import { choosePoint } from "../../../client/base/choose-point.ts";
 import type { BackupRow } from "../../../node/backup/read.ts";
 import { hasCode } from "../../../node/base/errors.ts";
 import type { FileRecord } from "../../../node/catalog/model/types.ts";
+import { readObject } from "../../../node/catalog/remotes/read-remotes.ts";
 import { readMeta } from "../../../node/catalog/tables/meta.ts";
 import { Keyring } from "../../../node/encryption/cluster-keys.ts";
 import type { OperatorKey } from "../../../node/encryption/operator-key.ts";
@@ -12,6 +13,7 @@ import { RangeOpener } from "../../../node/encryption/sealed-file.ts";
 import { planRestore } from "../../../node/remote/backups/plan-restore.ts";
 import type { MasterKey } from "../../../node/remote/format/keyring.ts";
 import { readSealed } from "../../../node/remote/format/sealed-blob.ts";
+import { readOwner } from "../../../node/remote/owner.ts";
 import type { RemoteStore } from "../../../node/remote/types.ts";
 import { TestCatalog } from "../../catalog/support/fixture.ts";
 import { allFiles, checkCatalog } from "../../catalog/support/invariant-checker.ts";
@@ -40,10 +42,15 @@ export async function restorePoint(store: RemoteStore, secrets: OperatorSecrets,
     assert.deepEqual([plan.isPartial, plan.lost.count], [false, plan.lost.examples.length]);
     checkCatalog(catalog, true);
     const clusterKeys = new Keyring(() => catalog, secrets.encryptionKeys);
+    const { keys = [] } = (await readOwner(store, secrets.recoveryKey, never)) ?? {};
+    const keyOf = ({ remote }: FileRecord) => {
+      const object = remote?.location && readObject(catalog, remote.id, remote.location.objectId);
+      return keys.find(({ number }) => number === object?.keyNumber) ?? secrets.recoveryKey;
+    };
     const files = new Map(plan.lost.examples.map(({ name }) => [name, leftOut]));
     for (const file of allFiles(catalog).filter(({ name }) => !files.has(name))) {
       assert.equal(file.blob.seal !== undefined, secrets.encryptionKeys.length > 0, `the encryption of ${file.name}`);
-      files.set(file.name, sha256Of(await readFile(store, secrets.recoveryKey, clusterKeys, file)));
+      files.set(file.name, sha256Of(await readFile(store, keyOf(file), clusterKeys, file)));
     }
     return { catalog, files };
   } catch (cause) {

@@ -34,7 +34,7 @@ const backupEveryMs = 1500;
 
 export async function runPoints(world: World): Promise<void> {
   const random = new SeededRandom(world.plan.seed, "points");
-  const store = await setUp(world, random);
+  const store = await setUpBackup(world, random);
   const run = { ...store, random, points: new PointChecks(store) };
   await repeatDuring(world, runPhases(run), watchEveryMs, () => run.points.verifyNew());
 }
@@ -61,7 +61,7 @@ async function runPhases(run: Run): Promise<void> {
   await awaitThinning(run);
 }
 
-async function setUp(world: World, random: SeededRandom): Promise<BackedUpStore> {
+export async function setUpBackup(world: World, random: SeededRandom): Promise<BackedUpStore> {
   const clock = new WallClock(world);
   // A revert may wait long for the remote. If its client went on meanwhile, the states would form no sequence.
   world.clientTimeoutMs = 60_000;

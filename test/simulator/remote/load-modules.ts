@@ -3,6 +3,6 @@
 import { globSync } from "node:fs";
 
 const nodeFolder = new URL("../../../node/", import.meta.url);
-const folders = "{remote,maintenance/remote,maintenance/remote-backup,service/remotes}";
+const folders = "{remote,maintenance/mirror,maintenance/remote,maintenance/remote-backup,service/remotes}";
 
 for (const file of globSync(`${folders}/*.ts`, { cwd: nodeFolder })) await import(new URL(file, nodeFolder).href);

@@ -1,0 +1,123 @@
+/**
+ * A run in which the backup of a store in use is copied to mirrors. Whatever a bucket holds must restore from it alone.
+ *
+ *   1. Nodes crash, the lines fail, and days pass. Files change and are reverted. An operator rotates the key, and
+ *      promotes mirrors.
+ *   2. A mirror is away while the history is thinned.
+ *   3. A mirror is promoted while files change.
+ *   4. The store rests.
+ */
+
+import type { MirrorRecord } from "../../../node/catalog/model/remote-types.ts";
+import type { Service } from "../../../node/service/service.ts";
+import { callNode } from "../clients/call-node.ts";
+import { remoteCredentials } from "../clients/remote-operator.ts";
+import { injectFaultsUntil } from "../faults/inject-faults.ts";
+import type { BackedUpStore } from "../points/point-checks.ts";
+import { revertFile } from "../points/readers.ts";
+import { setUpBackup } from "../points/run-points.ts";
+import { hourMs } from "../points/wall-clock.ts";
+import { SeededRandom } from "../runtime/seeded-random.ts";
+import { pruneRemote } from "../scenarios/remotes.ts";
+import { repeatDuring, settleTimeoutMs, waitUntil } from "../scenarios/wait-until.ts";
+import type { World } from "../world.ts";
+import { MirrorChecks } from "./mirror-checks.ts";
+
+interface Run extends BackedUpStore {
+  readonly random: SeededRandom;
+  readonly points: MirrorChecks;
+}
+
+const watchEveryMs = 100;
+
+export async function runMirrors(world: World): Promise<void> {
+  const random = new SeededRandom(world.plan.seed, "mirrors");
+  const store = await setUpBackup(world, random);
+  const run = { ...store, random, points: new MirrorChecks(store) };
+  await repeatDuring(world, runPhases(run), watchEveryMs, () => run.points.verifyChanges());
+}
+
+async function runPhases(run: Run): Promise<void> {
+  const { world, history, points, random } = run;
+  await addMirrors(run);
+  const faults = injectFaultsUntil(world, world.timeline.nowMs + world.plan.durationMs);
+  await Promise.all([
+    whileInUse(run, faults),
+    repeatDuring(world, faults, 2000, () => operate(run)),
+    repeatDuring(world, faults, 1000, async () => random.happens(0.1) && points.verifyAll()),
+  ]);
+  for (const bucket of world.buckets) bucket.heal();
+  await history.removeSomeStable();
+  await whileInUse(run, takeMirrorAway(run));
+  await whileInUse(run, promote(run, random.pick(points.mirrors)));
+  await awaitRest(run);
+  await points.verifyAll();
+}
+
+async function addMirrors({ world, points, random, bucket: backup }: Run): Promise<void> {
+  for (const { name } of world.buckets.filter((each) => each !== backup)) {
+    const address = { url: "https://remote.example", bucket: name, prefix: "", region: "simulated" };
+    // With the longer time, the mirror skips points, as that of a standby does.
+    const settings = { copyEveryMs: random.pick([500, 4000]) };
+    await waitUntil(world, `${name} is a mirror`, settleTimeoutMs, async () => {
+      await call(world, random, ({ mirrors }) =>
+        mirrors.add({ name, ...address, credentials: remoteCredentials, settings }),
+      );
+      return points.mirrors.some((each) => each.name === name);
+    });
+  }
+}
+
+function whileInUse(run: Run, work: Promise<void>): Promise<void> {
+  const { world, history, clock, random, historyMs } = run;
+  return repeatDuring(world, work, 1000, async () => {
+    if (random.happens(0.2)) await revertFile(run);
+    await history.change();
+    if (random.happens(0.2)) clock.step(random.between(0, random.pick([3 * hourMs, historyMs / 3])));
+  });
+}
+
+/** Any of these may fail. */
+async function operate({ world, points, random }: Run): Promise<void> {
+  const { name } = random.pick(points.mirrors);
+  if (random.happens(0.2)) await call(world, random, ({ mirrors }) => mirrors.promote(name));
+  else if (random.happens(0.05)) await call(world, random, ({ mirrors }) => mirrors.cancel(name));
+  else if (random.happens(0.25)) {
+    const { type } = await call(world, random, (remotes) => remotes.set(points.backup.name, { rotateKey: true }));
+    if (type === "done") world.coverage.count("keys of mirrors rotated");
+  }
+}
+
+/** It returns with points whose objects the backup has deleted. */
+async function takeMirrorAway({ world, points, random }: Run): Promise<void> {
+  const { faults } = world.bucket(random.pick(points.mirrors).bucket).memory;
+  faults.set("down", 1);
+  await world.timeline.sleep(world.plan.remoteTuning.listEveryMs + 2000);
+  faults.clear();
+}
+
+function promote({ world, points, random }: Run, { name }: MirrorRecord): Promise<void> {
+  const isBackup = async () => {
+    if (points.mirrors.every(({ state }) => state === "active"))
+      await call(world, random, ({ mirrors }) => mirrors.promote(name));
+    return points.backup.name === name;
+  };
+  return waitUntil(world, `${name} is the backup`, settleTimeoutMs, isBackup, () => points.describe());
+}
+
+async function awaitRest({ world, points, history, random }: Run): Promise<void> {
+  const hasCaughtUp = () =>
+    points.mirrors.every(({ backups }) => history.isPresent(points.filesOf(backups.at(-1)?.id ?? "")));
+  await waitUntil(world, "each mirror has the last change", settleTimeoutMs, hasCaughtUp, () => points.describe());
+  const isEqual = async () => {
+    for (const bucket of world.buckets.filter((each) => points.hasStrayCover(each)))
+      await pruneRemote(world, random.pick(world.nodes).id, bucket.name);
+    return points.differences().length === 0;
+  };
+  const state = () => `${points.differences().join()} ${points.describe()}`;
+  await waitUntil(world, "each mirror has what the backup has", settleTimeoutMs, isEqual, state, "NoSurplus");
+}
+
+function call(world: World, random: SeededRandom, action: (remotes: Service["remotes"]) => Promise<unknown>) {
+  return callNode(world, random.pick(world.nodes).id, ({ remotes }) => action(remotes));
+}

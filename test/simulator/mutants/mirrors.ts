@@ -1,0 +1,43 @@
+/** Planted bugs in the order in which a mirror gets and loses its objects. */
+
+import type { Mutant } from "./mutant.ts";
+
+const shortRun = { copiesToMirrors: true, durationMs: 2000 };
+
+export const mirrorMutants: readonly Mutant[] = [
+  {
+    name: "mirrors: a cover is copied before its objects",
+    ...shortRun,
+    foundBy: ["PointsRestore"],
+    edits: [
+      {
+        file: "maintenance/mirror/mirror-job.ts",
+        from: "if (!(await this.#copier.catchUp(target, objectIds))) return false;",
+        to: `for (const backup of wanted) await this.#copyCover(target, backup);
+          if (!(await this.#copier.catchUp(target, objectIds))) return false;`,
+      },
+    ],
+  },
+  {
+    name: "mirrors: objects are deleted before their covers",
+    ...shortRun,
+    foundBy: ["PointsKept"],
+    edits: [
+      {
+        file: "maintenance/mirror/prune-mirror.ts",
+        from: "await store.delete(ids.map(backupKey), signal);\n    await noteMirror",
+        to: `await store.delete(surplus.map(dataKey), signal);
+          await store.delete(ids.map(backupKey), signal);
+          await noteMirror`,
+      },
+    ],
+  },
+  {
+    name: "mirrors: a mirror keeps the objects that the backup has deleted",
+    ...shortRun,
+    foundBy: ["NoSurplus"],
+    edits: [
+      { file: "maintenance/mirror/prune-mirror.ts", from: "await store.delete(surplus.map(dataKey), signal);", to: "" },
+    ],
+  },
+];
