@@ -141,7 +141,7 @@ export class Remotes {
    * fails at once if the remote is away. Older nodes list none.
    */
   async unknownPoints(name: string, { signal }: Abortable = {}): Promise<NonNullable<BackupListJson["unknownPoints"]>> {
-    const request = { method: "GET", path: pathOf(name, "/backups?unknown=true"), signal, mayRetry: () => false };
+    const request = { method: "GET", path: pathOf(name, "/backups?unknownPoints=true"), signal, mayRetry: () => false };
     return (await this.#connection.requestJson<BackupListJson>(request, { backups: "list" })).unknownPoints ?? [];
   }
 

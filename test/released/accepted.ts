@@ -355,4 +355,16 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
     changelog: "A denied subfolder stays hidden",
     matches: [],
   },
+  {
+    from: ["0.9.0"],
+    reason: "A check passed a history from which a file could not come back.",
+    changelog: "`deposito remote verify` reads the whole history",
+    matches: [],
+  },
+  {
+    from: ["0.9.0"],
+    reason: "A copy's nodes passed for the original's, which then reported them as dead, and refused writes.",
+    changelog: "A copy of a cluster whose cluster file gives every member a new peer address",
+    matches: [],
+  },
 ];

@@ -72,7 +72,7 @@ const backupsQuery = z.object({
   keepBackups: previewed,
   backupEverySeconds: previewed,
   standby: flag("Marks the backups that the frequent points of a standby would delete. It changes nothing"),
-  unknown: flag("Also read `unknownPoints` from the remote"),
+  unknownPoints: flag("Also read `unknownPoints` from the remote"),
 });
 
 export function remoteRoutes({ service, config }: ApiOptions): readonly Route[] {
@@ -228,7 +228,7 @@ export function remoteRoutes({ service, config }: ApiOptions): readonly Route[] 
           isStandby: query.standby,
         };
         const list = backupListJson(await service.remotes.backups(remoteName, retention));
-        if (!query.unknown) return list;
+        if (!query.unknownPoints) return list;
         const unknown = await service.remotes.unknownPoints(remoteName, disconnectSignal(exchange));
         return { ...list, unknownPoints: unknown.map(({ id, at }) => ({ id, at: new Date(at).toISOString() })) };
       }),
