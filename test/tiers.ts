@@ -26,6 +26,7 @@ const realTests: Readonly<Record<string, readonly string[]>> = {
   "released data": ["cluster/released-data.test.ts"],
   "released programs": ["released/{interfaces,requests}.long.test.ts"],
   "backup, restore and remotes": ["cluster/remote-drill.test.ts"],
+  mirrors: ["cluster/mirrors.test.ts"],
   standby: ["cluster/standby.test.ts"],
   lending: ["server/lend/lend.long.test.ts"],
   encryption: ["cluster/encrypted-disks.test.ts"],

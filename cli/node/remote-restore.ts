@@ -104,7 +104,7 @@ export function describeLostFiles(lost: RemoteBackup["lost"]): readonly string[]
 }
 
 export function describeRemoteBackup(
-  { id, header, lost, otherRemotes, newer, isPartial, nearerId }: RemoteBackup,
+  { id, header, lost, otherRemotes, newer, isPartial, nearerId, promotedName }: RemoteBackup,
   flags: RemoteRestoreFlags,
 ): readonly string[] {
   return [
@@ -119,6 +119,11 @@ export function describeRemoteBackup(
         ? `the remote ${name} cannot be read, and neither can the files that only it has: its keys are sealed under an earlier cluster secret. Start the server with that secret as DEPOSITO_OTHER_SECRET, or run deposito remote remove ${name} --accept-data-loss`
         : `the remote ${name} keeps the address and credentials that it had in the backup. It was not checked, and may have lost files or been removed since: run deposito remote verify ${name}`,
     ),
+    ...(promotedName === undefined
+      ? []
+      : [
+          `this store was a mirror. It is the new cluster's backup, under the name ${promotedName}. The new cluster leaves the former backup alone`,
+        ]),
     flags.readOnly
       ? "the new cluster reads from its remotes, and does not write or delete there"
       : "at its first start, the new cluster takes over the remotes, and the old one stops writing and deleting there",

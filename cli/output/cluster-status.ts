@@ -12,6 +12,7 @@ import { remoteStateText } from "../../client/display/remote-status.ts";
 import { statusSizeText, usedText } from "../../client/display/sizes.ts";
 import type { ClusterNodeJson, ClusterStatusJson, StoreSettingsJson } from "../../client/index.ts";
 import { formatAddress } from "../../node/base/addresses.ts";
+import { mirrorStatusTable } from "./mirror-table.ts";
 import type { Output } from "./output.ts";
 import { problemLines } from "./problem-lines.ts";
 import { webhookTable } from "./webhook-table.ts";
@@ -38,8 +39,9 @@ export async function describeCluster(status: ClusterStatusJson, output: Output)
   const { remotes = [], webhooks = [] } = status;
   const nodeLines = server === undefined ? ["", ...(await nodeTable(status, output))] : [];
   const remoteLines = remotes.length === 0 ? [] : ["", ...(await remoteTable(status, output))];
+  const mirrorLines = status.mirrors === undefined ? [] : ["", ...(await mirrorStatusTable(status, output))];
   const webhookLines = webhooks.length === 0 ? [] : ["", ...(await webhookTable(webhooks, output))];
-  return [...lines, ...nodeLines, ...remoteLines, ...webhookLines];
+  return [...lines, ...nodeLines, ...remoteLines, ...mirrorLines, ...webhookLines];
 }
 
 function clusterLines(status: ClusterStatusJson, output: Output): readonly string[] {

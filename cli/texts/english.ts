@@ -14,6 +14,7 @@ import { englishJoining } from "./joining.ts";
 import { englishKeys } from "./keys.ts";
 import { englishLending } from "./lending.ts";
 import { englishLocal } from "./local.ts";
+import { englishMirrors } from "./mirrors.ts";
 import { englishNotifications } from "./notifications.ts";
 import { englishPlainFiles } from "./plain-files.ts";
 import { englishPolicies } from "./policies.ts";
@@ -579,6 +580,7 @@ export const english = {
   lending: englishLending,
   local: englishLocal,
   remotes: englishRemotes,
+  mirrors: englishMirrors,
   trace: englishTrace,
   notifications: englishNotifications,
   webhooks: englishWebhooks,

@@ -11,6 +11,7 @@ import { portugueseJoining } from "./joining.ts";
 import { portugueseKeys } from "./keys.ts";
 import { portugueseLending } from "./lending.ts";
 import { portugueseLocal } from "./local.ts";
+import { portugueseMirrors } from "./mirrors.ts";
 import { portugueseNotifications } from "./notifications.ts";
 import { portuguesePlainFiles } from "./plain-files.ts";
 import { portuguesePolicies } from "./policies.ts";
@@ -576,6 +577,7 @@ export const portuguese: Texts = {
   lending: portugueseLending,
   local: portugueseLocal,
   remotes: portugueseRemotes,
+  mirrors: portugueseMirrors,
   trace: portugueseTrace,
   notifications: portugueseNotifications,
   webhooks: portugueseWebhooks,

@@ -4,6 +4,8 @@ import { isFolderAddress } from "../base/remote-address.ts";
 import type { RemoteJson } from "../wire/remotes.ts";
 import { shellQuote } from "./shell-quote.ts";
 
+type Place = Pick<RemoteJson, "address" | "region" | "addressing" | "hasCaCertificate">;
+
 const en = [
   "DIR is an empty data directory of your choice.",
   "Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY to the access key and secret key of that bucket.",
@@ -25,12 +27,12 @@ export function restoreNotes(locale: string, address = ""): readonly string[] {
 }
 
 /** It has no `--take-over`, so that somebody who tries it out is stopped while the cluster makes backups. */
-export function restoreCommand(remote: RemoteJson): string {
+export function restoreCommand(remote: Place): string {
   return `deposito restore DIR ${sourceFlags(remote)}`;
 }
 
 /** The options with which `restore` and `export` reach the remote. */
-export function sourceFlags({ address, region, addressing, hasCaCertificate }: RemoteJson): string {
+export function sourceFlags({ address, region, addressing, hasCaCertificate }: Place): string {
   const command = `--from-remote ${shellQuote(address)}`;
   if (isFolderAddress(address)) return command;
   return [

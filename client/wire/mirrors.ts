@@ -38,6 +38,9 @@ export const mirrorEntry = remoteEntry
         "`emptying`: its objects are being deleted for its removal",
     }),
     ...settings.shape,
+    unknownBackups: z.int().min(1).optional().meta({
+      description: "The backups there that the cluster does not know. Nothing is deleted there until they are pruned",
+    }),
   })
   .meta({ id: "Mirror" });
 export type MirrorJson = z.infer<typeof mirrorEntry>;

@@ -59,13 +59,19 @@ async function newMachine(t: TestContext) {
 }
 type Machine = Awaited<ReturnType<typeof newMachine>>;
 
+/** Returns what the command has printed. */
+async function addLent(serving: Machine, lending: Machine, name: string, flag: string): Promise<string> {
+  const { url, keyId, secret } = readLoan(lending.lent);
+  const key = { AWS_ACCESS_KEY_ID: keyId, AWS_SECRET_ACCESS_KEY: secret };
+  const added = await serving.run(["remote", "add", name, url, flag], key);
+  assert.equal(added.code, 0, added.stderr);
+  return added.stdout;
+}
+
 /** Returns the recovery key. */
 async function addStandby(serving: Machine, standby: Machine, name: string): Promise<string> {
-  const { url, keyId, secret } = readLoan(standby.lent);
-  const key = { AWS_ACCESS_KEY_ID: keyId, AWS_SECRET_ACCESS_KEY: secret };
-  const added = await serving.run(["remote", "add", name, url, "--standby"], key);
-  assert.equal(added.code, 0, added.stderr);
-  return /recovery key: (.*)/.exec(added.stdout)?.[1] ?? assert.fail(added.stdout);
+  const printed = await addLent(serving, standby, name, "--standby");
+  return /recovery key: (.*)/.exec(printed)?.[1] ?? assert.fail(printed);
 }
 
 async function startPair(t: TestContext, quota?: string) {
@@ -134,7 +140,7 @@ test("Standby: a hand-over does not leave behind a file that is too large for th
   assert.ok(!(await codesOf(first)).includes("handing-over"));
 });
 
-test("Standby: a move there and back under load loses no acknowledged write, and can be cancelled", async (t) => {
+test("Standby: a move there and back under load loses no acknowledged write and no history, and can be cancelled", async (t) => {
   const { first, second, key } = await startPair(t);
   const acknowledged: string[] = [];
   const authorization = `Basic ${btoa(`${root.clientId}:${root.secret}`)}`;
@@ -171,21 +177,34 @@ test("Standby: a move there and back under load loses no acknowledged write, and
   assert.deepEqual([lacking.code, /lacks files/.test(lacking.stderr), await put(first, "still")], [6, true, 201]);
   await first.client.remove("scratch/file");
 
+  await first.client.put("contract", "precious");
+  const { at } = await first.operator.remotes.completeBackup("second");
+  await first.client.remove("contract");
+  const promote = async (on: Machine, from: string, to: string) => {
+    // This only spares the promotion its wait of 150 s.
+    await on.operator.remotes.set(from, { takeOver: true });
+    const { code, stderr } = await on.run(["remote", "promote", to, "--standby"]);
+    assert.equal(code, 0, stderr);
+  };
+
   await handOver(first, "second");
   const successor = await second.takeOver(key, second.data);
   await first.server.exited();
   assert.match(first.server.stderr, /standby has taken over/);
 
   await first.lend();
-  await second.operator.remotes.remove("second");
-  await until("its files have left", async () => ((await second.operator.cluster()).remotes?.[0]?.files ?? 0) === 0);
-  const keyBack = await addStandby(second, first, "first");
+  await addLent(second, first, "first", "--mirror");
+  await promote(second, "second", "first");
   await handOver(second, "first");
-  await first.takeOver(keyBack, join(first.folder, "new"));
+  await first.takeOver(key, join(first.folder, "new"));
   assert.match((await successor.ended).stderr, /standby has taken over/);
   assert.ok(acknowledged.length > 4);
   for (const name of [...acknowledged, "early", "accepted"]) assert.equal(await textOf(first, name), name);
   assert.ok(!(await codesOf(first)).includes("remote-contested"));
+  const reverted = await first.run(["revert", "contract", "--from-backup", "--as-of", at]);
+  assert.equal(reverted.code, 0, reverted.stderr);
+  assert.equal(await textOf(first, "contract"), "precious");
+  await promote(first, "first", "second");
 
   await second.server.start([second.data, "--separate"]);
   await until("a separate server takes changes again", async () => (await put(second, "separate")) === 201);

@@ -128,6 +128,7 @@ export const pages: Readonly<Record<string, Page>> = {
       "export AWS_ACCESS_KEY_ID=… AWS_SECRET_ACCESS_KEY=… ": `${remote}; ${storedCat}`,
       "export AWS_ACCESS_KEY_ID=… AWS_SECRET_ACCESS_KEY=…\n":
         "sed -n 's|^recovery key: ||p' added.txt > key.txt; stop 0; rm -r /data",
+      "deposito remote add": "mkdir -p /mnt/usb",
       "deposito login": 'export DEPOSITO_CLIENT_SECRET="$DEPOSITO_ROOT_PASSWORD"',
     },
     after: {
@@ -171,6 +172,16 @@ export const pages: Readonly<Record<string, Page>> = {
     before: { "export AWS": `${remote}; ${storedCat}` },
     after: { "deposito remote remove": "holds photos/cat.jpg miaow" },
   },
+  "docs/how-to/mirrors.md": {
+    before: {
+      "export AWS": `DEPOSITO_BUCKETS=bucket,another-bucket start 1 server /mnt/remote; ${storedCat}; mkdir -p /mnt/usb
+        export AWS_ACCESS_KEY_ID=… AWS_SECRET_ACCESS_KEY=…
+        deposito remote add offsite https://s3.example.com/bucket --backup`,
+    },
+    after: {
+      "deposito remote promote": `status_is '[.remotes[].name, .mirrors[].name] == ["cloud", "odd", "offsite"]'`,
+    },
+  },
   "docs/how-to/rclone.md": {
     runBy: { "#!/bin/sh": rclone, "rclone copy": rclone, "deposito ls": rclone },
   },
@@ -183,10 +194,11 @@ export const pages: Readonly<Record<string, Page>> = {
     },
     before: {
       "deposito lend": `${storedCat}
-        stand_by() { eval "$("$NODE" "$MAIN" lend $1 --show --json | jq -r .command | sed "s|add [^ ]*|add $2|") --standby"; }`,
+        stand_by() { eval "$("$NODE" "$MAIN" lend $1 --show --json | jq -r .command | sed "s|add [^ ]*|add $2|") \${3:---standby}"; }`,
       "deposito take-over": "stand_by /mnt/spare spare | sed -n 's|^recovery key: ||p' > key.txt; stop 0",
       "deposito remote hand-over": `export DEPOSITO_SERVER_DIR=/mnt/new; holds photos/cat.jpg miaow
-        start 1 lend /mnt/back --quota 1GiB; deposito remote remove spare; stand_by /mnt/back next`,
+        start 1 lend /mnt/back --quota 1GiB; stand_by /mnt/back next --mirror
+        deposito remote set spare --take-over; deposito remote promote next --standby`,
     },
     after: { "deposito export": "cmp photos/cat.jpg rescued/photos/cat.jpg" },
   },

@@ -8,6 +8,8 @@ import type { BackupStatusJson, ClusterStatusJson, RemoteBackup } from "../../..
 import { clusterCommand } from "../../cluster-command.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import type { CommonOptions, Session } from "../../session.ts";
+import { awaitCopy } from "./mirror.ts";
+import { findMirror } from "./mirror-watch.ts";
 
 interface BackupOptions extends CommonOptions {
   readonly wait?: true;
@@ -18,25 +20,32 @@ export function addRemoteBackup(remote: Command): void {
     .command("backup <name>")
     .summary("back up the metadata to a remote now")
     .description(
-      "Writes an encrypted backup of the metadata to the remote, reads it back, and says what a restore would bring back.",
+      "Writes an encrypted backup of the metadata to the remote, reads it back, and says what a restore would bring back. " +
+        "For a mirror, it backs up to the backup, and --wait also waits until the mirror has that point.",
     )
     .option("--wait", "wait for a recovery point with the current files; exit with 6 if none comes, or it lacks files");
   clusterCommand(command, { "--wait": "always" }).run(backUp);
 }
 
-async function backUp(session: Session, name: string, { wait }: BackupOptions): Promise<void> {
+async function backUp(session: Session, target: string, { wait }: BackupOptions): Promise<void> {
   const { output, signal } = session;
   const { remotes: texts, locale } = output.texts;
   const operator = session.operator();
+  const mirror = await findMirror(session, target);
+  const name = mirror?.mirrorOf ?? target;
   const made = await (wait ? completeBackup(session, name) : operator.remotes.backUp(name, { signal }));
   output.result(made, texts.backedUp(made.name, timeText(made.at), sizeText(made.bytes, locale)));
   if (made.encryptionKey !== undefined) output.note(texts.backupNeedsKey(made.encryptionKey));
   // Without --wait, the exit code says only whether the backup was written.
   const status = operator.cluster({ signal });
-  if (wait) return requireComplete(session, made, await status);
+  if (wait) {
+    requireComplete(session, made, await status);
+    return mirror && (await awaitCopy(session, mirror, made));
+  }
   const backup = (await status.catch(() => undefined))?.backup;
   if (backup !== undefined) output.note(answerOf(session, backup));
   if (made.kind === "partial" || (backup?.missing.waiting ?? 0) > 0) output.note(texts.waitHint(made.name));
+  if (mirror !== undefined) output.note(output.texts.mirrors.fills(mirror.name));
 }
 
 /** @throws {DepositoProblem} if the store fails. @throws {CommandError} `unavailable` if files are still missing there */

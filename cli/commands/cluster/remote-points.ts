@@ -10,6 +10,7 @@ import { CommandError } from "../../errors/command-error.ts";
 import { parseTime } from "../../options/time.ts";
 import { canPrompt, confirm } from "../../output/confirm.ts";
 import type { CommonOptions, Session } from "../../session.ts";
+import { findMirror } from "./mirror-watch.ts";
 
 interface ForgetOptions extends CommonOptions {
   readonly before?: Date;
@@ -77,7 +78,9 @@ async function noteUnknownPoints(session: Session, name: string): Promise<void> 
   const error = await attempt(session, async ({ signal }) => {
     const points = await remotes.unknownPoints(name, { signal });
     if (points.length === 0) return;
-    const remote = (await remotes.list({ signal })).find((each) => each.name.toLowerCase() === name.toLowerCase());
+    const remote =
+      (await remotes.list({ signal })).find((each) => each.name.toLowerCase() === name.toLowerCase()) ??
+      (await findMirror(session, name));
     if (remote === undefined) return;
     const command = `deposito export ${sourceFlags(remote)} --backup ID --to DIR`;
     output.note(texts.unknown(points.length));

@@ -10,6 +10,7 @@ import { type WaitOptions, withWait } from "../../options/common-options.ts";
 import { canPrompt, confirm } from "../../output/confirm.ts";
 import type { CommonOptions, Session } from "../../session.ts";
 import { waitTimeoutError } from "../../stored-files/replica-status.ts";
+import { removeIfMirror } from "./mirror.ts";
 
 interface RemoveOptions extends CommonOptions, WaitOptions {
   readonly cancel?: boolean;
@@ -28,11 +29,13 @@ export function addRemoteRemove(remote: Command): void {
         "Soon after a start or an election, it first waits 150 s for a running copy of the cluster to object.",
     )
     .option("--dry-run", "only show the rules that name it, and what would return or be lost")
+    .option("--delete", "for a mirror, which otherwise keeps its objects: delete them")
     .option("--cancel", "stop the removal; the remote takes replicas again")
     .option("--accept-data-loss", "the remote will never return: give up the files that only it holds");
   clusterCommand(withWait(command, "wait until the remote has been removed"), {
     "--dry-run": { conflicts: ["--wait", "--wait-limit"] },
     "--cancel": { conflicts: ["--wait", "--wait-limit", "--dry-run", "--accept-data-loss"] },
+    "--delete": { conflicts: ["--cancel"] },
     "--accept-data-loss": "always",
   }).run(remove);
 }
@@ -42,6 +45,7 @@ async function remove(session: Session, name: string, options: RemoveOptions): P
   const { remotes: texts } = output.texts;
   const { remotes } = session.operator();
   const { dryRun, acceptDataLoss } = options;
+  if (await removeIfMirror(session, name, options)) return;
   if (options.cancel === true) return output.result(await remotes.cancelRemoval(name, { signal }), texts.kept(name));
   if (acceptDataLoss && !dryRun && canPrompt(session)) {
     const { onlyThere } = await remotes.remove(name, { dryRun: true, acceptDataLoss, signal });

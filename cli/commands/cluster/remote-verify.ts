@@ -29,11 +29,14 @@ export async function verify(session: Session, name: string): Promise<void> {
     ...(await lossLines(session, result)),
   ]);
   for (const other of result.skippedRemotes ?? []) output.note(texts.skippedRemote(name, other));
-  if (damagedFiles > 0) throw new CommandError("different", texts.damaged(name, damagedFiles), texts.damagedHint);
+  // A name that has passed the check, and is no remote's, is a mirror's.
+  const mirrorHint = remote === undefined ? output.texts.mirrors.damagedHint(name) : undefined;
+  if (damagedFiles > 0)
+    throw new CommandError("different", texts.damaged(name, damagedFiles), mirrorHint ?? texts.damagedHint);
   if (damagedBackups === 0) return;
   const [point] = result.damagedPoints ?? [];
   const hint = point === undefined ? texts.damagedBackupsHint(name) : texts.lossesHint(point.remote);
-  throw new CommandError("different", texts.damagedBackups(name), hint);
+  throw new CommandError("different", texts.damagedBackups(name), mirrorHint ?? hint);
 }
 
 async function lossLines(

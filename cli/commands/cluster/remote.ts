@@ -26,15 +26,18 @@ import { durationParser } from "../../options/duration.ts";
 import { canPrompt, confirm } from "../../output/confirm.ts";
 import { loadCaCertificates } from "../../profile/certificate-authority.ts";
 import type { CommonOptions, Session } from "../../session.ts";
+import { addMirror, changeIfMirror, type MirrorOptions, printMirrors } from "./mirror.ts";
+import { listMirrors } from "./mirror-watch.ts";
 import { addRemoteBackup, followBackup } from "./remote-backup.ts";
 import { type RemoteCredentials, readRegion, readRemoteCredentials } from "./remote-credentials.ts";
 import { withFolder } from "./remote-folder.ts";
 import { addRemoteHandOver } from "./remote-hand-over.ts";
 import { addRemotePoints, backupsCutOff, confirmDeletion, noteCutOff } from "./remote-points.ts";
+import { addRemotePromote } from "./remote-promote.ts";
 import { addRemoteRemove } from "./remote-remove.ts";
 import { verify } from "./remote-verify.ts";
 
-interface SettingOptions extends CommonOptions {
+interface SettingOptions extends CommonOptions, MirrorOptions {
   readonly region?: string;
   readonly addressing?: RemoteEdit["addressing"];
   readonly storeCa?: string;
@@ -51,6 +54,7 @@ interface AddOptions extends SettingOptions {
   readonly backup?: true;
   readonly standby?: true;
   readonly detach?: true;
+  readonly mirror?: true;
 }
 
 interface SetOptions extends SettingOptions {
@@ -68,6 +72,8 @@ const settingRules = {
   "--addressing": "always",
   "--store-ca": "always",
   "--limit-rate": "always",
+  "--copy-every": "always",
+  "--warn-after": "always",
   "--scrub-requests": "always",
   "--scrub-bytes": "always",
   "--backup-every": "always",
@@ -90,8 +96,8 @@ export function addRemote(program: Command): void {
     .summary("add a remote; with --backup, back up all files to it")
     .description(
       "Adds an empty bucket or prefix as a remote, with the key in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. The " +
-        "cluster first tries every kind of request there. Prints the recovery key, once. A folder needs --backup and no " +
-        "key; run the command on the server's machine.",
+        "cluster first tries every kind of request there. Prints the recovery key, once. A folder needs --backup or " +
+        "--mirror, and no key; run the command on the server's machine.",
     )
     .option("--backup", "keep an extra copy of every client's files there, and show the progress; can be repeated")
     .addOption(
@@ -99,11 +105,15 @@ export function addRemote(program: Command): void {
         backup: true,
       }),
     )
+    .option("--mirror", "keep a copy of the backup there, with its history")
     .option("--detach", "with --backup or --standby: do not wait for the uploads");
   clusterCommand(withSettings(add, " (default: AWS_REGION, or us-east-1)"), {
     ...settingRules,
     "--backup": "always",
     "--standby": "always",
+    "--mirror": { conflicts: ["--standby", "--backup"] },
+    "--copy-every": { needs: ["--mirror"] },
+    "--warn-after": { needs: ["--mirror"] },
     "--detach": { needs: ["--backup"] },
   }).run(addOne);
   clusterCommand(
@@ -146,6 +156,7 @@ export function addRemote(program: Command): void {
   addRemoteBackup(remote);
   addRemoteHandOver(remote);
   addRemotePoints(remote);
+  addRemotePromote(remote);
   addRemotePrune(remote);
   addRemoteRemove(remote);
 }
@@ -159,6 +170,12 @@ function withSettings(command: Command, defaultRegion: string): Command {
       "the CA certificate to verify the S3 service with; system means the system's authorities",
     )
     .option("--limit-rate <size>", "each node's bytes per second, such as 10MiB; 0 means no limit", parseByteSize)
+    .option("--copy-every <time>", "for a mirror: the pause between two rounds; 5m at first", durationParser(365))
+    .option(
+      "--warn-after <time>",
+      "for a mirror: how long it may lag; 1d at first, or 10d for a folder",
+      durationParser(365),
+    )
     .option("--scrub-requests <count>", "the requests that the scrub may send in a day", integerParser(0))
     .option("--scrub-bytes <size>", "the bytes that the scrub may read in a day, such as 1GiB", parseByteSize)
     .option("--backup-every <time>", "how often to back up the metadata there, such as 15m; 0 means never", (text) =>
@@ -214,6 +231,7 @@ async function addOne(session: Session, name: string, address: string, options: 
     backup: options.backup,
     standby: options.standby,
   };
+  if (options.mirror) return await addMirror(session, request, options);
   const add = (credentials: RemoteCredentials) =>
     session.operator().remotes.add({ ...request, credentials }, { signal });
   const added = await (isFolder ? withFolder(session, address, add) : add(readRemoteCredentials(process.env)));
@@ -245,6 +263,7 @@ async function change(session: Session, name: string, options: SetOptions): Prom
     standby: options.standby,
     acceptDataLoss: options.acceptDataLoss,
   };
+  if (await changeIfMirror(session, name, edit, options)) return;
   if (Object.values(edit).every((value) => value === undefined))
     throw new CommandError("usage", texts.nothingToChange(name), texts.nothingToChangeHint);
   const cutOff = await backupsCutOff(session, name, edit);
@@ -269,6 +288,7 @@ async function list(session: Session): Promise<void> {
     const remotes = await session.operator().remotes.list({ signal });
     const showsTable = !output.isJson && remotes.length > 0;
     await print(session, remotes, showsTable ? await session.operator().cluster({ signal }) : undefined);
+    await printMirrors(session, await listMirrors(session), [""]);
     count = remotes.length;
   } catch (error) {
     if (!(error instanceof DepositoProblem && error.slug === "forbidden")) throw error;

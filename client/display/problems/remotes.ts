@@ -51,9 +51,9 @@ const en = {
       `Mount its disk, and the backup catches up. If the folder has moved or lost its marker, run “deposito remote set ${remote} --address PATH” on the server's machine.`,
     "open-backup-folder": () => "Let the server's user read and write the folder.",
     "move-backup-folder": ({ remote }: Remote) =>
-      `Copy the folder to another disk, and run “deposito remote set ${remote} --address PATH” on the server's machine.`,
+      `Add a folder on another disk with “deposito remote add NAME PATH --mirror”, and let it replace ${remote} with “deposito remote promote NAME”.`,
     "replace-standby": ({ remote }: Remote) =>
-      `Replace ${remote} with a standby or a backup elsewhere (“The way back” in docs/how-to/standby.md).`,
+      `Add a store elsewhere with “deposito remote add NAME ADDRESS --mirror”, and let it replace ${remote} with “deposito remote promote NAME” (“The way back” in docs/how-to/standby.md).`,
     "finish-hand-over": () => "Save the last recovery point, and then take over on the standby.",
     "cancel-hand-over": () => "To go on with this server instead, cancel the hand-over.",
     "reach-remote": () => "Check that the remote runs, and that the server can reach its address.",
@@ -114,11 +114,11 @@ const pt: typeof en = {
       `Monte o disco dele, e o backup se atualiza. Se a pasta mudou de lugar ou perdeu o marcador, execute “deposito remote set ${remote} --address CAMINHO” na máquina do servidor.`,
     "open-backup-folder": () => "Permita que o usuário do servidor leia e grave na pasta.",
     "replace-standby": ({ remote }) =>
-      `Substitua ${remote} por uma reserva ou um backup em outro lugar (“The way back” em docs/how-to/standby.md).`,
+      `Adicione um destino em outro lugar com “deposito remote add NOME ENDEREÇO --mirror”, e ponha-o no lugar de ${remote} com “deposito remote promote NOME” (“The way back” em docs/how-to/standby.md).`,
     "finish-hand-over": () => "Salve o último ponto de recuperação, e então assuma o serviço na reserva.",
     "cancel-hand-over": () => "Para continuar com este servidor, cancele a passagem.",
     "move-backup-folder": ({ remote }) =>
-      `Copie a pasta para outro disco e execute “deposito remote set ${remote} --address CAMINHO” na máquina do servidor.`,
+      `Adicione uma pasta em outro disco com “deposito remote add NOME CAMINHO --mirror”, e ponha-a no lugar de ${remote} com “deposito remote promote NOME”.`,
     "reach-remote": () => "Verifique se o remoto está no ar e se o servidor alcança o endereço dele.",
     "renew-remote-key": () =>
       "Verifique os direitos da chave de acesso do remoto, ou defina uma nova com “deposito remote set”.",

@@ -3,6 +3,7 @@
 import type { HealthProblemJson } from "../../wire/health.ts";
 import { alertTexts } from "./alerts.ts";
 import { fileTexts } from "./files.ts";
+import { mirrorTexts } from "./mirrors.ts";
 import { reportedTexts } from "./node-reports.ts";
 import { nodeTexts } from "./nodes.ts";
 import { notificationTexts } from "./notifications.ts";
@@ -22,6 +23,7 @@ export const featureTexts: readonly FeatureTexts[] = [
   spaceTexts,
   fileTexts,
   remoteTexts,
+  mirrorTexts,
   optOutTexts,
   webhookTexts,
   notificationTexts,

@@ -244,7 +244,7 @@ function putUnlessShared(draft: Draft, remote: RemoteRecord): Outcome {
   if (backup !== undefined && backup.id !== remote.id)
     return refuse(
       "forbidden",
-      `${backup.name} is the backup already: to replace it, first run deposito remote remove ${backup.name}`,
+      `${backup.name} is the backup already: add the new store with --mirror, and then run deposito remote promote`,
     );
   putRemote(draft, remote.id, remote);
   return { type: "done" };

@@ -34,7 +34,7 @@ export interface RemoteView {
   readonly mirrors?: readonly MirrorView[];
 }
 
-export interface MirrorView extends Pick<RemoteView, "condition" | "lastError" | "sharesDiskWith"> {
+export interface MirrorView extends Pick<RemoteView, "condition" | "lastError" | "space" | "sharesDiskWith"> {
   readonly record: MirrorRecord;
 }
 
@@ -51,6 +51,7 @@ export function currentRemotes(
   const reachOf = (report: RemoteReport | undefined) => ({
     condition: conditionOf(report),
     lastError: report?.lastError,
+    ...(report?.space && { space: report.space }),
     ...(report?.diskName !== undefined && { sharesDiskWith: nodeOnDisk(replication, gossip, report.diskName) }),
   });
   const viewOf = (record: MirrorRecord) => ({ record, ...reachOf(reports?.find(({ id }) => id === record.id)) });
@@ -62,7 +63,6 @@ export function currentRemotes(
       backupCurrentAt: report?.backupCurrentAt,
       ...(report?.isPointStalled && { isPointStalled: true }),
       ...(report?.refused && { refused: report.refused }),
-      ...(report?.space && { space: report.space }),
       ...(record.mirrors && { mirrors: record.mirrors.map(viewOf) }),
     };
   });

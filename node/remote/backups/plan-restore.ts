@@ -73,6 +73,8 @@ export interface RestorePlan {
   readonly lost: LostFiles;
   /** `isSealed`: the new cluster's secret does not open its keys and credentials, so its files cannot be read. */
   readonly otherRemotes: readonly { readonly name: string; readonly isSealed: boolean }[];
+  /** Set if the store was a mirror: the name that it has as the new cluster's backup. */
+  readonly promotedName?: string | undefined;
   /** The names of those that have files. */
   readonly neededRemotes: readonly string[];
   /** Whether files in it were still waiting for their upload. */
@@ -248,6 +250,7 @@ async function verify(request: RestoreRequest, survey: Survey, chosen: Candidate
   const removed = new Set(newer.flatMap((each) => removedSince(cover, each.cover)));
   const lost: LostFiles = { count: 0, bytes: 0, examples: [] };
   let others: readonly RemoteRecord[] = [];
+  let ownName: string | undefined;
   const usedIds = new Set<RemoteId | undefined>();
   const newKeys = [...request.sealingKeys.remotes, ...encryptedRemoteKeys(cover)];
   const header = await read(async (rows) => {
@@ -257,8 +260,10 @@ async function verify(request: RestoreRequest, survey: Survey, chosen: Candidate
         countIfLost(lost, file, removed);
         if (intactLocation(file) !== undefined) usedIds.add(file.remote?.id);
       }
-      if (isRemotesKey(row.key))
-        others = readRemotes({ get: () => row.value }).filter((remote) => remote.id !== cover.remoteId);
+      if (!isRemotesKey(row.key)) continue;
+      const remotes = readRemotes({ get: () => row.value });
+      others = remotes.filter((remote) => remote.id !== cover.remoteId);
+      ownName = remotes.find((remote) => remote.id === cover.remoteId)?.name;
     }
   });
   return {
@@ -267,6 +272,7 @@ async function verify(request: RestoreRequest, survey: Survey, chosen: Candidate
     read,
     lost,
     otherRemotes: others.map((remote) => ({ name: remote.name, isSealed: !openSecrets(remote, newKeys) })),
+    promotedName: owner?.mirrorId === undefined ? undefined : ownName,
     neededRemotes: others.filter((remote) => usedIds.has(remote.id)).map(({ name }) => name),
     // A successor may have taken changes without saving a point.
     standby: standby && (owner?.clusterId === cover.clusterId ? standby : "following"),

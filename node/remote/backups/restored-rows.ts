@@ -148,7 +148,9 @@ function restoredMirrors(
         each !== own && (isFolder(each) || each.url !== url || each.bucket !== bucket || each.prefix !== prefix),
     )
     // The old cluster may have promoted one since, and only the mirror's own `owner` shows that it has not.
-    .map((each): MirrorRecord => ({ ...each, state: "active", promotion: undefined, unclaimedAt: undefined }));
+    .map((each): MirrorRecord => ({ ...each, state: "active", promotion: undefined, unclaimedAt: undefined }))
+    // The new cluster may run on any machine.
+    .map((each) => ({ ...each, isOnOwnMachine: undefined }));
   const ordinary = {
     ...settings,
     backupEveryMs: settings.backupEveryMs && Math.max(settings.backupEveryMs, backupEveryMs.ordinary),

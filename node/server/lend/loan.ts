@@ -57,6 +57,7 @@ export function loanLines(loan: Loan, output: "text" | "json"): readonly string[
     `  ${command}`,
     "",
     "Add --backup to make this their backup, or --standby if this machine is to take over when theirs fails.",
+    "If they have a backup already, add --mirror instead. deposito remote promote then makes it the backup or the standby.",
     "Every node of the cluster must reach that address. If they know this machine by another one, start with --advertise.",
   ];
 }

@@ -45,6 +45,7 @@ export type RemoteBackup = Pick<
   | "header"
   | "lost"
   | "otherRemotes"
+  | "promotedName"
   | "newer"
   | "isPartial"
   | "nearerId"

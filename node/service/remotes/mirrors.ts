@@ -3,7 +3,12 @@
 import { DepositoError } from "../../base/errors.ts";
 import type { CommandOf } from "../../catalog/commands/command-types.ts";
 import { hasFeature } from "../../catalog/model/level.ts";
-import { type MirrorSettings, placeOf, type RemoteRecord } from "../../catalog/model/remote-types.ts";
+import {
+  type MirrorRecord,
+  type MirrorSettings,
+  placeOf,
+  type RemoteRecord,
+} from "../../catalog/model/remote-types.ts";
 import { type FoundMirror, readMirrorByName } from "../../catalog/remotes/mirrors.ts";
 import { readBackupRemote } from "../../catalog/remotes/read-remotes.ts";
 import { backupEveryMs } from "../../catalog/remotes/standby.ts";
@@ -43,6 +48,7 @@ export async function addMirror(
     const backup = requireOwnBackup(options);
     requireFreeName(options, name);
     refuseOverlap(options, address);
+    if (isFolder(address)) await refuseKnownFolder(options, backup, credentials);
     tried = await tryPlace(options, backup, { address, credentials, request });
     const sealedCredentials = (await remotes.secrets()).sealCredentials(credentials);
     const settings = { ...defaultSettings(address), ...request.settings };
@@ -71,6 +77,25 @@ async function tryPlace(options: ServiceOptions, backup: RemoteRecord, { address
     return seen;
   });
   return { keepsVersions, sharesDisk };
+}
+
+/** Disks may take turns at one path, so only the marker shows that somebody has forgotten to swap them. */
+async function refuseKnownFolder(
+  { remotes }: ServiceOptions,
+  backup: RemoteRecord,
+  { secretAccessKey: marker }: RemoteCredentials,
+  self?: MirrorRecord,
+): Promise<void> {
+  const secrets = await remotes.secrets();
+  const folders = [backup, ...(backup.mirrors ?? [])].filter((each) => each !== self && isFolder(each));
+  const same = await inStep("open the backup", async () =>
+    folders.find((each) => secrets.openCredentials(each.sealedCredentials).secretAccessKey === marker),
+  );
+  if (same !== undefined)
+    throw new DepositoError(
+      "name-taken",
+      `this folder is ${same.name} already: mount another disk. If it is a copy, first delete its subfolder .deposito-remote-…`,
+    );
 }
 
 function requireOwnBackup({ replication: { catalog } }: ServiceOptions): RemoteRecord {
@@ -129,6 +154,7 @@ export async function changeMirror(
       caCertificate: caCertificate || undefined,
     };
     if (change.address !== undefined) refuseOverlap(options, address, mirror);
+    if (isFolder(address)) await refuseKnownFolder(options, backup, credentials, mirror);
     await tryPlace(options, backup, { address, credentials, request: change });
     return { ...fields, place: { ...address, sealedCredentials: secrets.sealCredentials(credentials) } };
   });

@@ -67,10 +67,10 @@ export function remoteOperations(options: ServiceOptions & BackupOptions): Remot
     },
     backups: async (name, retention) => (await import("./history.ts")).listBackups(options, name, retention),
     async unknownPoints(name, signal) {
-      const record = findRemote(replication.catalog, name);
       const { readUnknownPoints } = await import("./unknown-points.ts");
       const { inStep } = await import("./try-store.ts");
-      return await inStep("list the unknown points", () => readUnknownPoints(options, record, signal));
+      const found = readMirrorByName(replication.catalog, name) ?? findRemote(replication.catalog, name);
+      return await inStep("list the unknown points", () => readUnknownPoints(options, found, signal));
     },
     forget: async (name, request) => (await import("./history.ts")).forgetBackups(options, name, request),
     async backUp(name, signal) {

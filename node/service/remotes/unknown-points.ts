@@ -2,6 +2,8 @@
 
 import type { RemoteRecord } from "../../catalog/model/remote-types.ts";
 import { isPartial } from "../../catalog/remotes/backups.ts";
+import { type FoundMirror, mirrorAsRemote } from "../../catalog/remotes/mirrors.ts";
+import { surveyCovers } from "../../maintenance/mirror/prune-mirror.ts";
 import { RemoteContext } from "../../maintenance/remote/context.ts";
 import { unknownBackups } from "../../maintenance/remote/unknown.ts";
 import { isBackupDamage, readBackupObject, readTwice } from "../../remote/backups/backup-object.ts";
@@ -15,13 +17,18 @@ import type { UnknownPoint } from "./types.ts";
  */
 export async function readUnknownPoints(
   options: ServiceOptions,
-  record: RemoteRecord,
+  source: RemoteRecord | FoundMirror,
   signal: AbortSignal,
 ): Promise<readonly UnknownPoint[]> {
-  if (record.state === "lost" || record.heldUpTo === undefined) return [];
+  const isMirror = "mirror" in source;
+  const record = isMirror ? mirrorAsRemote(source) : source;
+  if (record.state === "lost" || (isMirror ? source.mirror.unknownBackups : record.heldUpTo) === undefined) return [];
   const { store, keys } = await options.remotes.open(record);
   const points: UnknownPoint[] = [];
-  for (const { id } of await unknownBackups(new RemoteContext(options, record, signal), store))
+  const unknown = await (isMirror
+    ? surveyCovers(new RemoteContext(options, source.backup, signal), record.id, store)
+    : unknownBackups(new RemoteContext(options, record, signal), store));
+  for (const { id } of unknown)
     try {
       const cover = await readTwice(() => readBackupObject({ store, keys, id }, signal, async (read) => read));
       if (!isPartial(cover)) points.push({ id, at: cover.at });

@@ -4,6 +4,7 @@ import { problemText, stepText } from "../../../client/display/problems/texts.ts
 import { problemsJson } from "../../../node/api/http/routes/cluster/problems-json.ts";
 import { parseNodeId } from "../../../node/base/ids.ts";
 import { decodeStatus, encodeStatus, type NodeStatus } from "../../../node/peers/streams/node-status.ts";
+import { mirrorStatus } from "../../../node/service/cluster/mirror-status.ts";
 import type { RemoteStatus } from "../../../node/service/cluster/remote-status.ts";
 import type { Facts } from "../../../node/service/health/facts.ts";
 import { findProblems } from "../../../node/service/health/problems/table.ts";
@@ -193,4 +194,33 @@ test("Problems: a client sees several other stores as one problem", () => {
     each.code === "other-store" ? { ...each, sinceMs: nowMs } : [],
   );
   assert.deepEqual([problemsJson(found, true).length, problemsJson(found, false).length], [2, 1]);
+});
+
+test("Problems: a mirror that is away has none until it lags or holds up its promotion", () => {
+  const problemsWith = (condition: string, record: object = {}, backupCondition = "up", space?: object) => {
+    const settings = { warnAfterMs: 10 * minuteMs };
+    const lastError = { at: 1, code: "remote-refused", message: "secret" };
+    const mirror = {
+      record: { name: "usb", state: "active", backups: [], settings, ...record },
+      condition,
+      lastError,
+      space,
+    };
+    const backup = { record: { name: "attic", backups: [] }, condition: backupCondition, backlog: { files: 0 } };
+    const mirrors = [mirrorStatus(backup as never, mirror as never, nowMs)];
+    return added({ remotes: [{ ...backup, mirrors } as never] });
+  };
+  const promotion = { at: nowMs - minuteMs };
+  const stalled = "warning mirror-promotion-stalled";
+
+  assert.equal(problemsWith("unreachable", { behindSince: nowMs - 10 * minuteMs }), "");
+  for (const state of ["up", "unknown", "unreachable"])
+    assert.equal(problemsWith(state, { behindSince: nowMs - 11 * minuteMs }), "warning mirror-behind");
+  for (const state of ["full", "refused", "foreign"]) assert.equal(problemsWith(state), "warning mirror-failing");
+  assert.equal(problemsWith("up", { unknownBackups: 2 }), "info mirror-unknown-backups");
+  assert.equal(problemsWith("up", {}, "up", { freeBytes: 15, totalBytes: 100 }), "info mirror-filling");
+  assert.equal(problemsWith("up", { promotion }), "");
+  assert.equal(problemsWith("unreachable", { promotion }), stalled);
+  assert.equal(problemsWith("up", { promotion }, "unreachable"), `warning remote-failing, ${stalled}`);
+  assert.equal(problemsWith("up", { promotion: { at: nowMs - 61 * minuteMs } }), stalled);
 });

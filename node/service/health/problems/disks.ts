@@ -2,6 +2,8 @@
 
 import type { NodeId } from "../../../base/ids.ts";
 import { headroomBytes, usableBytesOf } from "../../../maintenance/disk/capacity.ts";
+import type { MirrorView, RemoteView } from "../../../maintenance/health/remote-state.ts";
+import { mirrorsOf } from "../../cluster/remote-status.ts";
 import { freeSpace, startAndFreeSpace } from "../advice.ts";
 import type { Facts } from "../facts.ts";
 import { forecast } from "../forecast.ts";
@@ -23,6 +25,7 @@ export const diskProblems = problemSource(
     "disk-filling",
     "inodes-low",
     "remote-filling",
+    "mirror-filling",
     "trash-evicted",
     "disk-damages-files",
     "waiting-for-space",
@@ -98,14 +101,22 @@ function* filling(facts: Facts): Generator<Finding<"disk-filling" | "inodes-low"
 }
 
 /** `disk-filling` tells of a folder on a node's own disk. */
-function* fillingRemotes(facts: Facts): Generator<Finding<"remote-filling">> {
-  for (const { record, space, sharesDiskWith } of facts.remotes) {
-    if (space === undefined || sharesDiskWith !== undefined || record.state !== "active") continue;
-    const [{ name: remote }, { freeBytes, totalBytes }] = [record, space];
-    const percent = Math.floor((100 * (totalBytes - freeBytes)) / Math.max(1, totalBytes));
+function* fillingRemotes(facts: Facts): Generator<Finding<"remote-filling" | "mirror-filling">> {
+  const percentOf = ({ record, space, sharesDiskWith }: RemoteView | MirrorView) =>
+    space === undefined || sharesDiskWith !== undefined || record.state !== "active"
+      ? 0
+      : Math.floor((100 * (space.totalBytes - space.freeBytes)) / Math.max(1, space.totalBytes));
+  for (const status of facts.remotes) {
+    const [{ name: remote }, percent] = [status.record, percentOf(status)];
     if (percent < thresholdOf(facts, "remote-filling", remote)) continue;
     const steps = [{ code: "free-remote-space", values: { remote }, reversible: true }];
     yield { ...notice, code: "remote-filling", subject: remote, values: { remote, percent }, steps };
+  }
+  for (const status of mirrorsOf(facts.remotes)) {
+    const [{ name: mirror }, percent] = [status.record, percentOf(status)];
+    if (percent < thresholdOf(facts, "mirror-filling", mirror)) continue;
+    const steps = [{ code: "free-mirror-space", values: {}, reversible: true }];
+    yield { ...notice, code: "mirror-filling", subject: mirror, values: { mirror, percent }, steps };
   }
 }
 

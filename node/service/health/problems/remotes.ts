@@ -7,6 +7,7 @@ import { isFolder } from "../../../remote/types.ts";
 import { isBackupUnfinished, type RemoteStatus } from "../../cluster/remote-status.ts";
 import type { Facts } from "../facts.ts";
 import { stepToOpenRemotes } from "./keys.ts";
+import { stepsToReplace } from "./mirrors.ts";
 import { type Finding, problemSource, type Step } from "./types.ts";
 
 const codes = [
@@ -74,7 +75,7 @@ function* problemsOf(status: RemoteStatus, facts: Facts): Generator<Finding<(typ
     yield {
       ...warning,
       code: "remote-shares-machine",
-      steps: [{ code: "replace-standby", values: { remote }, reversible: false }],
+      steps: [{ code: "replace-standby", values: { remote }, reversible: true }],
     };
   if (record.standby === "handing-over" && record.state === "active")
     yield {
@@ -89,14 +90,16 @@ function* problemsOf(status: RemoteStatus, facts: Facts): Generator<Finding<(typ
       ...warning,
       code: "remote-failing",
       values: { ...failing, ...(lastError && { error: lastError.message }) },
-      steps:
-        state === "refused"
+      steps: [
+        ...(state === "refused"
           ? stepsAfterRefusal(facts, repairs.refused)
           : [
               state === "foreign"
                 ? takeOver
                 : { code: repairs[isUnwritable ? "refused" : state], values: { remote }, reversible: true },
-            ],
+            ]),
+        ...stepsToReplace(status),
+      ],
       // The error may contain the remote's address.
       forClients: { values: failing },
     };

@@ -8,6 +8,7 @@ import { clockProblems } from "./clocks.ts";
 import { diskProblems } from "./disks.ts";
 import { fileProblems } from "./files.ts";
 import { keyProblems } from "./keys.ts";
+import { mirrorProblems } from "./mirrors.ts";
 import { reportedProblems } from "./node-reports.ts";
 import { nodeProblems } from "./nodes.ts";
 import { notificationProblems } from "./notifications.ts";
@@ -30,6 +31,7 @@ const sources: readonly ProblemSource[] = [
   diskProblems,
   fileProblems,
   remoteProblems,
+  mirrorProblems,
   backupProblems,
   optOutProblems,
   webhookProblems,

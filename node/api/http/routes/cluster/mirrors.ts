@@ -122,5 +122,6 @@ function mirrorJson({ backup, mirror }: FoundMirror): MirrorJson {
     maxBytesPerSecond: settings.maxBytesPerSecond,
     copyEverySeconds: settings.copyEveryMs / 1000,
     warnAfterSeconds: settings.warnAfterMs / 1000,
+    unknownBackups: mirror.unknownBackups,
   };
 }

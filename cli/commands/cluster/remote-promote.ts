@@ -1,0 +1,85 @@
+/** `deposito remote promote`: makes a mirror the backup, and the backup a mirror. */
+
+import type { Command } from "commander";
+import { timeWithSeconds } from "../../../client/display/format.ts";
+import { restoreCommand } from "../../../client/display/restore-command.ts";
+import type { MirrorJson } from "../../../client/index.ts";
+import { clusterCommand } from "../../cluster-command.ts";
+import { CommandError } from "../../errors/command-error.ts";
+import { canPrompt, confirm } from "../../output/confirm.ts";
+import type { CommonOptions, Session } from "../../session.ts";
+import { findMirror, watchMirror } from "./mirror-watch.ts";
+
+interface PromoteOptions extends CommonOptions {
+  readonly standby?: true;
+  readonly acceptDataLoss?: true;
+  readonly cancel?: true;
+}
+
+export function addRemotePromote(remote: Command): void {
+  const command = remote
+    .command("promote <name>")
+    .summary("make a mirror the backup")
+    .description(
+      "Waits until the mirror has caught up, and then makes it the backup, with the whole history. The former backup " +
+        "becomes a mirror. Programs go on writing. If the command is interrupted, the promotion goes on: repeat it or cancel.",
+    )
+    .option("--standby", "make it a standby, with a point every 10 s")
+    .option("--accept-data-loss", "the backup is gone for good: switch now, without the points that the mirror lacks")
+    .option("--cancel", "stop the promotion, and keep the present backup");
+  clusterCommand(command, {
+    "--standby": "always",
+    "--accept-data-loss": "always",
+    "--cancel": { conflicts: ["--standby", "--accept-data-loss"] },
+  }).run(promote);
+}
+
+async function promote(session: Session, name: string, options: PromoteOptions): Promise<void> {
+  const { standby, acceptDataLoss, cancel } = options;
+  const { output, signal } = session;
+  const { mirrors: texts, remotes: remoteTexts } = output.texts;
+  const { mirrors, remotes } = session.operator();
+  if (cancel) return output.result(await mirrors.cancel(name, { signal }), texts.stays(name));
+  const mirror = await findMirror(session, name);
+  if (mirror !== undefined && acceptDataLoss && !(await acceptsLoss(session, mirror))) return;
+  const { done } = await mirrors.promote(name, { standby, acceptDataLoss, signal });
+  if (mirror !== undefined && !done) await follow(session, mirror);
+  const backup = (await remotes.list({ signal })).find((each) => each.name.toLowerCase() === name.toLowerCase());
+  if (backup === undefined) throw new CommandError("conflict", texts.gone(name));
+  output.result(backup, [
+    texts.promoted(backup.name, backup.standby !== undefined),
+    remoteTexts.restoreWith(restoreCommand(backup)),
+  ]);
+  if (mirror !== undefined) output.note(texts.formerBackup(mirror.mirrorOf));
+  if (backup.standby !== undefined) output.note(remoteTexts.standsBy);
+}
+
+async function acceptsLoss(session: Session, { name, mirrorOf }: MirrorJson): Promise<boolean> {
+  const { output, signal } = session;
+  const { mirrors: texts } = output.texts;
+  const { remotes } = session.operator();
+  const copied = new Set((await remotes.backups(name, { signal })).map(({ id }) => id));
+  const lacking = (await remotes.backups(mirrorOf, { signal })).filter(({ id }) => !copied.has(id));
+  const lines = [
+    texts.wouldLose(name, lacking.length),
+    ...lacking.map(({ id, at }) => `  ${id}  ${timeWithSeconds(at)}`),
+    texts.lossRisk,
+  ];
+  if (canPrompt(session)) return await confirm(session, [...lines, texts.confirmLoss(name)].join("\n"));
+  for (const line of lines) output.note(line);
+  return true;
+}
+
+async function follow(session: Session, mirror: MirrorJson): Promise<void> {
+  const { output } = session;
+  const { mirrors: texts } = output.texts;
+  const { name } = mirror;
+  // A busy backup keeps getting ahead, so the phases return.
+  const said = new Set<string>();
+  for await (const { promotion, behindSince } of watchMirror(session, mirror, texts.promotionHint(name))) {
+    if (promotion === undefined) throw new CommandError("conflict", texts.cancelled(name));
+    const phase = promotion.switching ? "switching" : behindSince === undefined ? "checking" : "copying";
+    if (!said.has(phase)) output.note(texts.phases[phase](name));
+    said.add(phase);
+  }
+}

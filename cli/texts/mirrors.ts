@@ -1,0 +1,114 @@
+/** The texts of `deposito remote` and `deposito status` about mirrors, in both languages. */
+
+import { counted } from "../../client/display/counted.ts";
+
+const mirrorFlags = "--region, --addressing, --store-ca, --limit-rate, --copy-every, --warn-after";
+
+export const englishMirrors = {
+  added: (name: string, address: string, backup: string) => `added the mirror ${name} of ${backup} at ${address}`,
+  sameKey: (backup: string) => `The recovery key of ${backup} opens the mirror too. Keep these lines with it.`,
+  fills: (name: string) =>
+    `The server now copies the backup there. To wait for that: deposito remote backup ${name} --wait`,
+  notForMirror: (name: string) => `the mirror ${name} follows the backup, so one of these options does not apply to it`,
+  notForMirrorHint: `a mirror has only an address, credentials, and these settings: ${mirrorFlags}`,
+  onlyForMirror: (flags: string, name: string) => `only a mirror takes ${flags}, and ${name} is none`,
+  statusColumns: ["mirror", "state", "backed up until", "last error"],
+  columns: ["mirror", "state", "address", "backed up until", "rate limit", "copies every", "warns after"],
+  overdue: "overdue",
+  promoting: "becoming the backup",
+  emptying: "being emptied",
+  without: (files: number) => `without ${counted(files, "file", "files")}`,
+  copying: (name: string, pause: string) => `waiting until ${name} has caught up; its rounds may be ${pause} apart`,
+  has: (name: string, time: string) => `The mirror ${name} is backed up until ${time}.`,
+  damagedPoint: (name: string) => `${name} has the point, but that point may have damaged files`,
+  verifyHint: (name: string) => `deposito remote verify ${name} names them`,
+  damagedHint: (name: string) =>
+    `the server has repaired what the backup has intact; run deposito remote verify ${name} again to see what is left`,
+  failing: (name: string, state: string, error: string) => `${name} is ${state}: ${error}`,
+  goesOn: "the server goes on by itself when that ends",
+  gone: (name: string) => `${name} is no longer a mirror`,
+  phases: {
+    copying: (name: string) => `waiting until ${name} has copied the backup`,
+    checking: (name: string) =>
+      `${name} has caught up. After a start or a take-over, the server first makes sure for up to 150 s that no copy uses the backup`,
+    switching: (name: string) => `the backup pauses while ${name} takes its last round`,
+  },
+  promotionHint: (name: string) =>
+    `the promotion goes on when that ends; to stop it, run deposito remote promote ${name} --cancel. If the backup is gone for good, add --accept-data-loss`,
+  promoted: (name: string, isStandby: boolean) => `${name} is the backup${isStandby ? ", and stands by" : ""}`,
+  formerBackup: (name: string) =>
+    `${name} is now a mirror, and the recovery key stays the same. To do without it: deposito remote remove ${name}`,
+  cancelled: (name: string) => `the promotion or the removal of ${name} was cancelled`,
+  stays: (name: string) => `${name} stays a mirror`,
+  wouldLose: (name: string, count: number) =>
+    `${name} lacks ${counted(count, "recovery point", "recovery points")} of the backup${count > 0 ? ":" : "."}`,
+  lossRisk:
+    "Deleted and replaced files that the mirror has not copied are given up. The server uploads its current files again.",
+  confirmLoss: (name: string) => `Make ${name} the backup now?`,
+  removalLosesNothing: "removing a mirror loses no file: leave out --accept-data-loss",
+  wouldForget: (name: string) => `would forget the mirror ${name}, and delete nothing`,
+  forgotten: (name: string, address: string) =>
+    `${name}  removed. Nothing was deleted: ${address} keeps what it has copied, and the recovery key opens it`,
+  wouldEmpty: (name: string, count: number, backup: string) =>
+    `This deletes all objects of the mirror ${name}, with ${counted(count, "backup", "backups")}. ${backup} keeps its own.`,
+  confirmEmpty: "Delete them for good?",
+  emptyingStarted: (name: string) =>
+    `${name}  being emptied; after a start or a take-over, that first waits up to 150 s`,
+  emptied: (name: string) => `${name}  emptied and removed`,
+  hasUnknown: (name: string) =>
+    `${name} has backups that this cluster does not know, and its objects would stay for them`,
+  hasUnknownHint: (name: string) => `first run deposito remote prune ${name}, or leave out --delete`,
+};
+
+export const portugueseMirrors: typeof englishMirrors = {
+  added: (name, address, backup) => `espelho ${name} de ${backup} adicionado em ${address}`,
+  sameKey: (backup) => `A chave de recuperação de ${backup} também abre o espelho. Guarde estas linhas com ela.`,
+  fills: (name) => `O servidor agora copia o backup para lá. Para aguardar: deposito remote backup ${name} --wait`,
+  notForMirror: (name) => `o espelho ${name} segue o backup, então uma destas opções não se aplica a ele`,
+  notForMirrorHint: `um espelho tem só endereço, credenciais e estas configurações: ${mirrorFlags}`,
+  onlyForMirror: (flags, name) => `só um espelho aceita ${flags}, e ${name} não é um`,
+  statusColumns: ["espelho", "estado", "backup até", "último erro"],
+  columns: ["espelho", "estado", "endereço", "backup até", "limite de taxa", "copia a cada", "avisa após"],
+  overdue: "atrasado",
+  promoting: "tornando-se o backup",
+  emptying: "esvaziando",
+  without: (files) => `sem ${counted(files, "arquivo", "arquivos")}`,
+  copying: (name, pause) => `aguardando que ${name} se atualize; suas rodadas podem ter ${pause} de intervalo`,
+  has: (name, time) => `O espelho ${name} tem o backup até ${time}.`,
+  damagedPoint: (name) => `${name} tem o ponto, mas esse ponto pode ter arquivos danificados`,
+  verifyHint: (name) => `deposito remote verify ${name} mostra quais`,
+  damagedHint: (name) =>
+    `o servidor reparou o que o backup tem intacto; execute deposito remote verify ${name} de novo para ver o que resta`,
+  failing: (name, state, error) => `${name} está ${state}: ${error}`,
+  goesOn: "o servidor continua sozinho quando isso passar",
+  gone: (name) => `${name} não é mais um espelho`,
+  phases: {
+    copying: (name) => `aguardando que ${name} copie o backup`,
+    checking: (name) =>
+      `${name} está em dia. Após iniciar ou assumir o serviço, o servidor primeiro confirma, por até 150 s, que nenhuma cópia usa o backup`,
+    switching: (name) => `o backup pausa enquanto ${name} faz a última rodada`,
+  },
+  promotionHint: (name) =>
+    `a promoção continua quando isso passar; para interrompê-la, execute deposito remote promote ${name} --cancel. Se o backup não existe mais, acrescente --accept-data-loss`,
+  promoted: (name, isStandby) => `${name} é o backup${isStandby ? ", e está de reserva" : ""}`,
+  formerBackup: (name) =>
+    `${name} agora é um espelho, e a chave de recuperação continua a mesma. Para abrir mão dele: deposito remote remove ${name}`,
+  cancelled: (name) => `a promoção ou a remoção de ${name} foi cancelada`,
+  stays: (name) => `${name} continua sendo um espelho`,
+  wouldLose: (name, count) =>
+    `${name} está sem ${counted(count, "ponto", "pontos")} de recuperação do backup${count > 0 ? ":" : "."}`,
+  lossRisk:
+    "Os arquivos apagados e substituídos que o espelho não copiou são abandonados. O servidor envia de novo seus arquivos atuais.",
+  confirmLoss: (name) => `Fazer de ${name} o backup agora?`,
+  removalLosesNothing: "remover um espelho não perde nenhum arquivo: omita --accept-data-loss",
+  wouldForget: (name) => `esqueceria o espelho ${name}, sem apagar nada`,
+  forgotten: (name, address) =>
+    `${name}  removido. Nada foi apagado: ${address} mantém o que copiou, e a chave de recuperação o abre`,
+  wouldEmpty: (name, count, backup) =>
+    `Isso apaga todos os objetos do espelho ${name}, com ${counted(count, "backup", "backups")}. ${backup} mantém os seus.`,
+  confirmEmpty: "Apagá-los definitivamente?",
+  emptyingStarted: (name) => `${name}  esvaziando; após iniciar ou assumir o serviço, isso primeiro aguarda até 150 s`,
+  emptied: (name) => `${name}  esvaziado e removido`,
+  hasUnknown: (name) => `${name} tem backups que este cluster não conhece, e seus objetos ficariam por causa deles`,
+  hasUnknownHint: (name) => `primeiro execute deposito remote prune ${name}, ou omita --delete`,
+};

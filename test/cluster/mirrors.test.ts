@@ -1,0 +1,117 @@
+/** Mirrors in folders, on real servers and through the commands. `standby.test.ts` has the way back. */
+
+import assert from "node:assert/strict";
+import fs from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { type TestContext, test } from "node:test";
+import { OperatorClient } from "../../client/index.ts";
+import { InProcessServer, root, rootVariables } from "../server/in-process-server.ts";
+import { environmentOf, runDeposito } from "../support/run-deposito.ts";
+import { until } from "../support/until.ts";
+
+const credentials = { clientId: root.id, secret: root.secret };
+const operatorOf = ({ apiUrl }: InProcessServer) => new OperatorClient({ endpoints: [apiUrl], ...credentials });
+
+async function start(t: TestContext) {
+  const server = await InProcessServer.create(t);
+  await server.start(rootVariables());
+  const disks = fs.mkdtempSync(join(tmpdir(), "deposito-disks-"));
+  t.after(() => fs.rmSync(disks, { recursive: true }));
+  const at = (name: string) => join(disks, name);
+  /** Returns all that the command has printed. `@` stands for the folder of the disks. */
+  const run = async (line: string, exitCode = 0) => {
+    const args = line.split(" ").map((word) => word.replace("@", `${disks}/`));
+    const { code, stdout, stderr } = await runDeposito(args, environmentOf([server.apiUrl], credentials));
+    assert.equal(code, exitCode, `${line}: ${stdout}${stderr}`);
+    return stdout + stderr;
+  };
+  await server.client().put("early", "early");
+  const key = /recovery key: (.*)/.exec(await run("remote add main @main --backup"))?.[1] ?? "";
+  const operator = operatorOf(server);
+  const problems = async () => (await operator.cluster()).problems ?? [];
+  const move = (from: string, to: string) => fs.renameSync(at(from), at(to));
+  return { server, operator, at, run, key, problems, move };
+}
+
+test("Mirrors: two disks take turns at one path, and either restores alone", async (t) => {
+  const { server, at, run, key, problems, move } = await start(t);
+  await run("remote add odd @usb --mirror --history 7d", 2);
+  assert.match(await run("remote add odd @usb --mirror --limit-rate 9MiB"), /restore with: .*usb/);
+  assert.match(await run("remote add even @usb --mirror", 5), /this folder is odd already/);
+  assert.match(await run("remote backup odd --wait"), /mirror odd is backed up until/);
+  move("usb", "drawer");
+  await run("remote add even @usb --mirror");
+  await server.client().put("later", "later");
+
+  assert.match(await run("remote backup odd --wait", 6), /odd is away/);
+  await run("remote backup even --wait");
+  const mirrorCodes = async () => (await problems()).flatMap(({ code }) => (/^mirror|^job/.test(code) ? code : []));
+  assert.deepEqual(await mirrorCodes(), []);
+  assert.doesNotMatch(await run("status --jobs"), /retrying/);
+  await run("remote set odd --keep-backups 3", 2);
+  await run("remote set main --warn-after 1s", 2);
+  await run("remote set odd --warn-after 1s");
+  await until("it lags", async () => (await mirrorCodes()).includes("mirror-behind"));
+  assert.match(await run("remote ls"), /odd +away, overdue .* 9.0 MiB\/s/);
+  move("usb", "even");
+  move("drawer", "usb");
+  await run("remote backup odd --wait");
+  assert.deepEqual(await mirrorCodes(), []);
+  assert.match(await run("status"), /odd +up +\d{4}-/);
+  assert.match(await run("remote verify odd"), /checked 2 files.*0 damaged/);
+  assert.doesNotMatch(await run("remote points odd"), /cannot be read/);
+
+  assert.match(await run("remote remove even"), /Nothing was deleted/);
+  await server.stop();
+  fs.rmSync(at("main"), { recursive: true });
+  const withKey = { DEPOSITO_RECOVERY_KEY: key };
+  const exported = await runDeposito(["export", "--from-remote", at("even"), "--to", at("files")], withKey);
+  assert.equal(exported.code, 0, exported.stderr);
+  assert.equal(fs.readFileSync(at("files/later"), "utf8"), "later");
+  const other = await InProcessServer.create(t);
+  const restored = await runDeposito(["restore", other.directory, "--from-remote", at("usb"), "--take-over"], withKey);
+  assert.match(restored.stdout + restored.stderr, /was a mirror. It is the new cluster's backup, under the name odd/);
+  await other.start(rootVariables());
+  assert.equal(await (await other.client().get("later")).text(), "later");
+  assert.equal((await operatorOf(other).remotes.completeBackup("odd")).kind, "point");
+});
+
+test("Mirrors: a promotion waits for its disk and can be repeated, and a mirror replaces a dead backup", async (t) => {
+  const { server, operator, at, run, problems, move } = await start(t);
+  await run("remote add new @new --mirror");
+  await run("remote backup new --wait");
+  move("new", "drawer");
+  assert.match(await run("remote promote new", 6), /new is away/);
+  assert.ok((await problems()).some(({ code }) => code === "mirror-promotion-stalled"));
+  await run("remote promote new --cancel");
+  assert.equal((await operator.mirrors.list())[0]?.state, "active");
+  move("drawer", "new");
+  assert.match(await run("remote promote new"), /new is the backup/);
+  assert.match(await run("remote promote new"), /new is the backup/);
+  await assert.rejects(operator.mirrors.promote("new", { standby: true }), /on another machine/);
+
+  await run("remote backup main --wait");
+  move("main", "drawer");
+  await server.client().put("late", "late");
+  const lacking = await operator.remotes.completeBackup("new");
+  move("new", "dead");
+  move("drawer", "main");
+  await server.client().put("latest", "latest");
+  await assert.rejects(operator.remotes.backUp("new"));
+  const step = "deposito remote promote main --accept-data-loss";
+  await until("it is advised", async () => (await problems()).some(({ steps }) => steps.at(-1)?.command === step));
+  assert.match(await run("remote promote main --accept-data-loss"), new RegExp(`${lacking.id}`));
+  await run("remote remove new");
+  await run("remote backup main --wait");
+  assert.match(await run("remote verify main"), /checked 3 files.*0 damaged/);
+
+  await run("remote add spare @spare --mirror");
+  await run("remote backup spare --wait");
+  await run("remote remove main --delete", 2);
+  await run("remote remove spare --delete --wait");
+  assert.deepEqual(
+    fs.readdirSync(at("spare"), { recursive: true, withFileTypes: true }).filter((each) => each.isFile()),
+    [],
+  );
+});
