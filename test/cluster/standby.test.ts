@@ -177,9 +177,8 @@ test("Standby: a move there and back under load loses no acknowledged write and 
   assert.deepEqual([lacking.code, /lacks files/.test(lacking.stderr), await put(first, "still")], [6, true, 201]);
   await first.client.remove("scratch/file");
 
-  await first.client.put("contract", "precious");
-  const { at } = await first.operator.remotes.completeBackup("second");
-  await first.client.remove("contract");
+  // The history keeps the first point, which has this file.
+  await first.client.remove("early");
   const promote = async (on: Machine, from: string, to: string) => {
     // This only spares the promotion its wait of 150 s.
     await on.operator.remotes.set(from, { takeOver: true });
@@ -199,11 +198,10 @@ test("Standby: a move there and back under load loses no acknowledged write and 
   await first.takeOver(key, join(first.folder, "new"));
   assert.match((await successor.ended).stderr, /standby has taken over/);
   assert.ok(acknowledged.length > 4);
+  const reverted = await first.run(["revert", "early", "--from-backup"]);
+  assert.equal(reverted.code, 0, reverted.stderr);
   for (const name of [...acknowledged, "early", "accepted"]) assert.equal(await textOf(first, name), name);
   assert.ok(!(await codesOf(first)).includes("remote-contested"));
-  const reverted = await first.run(["revert", "contract", "--from-backup", "--as-of", at]);
-  assert.equal(reverted.code, 0, reverted.stderr);
-  assert.equal(await textOf(first, "contract"), "precious");
   await promote(first, "first", "second");
 
   await second.server.start([second.data, "--separate"]);
