@@ -23,6 +23,7 @@ const en = {
     foreign: "owned by another cluster",
   },
   folderStates: { unreachable: "away", full: "full or read-only" },
+  standby: { following: "standby", "handing-over": "standby, handing over" },
   draining: "draining",
   backupOverdue: "backup overdue",
   damaged: (files: number) => `${files.toLocaleString("en")} damaged`,
@@ -50,6 +51,7 @@ const pt: RemoteStatusLabels = {
     foreign: "em posse de outro cluster",
   },
   folderStates: { unreachable: "ausente", full: "cheio ou somente para leitura" },
+  standby: { following: "reserva", "handing-over": "reserva, em transferência" },
   draining: "esvaziando",
   backupOverdue: "backup atrasado",
   damaged: (files) => (files === 1 ? "1 danificado" : `${files.toLocaleString("pt")} danificados`),
@@ -70,6 +72,7 @@ export function remoteStateText(remote: RemoteStatusJson, labels: RemoteStatusLa
   const { state, draining, backupOverdue, pointStalled } = remote;
   return [
     stateLabel(labels, state, remote.folder),
+    remote.standby && labels.standby[remote.standby],
     draining && labels.draining,
     (backupOverdue ?? pointStalled) && labels.backupOverdue,
   ]

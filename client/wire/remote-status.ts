@@ -29,6 +29,10 @@ export const remoteStatus = z.object({
       "`foreign`: readable, but another cluster or a copy of this one owns it, this one was restored read-only, or its `owner` object is damaged",
   }),
   backup: z.boolean().optional().meta({ description: "True if the remote is the cluster's backup. Omitted otherwise" }),
+  standby: z.enum(["following", "handing-over"]).optional().meta({
+    description:
+      "Set if the backup is a standby, whose machine can take over. `handing-over`: the cluster refuses changes",
+  }),
   folder: z.boolean().optional().meta({
     description:
       "True for a folder of the server's machine, which is `unreachable` while its disk is away. Omitted otherwise",

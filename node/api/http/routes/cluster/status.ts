@@ -17,6 +17,7 @@ import { baseUrlOf } from "../../../../base/addresses.ts";
 import { approximateBytes } from "../../../../base/approximate-bytes.ts";
 import type { NoncurrentTotals } from "../../../../catalog/model/types.ts";
 import { machineOf } from "../../../../catalog/placement/machines.ts";
+import { isStandby } from "../../../../catalog/remotes/standby.ts";
 import { oldestVerifiedAt, roundRatio } from "../../../../maintenance/scrub-progress.ts";
 import type { NodeStatus } from "../../../../peers/streams/node-status.ts";
 import { isFolder } from "../../../../remote/types.ts";
@@ -135,6 +136,7 @@ function remoteJson(remote: RemoteStatus, isOperator: boolean): RemoteStatusJson
     name: record.name,
     state: condition,
     ...(record.isBackup && { backup: true }),
+    ...(isStandby(record) && { standby: record.standby }),
     ...(isFolder(record) && { folder: true }),
     draining: record.state !== "active",
     files: stored.files,
