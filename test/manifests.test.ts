@@ -27,7 +27,12 @@ test("Kubernetes: only operators register clients", () => {
 });
 
 test("Images: the manifests, the compose files and the Dockerfile name this release", () => {
-  const files = ["kubernetes/kustomization.yaml", "compose/one-machine.yaml", "compose/three-nodes.yaml"];
+  const files = [
+    "kubernetes/kustomization.yaml",
+    "compose/one-machine.yaml",
+    "compose/three-nodes.yaml",
+    "compose/lend.yaml",
+  ];
   const named = ["Dockerfile", ...files.map((name) => `cluster-config/${name}`)].map((path) => text(path, root));
   assert.deepEqual(
     named.map((each) => /(?:deposito:|newTag: )(\d\S+)/.exec(each)?.[1]),

@@ -21,6 +21,7 @@ export function declareLendCommand(command: Command): Command {
     .option("--advertise <host>", "the name or address at which the cluster reaches this machine")
     .option("-S, --certs-dir <dir>", "serve TLS with public.crt and private.key from this directory")
     .option("--new-key", "replace the borrower's key; the data stays")
+    .option("--hide-key", "do not print the key, for a service or a container whose output is logged")
     .option("--show", "print the line that adds the remote again, and a standby's newest recovery point; start nothing")
     .option("--json", "print the address and the key as one line of JSON");
   return withOptionRules(command, {
@@ -31,6 +32,7 @@ export function declareLendCommand(command: Command): Command {
     "--advertise": "always",
     "--certs-dir": "always",
     "--new-key": "always",
+    "--hide-key": { conflicts: ["--show", "--json"] },
     "--show": {
       conflicts: [
         "--quota",

@@ -3,7 +3,7 @@
  *
  *   owner             which cluster may write and delete here, and the master keys (`owner.ts`)
  *   marks/<mark>      which of a cluster and its copies that is, and whether another objects (`marks.ts`)
- *   newest-point      on a standby: the time of the newest recovery point, in plain text, for whoever lends the disk
+ *   newest-point      on a standby: its newest recovery point, in plain text for the lender (`newest-point.ts`)
  *   reserve/<random>  random bytes that keep room for a backup
  *   data/<objectId>   sealed blobs, back to back (`format/sealed-blob.ts`), or a sealed run of rows
  *   backups/<id>      a sealed backup of the catalog, which lists its runs (`format/sealed-stream.ts`)

@@ -31,6 +31,7 @@ export interface LendFlags
   extends Pick<ServerFlags, "address" | "consoleAddress" | "peerAddress" | "advertise" | "certsDir" | "json"> {
   readonly quota?: string | undefined;
   readonly newKey?: boolean | undefined;
+  readonly hideKey?: boolean | undefined;
   readonly show?: boolean | undefined;
 }
 

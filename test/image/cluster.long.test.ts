@@ -123,6 +123,27 @@ test("Compose: the file for one machine gives a healthy server with the chosen k
   await send(container, application, { method: "PUT", path: "" });
 });
 
+test("Compose: the file for a lent disk refuses an empty folder, resumes a loan, and logs no key", {
+  skip,
+}, async (t) => {
+  const service = servicesOf("lend.yaml")["lend"] ?? assert.fail();
+  const unmounted = await startNode(t, service);
+  assert.notEqual((await unmounted.exited()).code, 0);
+  assert.match(unmounted.output(), /is its disk mounted/);
+  const { volumes } = unmounted;
+  const command = ["lend", "/data", "--quota", "1GiB", "--advertise", "spare.example.com"];
+  const byHand = await startNode(t, { ...service, command }, { volumes });
+  await byHand.healthy();
+  await byHand.stop();
+
+  const container = await startNode(t, service, { volumes });
+
+  await container.healthy();
+  await until("it has announced itself", () => container.output().includes("http://spare.example.com:9700/lent"));
+  const { secret } = JSON.parse((await container.exec("deposito", "lend", "/data", "--show", "--json")).output);
+  assert.deepEqual([byHand.output().includes(secret), container.output().includes(secret)], [true, false]);
+});
+
 test("Compose: nginx starts with two of three nodes, takes a large signed upload, and follows the names of the nodes", {
   skip: skip || lacksNginx || whyNoNetwork(),
 }, async (t) => {

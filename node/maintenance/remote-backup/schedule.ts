@@ -14,6 +14,7 @@ import { rangePages } from "../../catalog/tables/range-pages.ts";
 import { readFileByBlob } from "../../catalog/tables/read-rows.ts";
 import { objectRange } from "../../catalog/tables/remote-keys.ts";
 import { newestPointKey } from "../../remote/layout.ts";
+import { encodeNewestPoint } from "../../remote/newest-point.ts";
 import { noPreviousOwner } from "../../remote/owner.ts";
 import type { MaintenanceOptions } from "../options.ts";
 import { openOwned, requireRemote } from "../remote-ownership.ts";
@@ -91,7 +92,8 @@ export class BackupSchedule {
     const point = record.backups.findLast(isPoint);
     if (!announcesPoints(record) || point === undefined || point.id === this.#announced) return;
     const { store } = await openOwned(this.#options, record.id, signal, this.#tuning.probeEveryMs);
-    await store.put(newestPointKey, Buffer.from(new Date(point.at).toISOString()), signal);
+    const lacksFiles = (point.summary?.missingFiles ?? 0) > 0;
+    await store.put(newestPointKey, encodeNewestPoint({ at: new Date(point.at), lacksFiles }), signal);
     this.#announced = point.id;
   }
 

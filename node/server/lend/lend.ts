@@ -18,8 +18,9 @@ import { openLoan, readLendSettings } from "./open-loan.ts";
 export async function lend(directory: string, flags: LendFlags, terminal: Terminal): Promise<void> {
   if (flags.show === true) {
     const loan = readLoan(directory);
-    const newestPoint = await (await import("./lent-bucket.ts")).readNewestPoint(directory);
-    return terminal.print(loanLines({ ...loan, newestPoint }, flags.json === true ? "json" : "text"));
+    const point = await (await import("./lent-bucket.ts")).readNewestPoint(directory);
+    const shown = { ...loan, newestPoint: point?.at, lacksFiles: point?.lacksFiles };
+    return terminal.print(loanLines(shown, flags.json === true ? "json" : "text"));
   }
   const given = readLendSettings(directory, flags, process.env);
   const settings = await dropRootForServer(given, [directory], {
@@ -29,18 +30,23 @@ export async function lend(directory: string, flags: LendFlags, terminal: Termin
   const logger = serverLogger(settings);
   await runNodeProcess(logger, terminal, settings.memoryLimit, async (control) => {
     releaseMemoryWhenIdle(systemEnvironment.clock);
-    await runLoan(await openLoan(settings, flags), { ...control, logger, environment: systemEnvironment });
+    await runLoan(await openLoan(settings, flags), { ...control, logger, environment: systemEnvironment }, flags);
   });
 }
 
 /** Runs until `stop` aborts. Prints the operator's line when the ports have opened. */
-export function runLoan(server: OpenServer, options: Omit<RunOptions, "prepare" | "onReady">): Promise<void> {
+export function runLoan(
+  server: OpenServer,
+  options: Omit<RunOptions, "prepare" | "onReady">,
+  { hideKey }: Pick<LendFlags, "hideKey"> = {},
+): Promise<void> {
   const loan = loanOf(server.directory);
   invariant(loan !== undefined, () => `${server.directory.layout.root} was opened without a loan`);
+  const output = server.settings.output === "json" ? "json" : "text";
   return runServer(server, {
     ...options,
     prepare: (service) => prepareLoan(service, loan),
-    onReady: () => options.print(loanLines(loan, server.settings.output === "json" ? "json" : "text")),
+    onReady: () => options.print(loanLines(loan, hideKey === true ? "log" : output)),
   });
 }
 

@@ -6,6 +6,7 @@ import { baseUrlOf } from "../../base/addresses.ts";
 import { ByteReader } from "../../base/byte-reader.ts";
 import { asExpectedError } from "../../base/errors.ts";
 import { newestPointKey } from "../../remote/layout.ts";
+import { decodeNewestPoint, type NewestPoint } from "../../remote/newest-point.ts";
 import { firstMissingAncestor } from "../../storage/system/directory-owner.ts";
 import { freeBytesOf } from "../../storage/system/system-files.ts";
 import { readServerDirectory } from "../directory/server-directory.ts";
@@ -31,21 +32,20 @@ function lentBucketOf(directory: string): Pick<RemoteSource, "address" | "creden
 export async function standbySource(
   directory: string,
   target: string,
-): Promise<Pick<RemoteSource, "address" | "credentials" | "roomBytes" | "isOnOwnMachine">> {
+): Promise<Pick<RemoteSource, "address" | "credentials" | "roomBytes">> {
   const bucket = lentBucketOf(directory);
   const missing = await firstMissingAncestor(target);
   const freeBytes = freeBytesOf(await statfs(missing === undefined ? target : dirname(missing)));
-  return { ...bucket, roomBytes: maxRefillShare * freeBytes, isOnOwnMachine: true };
+  return { ...bucket, roomBytes: maxRefillShare * freeBytes };
 }
 
 /** Undefined unless the bucket is a standby's, and `deposito lend` is running. */
-export async function readNewestPoint(directory: string): Promise<Date | undefined> {
+export async function readNewestPoint(directory: string): Promise<NewestPoint | undefined> {
   const store = await openSourceStore(lentBucketOf(directory));
   const signal = AbortSignal.timeout(timeoutMs);
   try {
     await using reader = new ByteReader(store.get(newestPointKey, undefined, signal));
-    const at = new Date(Buffer.from(await reader.take(64)).toString());
-    return Number.isNaN(at.getTime()) ? undefined : at;
+    return decodeNewestPoint(await reader.take(64));
   } catch (error) {
     if (!signal.aborted) asExpectedError(error);
     return undefined;

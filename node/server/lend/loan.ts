@@ -22,6 +22,8 @@ export interface Loan {
   readonly secret: string;
   /** Set if this machine is a standby. */
   readonly newestPoint?: Date | undefined;
+  /** Whether that point leaves out files of the server. */
+  readonly lacksFiles?: boolean | undefined;
 }
 
 /** Undefined if the directory is not lent, or its key was deleted from `secrets.env`. */
@@ -45,12 +47,18 @@ export function operatorLine({ keyId, secret, name, url }: Loan): string {
   return `${keyVariables.id}=${keyId} ${keyVariables.secret}=${secret} deposito remote add ${name} ${shellQuote(url)}`;
 }
 
-export function loanLines(loan: Loan, output: "text" | "json"): readonly string[] {
+/** Only the lines for a `log` lack the secret. */
+export function loanLines(loan: Loan, output: "text" | "json" | "log"): readonly string[] {
   const command = operatorLine(loan);
   if (output === "json") return [JSON.stringify({ status: "lending", ...loan, command })];
+  const offer = `${loan.directory} lends up to ${sizeText(loan.quotaBytes, "en")} at ${loan.url}`;
+  if (output === "log") return [offer, `To see the key, run: deposito lend ${shellQuote(loan.directory)} --show`];
   return [
-    `${loan.directory} lends up to ${sizeText(loan.quotaBytes, "en")} at ${loan.url}`,
+    offer,
     ...(loan.newestPoint ? [`It stands by. The newest recovery point is of ${loan.newestPoint.toISOString()}.`] : []),
+    ...(loan.lacksFiles
+      ? ["That point lacks files, which a take-over would lose. deposito status on the server says why."]
+      : []),
     "",
     "Send this line to the cluster's operator. It contains the key, so send it like a password:",
     "",

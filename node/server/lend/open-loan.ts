@@ -40,7 +40,10 @@ export async function openLoan(settings: ServerSettings, flags: LendFlags): Prom
   const inspection = await inspectDirectory(settings.directories[0] as string, settings, "lend");
   const manifest = inspection.stored?.manifest;
   const quotaBytes = flags.quota === undefined ? manifest?.lent?.quotaBytes : parseQuota(flags.quota);
-  if (quotaBytes === undefined) throw refusal("say how much space to lend, as in: --quota 100GiB");
+  if (quotaBytes === undefined)
+    throw refusal(
+      `${inspection.layout.root} is not lent: is its disk mounted? If this is the first start, say how much space to lend, as in: --quota 100GiB`,
+    );
   // No other node ever calls this one.
   const peer = settings.peer ?? {
     host: loopback,
