@@ -150,13 +150,17 @@ function addTakeOverCommand(program: Command): void {
     .option("--lender <url>", "where the server reaches deposito lend, if they do not share a network", parseLender)
     .option("--replace", "overwrite the metadata of a server in dir, as deposito restore does")
     .option("--store-ca <file>", "the CA certificate to verify deposito lend with; default: the system's authorities")
-    .option("-f, --force", "accept the loss without a confirmation")
+    .option("--backup <id>", "take this backup instead, even a partial one")
+    .option("--read-only", "rehearse: the old server goes on, and the new one never writes to the lent directory")
+    .option("-f, --force", "accept the loss, or a missing encryption key, without a confirmation")
     .option("--no-start", "only prepare dir, for a service or a container that runs deposito server");
   withOptionRules(declared, {
     "--recovery-key-file": "always",
     "--lender": "always",
     "--replace": "always",
     "--store-ca": "always",
+    "--backup": "always",
+    "--read-only": "always",
     "--force": "always",
     "--no-start": {
       only: { description: "a take-over without flags for the server", includes: (all) => all.length === 2 },

@@ -1,5 +1,7 @@
 /** Runs `deposito take-over`: a restore from this machine's lent directory, and then `deposito server`. */
 
+import { formatRemoteAddress } from "../../client/base/remote-address.ts";
+import { counted } from "../../client/display/counted.ts";
 import { ageText } from "../../client/display/format.ts";
 import { shellQuote } from "../../client/display/shell-quote.ts";
 import * as node from "../../node/server/server.ts";
@@ -13,6 +15,8 @@ export interface TakeOverOptions {
   readonly recoveryKeyFile?: string;
   readonly lender?: string;
   readonly storeCa?: string;
+  readonly backup?: string;
+  readonly readOnly?: boolean;
   readonly replace?: boolean;
   readonly force?: boolean;
   readonly start: boolean;
@@ -24,14 +28,17 @@ interface TakeOverRequest extends TakeOverOptions {
   readonly flags: readonly string[];
 }
 
+type ChosenBackup = Parameters<NonNullable<node.RemoteSource["confirm"]>>[0];
+
 /** A file's time is set before its change is committed, so it can be a little earlier than a point that lacks it. */
 const commitMarginMs = 60_000;
 
 export async function takeOver(request: TakeOverRequest): Promise<void> {
-  const { lent, directory, flags, recoveryKeyFile, storeCa, lender, replace = false } = request;
+  const { lent, directory, flags, recoveryKeyFile, storeCa, lender, replace = false, readOnly = false } = request;
   // Read first, because the restore goes on as the owner of its directory.
   const source = await node.standbySource(lent, directory);
   const caCertificate = loadCaCertificates(storeCa, {}, textsFor({}));
+  const address = { ...source.address, ...(lender !== undefined && { url: lender }), caCertificate };
   const { header, access, advice, keyNotes, remoteBackup } = await node.restore({
     directory,
     secrets: undefined,
@@ -40,16 +47,23 @@ export async function takeOver(request: TakeOverRequest): Promise<void> {
     from: async (variables, stop) => ({
       ...source,
       ...remoteWarnings,
-      address: { ...source.address, ...(lender !== undefined && { url: lender }), caCertificate },
+      address,
       recoveryKey: await readRecoveryKey(recoveryKeyFile, variables, stop),
-      backupId: undefined,
-      ownership: "take",
-      confirm: (backup) => confirmLoss(backup, request, stop),
+      backupId: request.backup,
+      ownership: readOnly ? "leave" : "take",
+      // The lent directory does not become the backup of a rehearsal.
+      isOnOwnMachine: !readOnly,
+      confirm: async (backup, missingKey) => {
+        print([...describeLoss(backup, request), ...(await describeNewerFiles(backup, lent, address))]);
+        if (readOnly) print(["This is a rehearsal: the old server goes on. Afterwards, delete the new directory."]);
+        else await confirmTakeOver(backup, missingKey, request, stop);
+      },
     }),
   });
   const room = `${directory} has no room for a second copy, so the files stay in ${lent}, and are read from there`;
+  const paused = "folder rules and webhooks start paused, and deposito status says how to resume them";
   printNotes([
-    ...describeAccess({ header, access }),
+    ...(remoteBackup !== undefined && isHandedOver(remoteBackup) ? [paused] : describeAccess({ header, access })),
     ...advice,
     ...keyNotes,
     ...(remoteBackup?.lacksRoom ? [room] : []),
@@ -64,24 +78,72 @@ export async function takeOver(request: TakeOverRequest): Promise<void> {
   process.execve?.(process.execPath, [process.execPath, ...process.execArgv, process.argv[1] ?? "", ...words]);
 }
 
-async function confirmLoss(backup: node.RemoteBackup, { force }: TakeOverOptions, signal: AbortSignal): Promise<void> {
-  const { header, standby, lost, newer, isPartial, neededRemotes } = backup;
-  const madeMs = Date.parse(header.madeAt);
-  const age = ageText(Math.max(0, Date.now() - madeMs) / 1000);
-  const isHandedOver = standby === "handing-over" && newer.length === 0 && !isPartial;
-  const since = new Date(madeMs - commitMarginMs).toISOString().replace(/\.\d+/, "");
-  print([
-    `The newest recovery point is of ${header.madeAt}, ${age} ago.`,
-    isHandedOver
+function isHandedOver({ standby, newer, isPartial }: node.RemoteBackup): boolean {
+  return standby === "handing-over" && newer.length === 0 && !isPartial;
+}
+
+/** Selects every current file that the backup cannot give: those that came later, and older ones that it left out. */
+export function changedSinceFlag({ header, lost }: node.RemoteBackup): string {
+  const sinceMs = Math.min(Date.parse(header.madeAt) - commitMarginMs, lost.oldestMs);
+  return `--changed-since ${new Date(sinceMs).toISOString().replace(/\.\d+/, "")}`;
+}
+
+function describeLoss(backup: node.RemoteBackup, request: TakeOverOptions): readonly string[] {
+  const { id, header, lost, isPartial, neededRemotes } = backup;
+  const age = ageText(Math.max(0, Date.now() - Date.parse(header.madeAt)) / 1000);
+  const chosen = request.backup === undefined ? "The newest recovery point" : `The recovery point ${id}`;
+  const rescue = `If the old disk survives, this saves the files that are missing here: deposito export OLD_DIR --to rescued ${changedSinceFlag(backup)}`;
+  return [
+    `${isPartial ? `The partial backup ${id}` : chosen} is of ${header.madeAt}, ${age} ago.`,
+    isHandedOver(backup)
       ? "The old server had handed over by then. It took no later change, unless that hand-over was cancelled."
-      : `Whatever the old server has changed since then will be lost. If its disk survives, export it with --changed-since ${since}`,
+      : `Whatever the old server has changed since then ${request.readOnly ? "would" : "will"} be lost.`,
     ...(lost.count > 0 ? describeLostFiles(lost) : []),
+    ...(isHandedOver(backup) && lost.count === 0 ? [] : [rescue]),
     ...neededRemotes.map((name) => `Some files are only on the remote ${name}, which this machine must reach.`),
-    ...(standby === undefined ? ["This was its backup, but no standby: stop the old server yourself."] : []),
+  ];
+}
+
+async function describeNewerFiles(
+  backup: ChosenBackup,
+  lent: string,
+  address: node.RemoteSource["address"],
+): Promise<readonly string[]> {
+  const newer = await backup.findNewerFiles();
+  if (newer === undefined) return [];
+  const { backupId, count, names } = newer;
+  const source = `--from-remote ${shellQuote(formatRemoteAddress(address))} --backup ${backupId}`;
+  return [
+    `The later backup ${backupId} has ${counted(count, "file")} that this one lacks:`,
+    ...names.map((name) => `  ${name}`),
+    ...(count > names.length ? [`  and ${count - names.length} more`] : []),
+    `To save those, now or after the take-over, set the two AWS_ variables that deposito lend ${shellQuote(lent)} --show prints, and run:`,
+    `  deposito export ${source} --to newer ${changedSinceFlag(backup)}`,
+    `Or take over with --backup ${backupId}. If it is partial, you then lose the files whose upload had not finished.`,
+  ];
+}
+
+async function confirmTakeOver(
+  backup: node.RemoteBackup,
+  missingKey: string | undefined,
+  { force }: TakeOverOptions,
+  signal: AbortSignal,
+): Promise<void> {
+  const { standby, lost, neededRemotes } = backup;
+  print([
+    "Share links, temporary keys and sessions end. Links that an S3 program has signed with a permanent key stay valid.",
+    standby === undefined
+      ? "This was its backup, but no standby: stop the old server yourself."
+      : "Once the new server starts, the old one stops, and refuses to start again. To rehearse instead, add --read-only.",
   ]);
-  if (force === true || (isHandedOver && lost.count + neededRemotes.length === 0)) return;
+  if (missingKey !== undefined)
+    warn(`${missingKey}. Without it, the server serves neither S3 nor the files. Set DEPOSITO_ENCRYPTION_KEY`);
+  const isLossless = isHandedOver(backup) && lost.count + neededRemotes.length === 0 && missingKey === undefined;
+  if (force === true || isLossless) return;
   if (!process.stdin.isTTY) throw new CommandError("usage", "nothing was changed", "to accept that, add --force");
   const { confirm } = await textsFor({}).prompts();
-  if (!(await confirm({ message: "Take over?", default: false }, { signal })))
+  const subject = missingKey === undefined ? "Take over" : "Take over without the encryption key";
+  const message = standby === undefined ? `${subject}?` : `${subject}, and stop the old server?`;
+  if (!(await confirm({ message, default: false }, { signal })))
     throw new CommandError("failed", "nothing was changed");
 }

@@ -8,6 +8,7 @@ import { type TestContext, test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
 import { DepositoClient, OperatorClient } from "../../client/index.ts";
 import { readLoan } from "../../node/server/lend/loan.ts";
+import { testEncryptionKey } from "../support/cluster-options.ts";
 import { environmentOf, runDeposito, startDeposito } from "../support/run-deposito.ts";
 import { ServerProcess } from "../support/server-process.ts";
 import { until } from "../support/until.ts";
@@ -127,6 +128,42 @@ test("Standby: it takes over from a dead server, which steps aside at its next s
   const exported = await runDeposito(["export", first.data, "--to", saved, "--changed-since", lateAt], {});
   assert.equal(exported.code, 0, exported.stderr);
   assert.deepEqual(fs.readdirSync(saved), ["late"]);
+});
+
+test("Standby: a rehearsal harms nothing, and a planned move tells of gaps, links and a missing key", async (t) => {
+  const [first, second] = [await newMachine(t), await newMachine(t)];
+  const withKey = { DEPOSITO_ENCRYPTION_KEY: testEncryptionKey };
+  await Promise.all([second.lend(), first.server.start([first.data], { variables: { ...variables, ...withKey } })]);
+  await first.client.put("early", "early");
+  const recovery = { DEPOSITO_RECOVERY_KEY: await addStandby(first, second, "second") };
+  const prepare = (directory: string, more: object, ...flags: string[]) =>
+    runDeposito(["take-over", second.lent, directory, "--no-start", ...flags], { ...recovery, ...more });
+  assert.match((await first.run(["status"])).stdout, /second +\w+, standby/);
+
+  const rehearsal = join(second.folder, "rehearsal");
+  assert.equal((await prepare(rehearsal, withKey, "--read-only")).code, 0);
+  await second.server.start([rehearsal], { variables: withKey });
+  assert.equal(await textOf(second, "early"), "early");
+  await second.server.stop("SIGKILL");
+  // A start looks for a successor first.
+  await first.server.stop("SIGKILL");
+  await first.server.start([first.data], { variables: withKey });
+
+  assert.equal((await first.run(["remote", "hand-over", "second"])).code, 0);
+  const keyless = await prepare(second.data, {});
+  assert.deepEqual([keyless.code, fs.existsSync(second.data)], [2, false]);
+  assert.match(keyless.stderr, /needs the encryption key/);
+  const planned = await prepare(second.data, withKey);
+  assert.equal(planned.code, 0, planned.stderr);
+  assert.match(planned.stdout, /Share links.* end.*the old one stops/s);
+  assert.doesNotMatch(planned.stdout, /revoked|lost|export/);
+
+  await first.operator.remotes.set("second", { handOver: false });
+  await first.run(["rule", "set", "scratch/", "--remote", "none", "--force"]);
+  await first.client.put("scratch/file", "opts out");
+  await first.operator.remotes.completeBackup("second");
+  const show = async () => (await runDeposito(["lend", second.lent, "--show"], {})).stdout;
+  await until("the standby shows the gap", async () => /point is of.*lacks files/s.test(await show()));
 });
 
 test("Standby: a hand-over does not leave behind a file that is too large for the standby", async (t) => {

@@ -188,19 +188,22 @@ export const pages: Readonly<Record<string, Page>> = {
   "docs/how-to/standby.md": {
     placeholders: {
       "deposito take-over /mnt/spare /data": "start 3 take-over /mnt/spare /mnt/new",
+      "deposito take-over /mnt/spare /mnt/rehearsal": "start 1 take-over /mnt/spare /mnt/rehearsal",
       "key.txt": "key.txt --force --",
-      "2027-01-02T05:52:00Z": "1h",
       "hand-over NAME": "hand-over next",
     },
     before: {
       "deposito lend": `${storedCat}
         stand_by() { eval "$("$NODE" "$MAIN" lend $1 --show --json | jq -r .command | sed "s|add [^ ]*|add $2|") \${3:---standby}"; }`,
-      "deposito take-over": "stand_by /mnt/spare spare | sed -n 's|^recovery key: ||p' > key.txt; stop 0",
+      "deposito take-over /mnt/spare /mnt/rehearsal":
+        "stand_by /mnt/spare spare | sed -n 's|^recovery key: ||p' > key.txt",
+      "deposito take-over /mnt/spare /data": "stop 1; holds photos/cat.jpg miaow; stop 0",
       "deposito remote hand-over": `export DEPOSITO_SERVER_DIR=/mnt/new; holds photos/cat.jpg miaow
         start 1 lend /mnt/back --quota 1GiB; stand_by /mnt/back next --mirror
         deposito remote set spare --take-over; deposito remote promote next --standby`,
     },
     after: { "deposito export": "cmp photos/cat.jpg rescued/photos/cat.jpg" },
+    cannotRun: { chown: "it needs root and systemd" },
   },
   "docs/reference/command-line.md": {
     startsServer: true,

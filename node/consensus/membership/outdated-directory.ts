@@ -25,8 +25,8 @@ const findings: Readonly<Record<Outdated, string>> = {
 /** The advice after a take-over, for the directory `root`. */
 export function exportAdvice(root: string): string {
   return (
-    `To save the files that only it has, run \`deposito export ${root} --to FOLDER --changed-since TIME\`, with the time ` +
-    "that the take-over has printed. To keep this store beside the other, start it with --separate. See docs/how-to/standby.md"
+    `To save its files, run \`deposito export ${root} --to FOLDER\`. The take-over has printed a --changed-since that ` +
+    "skips most of those that the successor has. To keep this store beside the other, start it with --separate. See docs/how-to/standby.md"
   );
 }
 

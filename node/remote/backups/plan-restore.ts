@@ -6,6 +6,7 @@
 import type { BackupHeader } from "../../backup/format.ts";
 import type { BackupRow } from "../../backup/read.ts";
 import { readRevisedBackup } from "../../backup/revise.ts";
+import { BackupSurvey } from "../../backup/survey.ts";
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import type { ClientId } from "../../base/ids.ts";
 import { isHidden, originalName } from "../../catalog/model/names.ts";
@@ -14,6 +15,7 @@ import type { FileRecord } from "../../catalog/model/types.ts";
 import { intactLocation } from "../../catalog/placement/remote-replica.ts";
 import { defaultBackup, isPartial } from "../../catalog/remotes/backups.ts";
 import { readRemote, readRemotes } from "../../catalog/remotes/read-remotes.ts";
+import type { ClusterKeysRow } from "../../catalog/tables/cluster-keys.ts";
 import { isFileKey } from "../../catalog/tables/keys.ts";
 import { fileOfRow } from "../../catalog/tables/read-rows.ts";
 import { isRemotesKey } from "../../catalog/tables/remote-keys.ts";
@@ -28,6 +30,7 @@ import {
   readTwice,
   type StoredBackup,
 } from "./backup-object.ts";
+import { findNewerFiles, type NewerFiles } from "./newer-files.ts";
 import { openRemoteBackup } from "./open-backup.ts";
 import { encryptedRemoteKeys, openSecrets, type RowChanges, restoredRows } from "./restored-rows.ts";
 
@@ -62,6 +65,8 @@ export interface RestoreRequest
 export interface LostFiles {
   count: number;
   bytes: number;
+  /** The earliest time at which a current one was stored. Infinite if none is current. */
+  oldestMs: number;
   readonly examples: { readonly clientId: ClientId; readonly name: string; readonly isCurrent: boolean }[];
 }
 
@@ -82,6 +87,9 @@ export interface RestorePlan {
   /** Whether the remote was a standby then, and whether the old cluster was handing over. */
   readonly standby: StandbyState | undefined;
   readonly lacksRoom: boolean;
+  readonly clusterKeys: ClusterKeysRow;
+  /** Downloads the rows of a newer backup, if there is one. */
+  readonly findNewerFiles: () => Promise<NewerFiles | undefined>;
   /** The ids and times of the newer backups on the remote. */
   readonly newer: readonly string[];
   /** The newest of those that is partial and not after `asOfMs`. */
@@ -248,12 +256,14 @@ async function verify(request: RestoreRequest, survey: Survey, chosen: Candidate
   const read: RestorePlan["read"] = (onRows) => readRevisedBackup(readStored, revise, onRows);
   const newer = survey.candidates.slice(0, survey.candidates.indexOf(chosen));
   const removed = new Set(newer.flatMap((each) => removedSince(cover, each.cover)));
-  const lost: LostFiles = { count: 0, bytes: 0, examples: [] };
+  const lost: LostFiles = { count: 0, bytes: 0, oldestMs: Number.POSITIVE_INFINITY, examples: [] };
   let others: readonly RemoteRecord[] = [];
   let ownName: string | undefined;
   const usedIds = new Set<RemoteId | undefined>();
   const newKeys = [...request.sealingKeys.remotes, ...encryptedRemoteKeys(cover)];
+  const contents = new BackupSurvey();
   const header = await read(async (rows) => {
+    contents.add(rows);
     for (const row of rows) {
       if (isFileKey(row.key)) {
         const file = fileOfRow(row);
@@ -277,6 +287,13 @@ async function verify(request: RestoreRequest, survey: Survey, chosen: Candidate
     // A successor may have taken changes without saving a point.
     standby: standby && (owner?.clusterId === cover.clusterId ? standby : "following"),
     lacksRoom,
+    clusterKeys: contents.clusterKeys,
+    findNewerFiles: () =>
+      findNewerFiles(
+        { store, keys, id },
+        newer.map((each) => each.id),
+        signal,
+      ),
     isPartial: isPartial(cover),
     nearerId: newer.find((each) => isPartial(each.cover) && each.cover.at <= (request.asOfMs ?? -1))?.id,
     newer: newer.map((each) => `${each.id} (${timeOf(each.cover)})`),
@@ -294,6 +311,7 @@ function countIfLost(lost: LostFiles, file: FileRecord, removedRemotes: Readonly
   if (isUploadPart || (intactLocation(file) !== undefined && !removedRemotes.has(file.remote?.id ?? 0))) return;
   lost.count += 1;
   lost.bytes += blob.sizeBytes;
+  if (original === undefined) lost.oldestMs = Math.min(lost.oldestMs, file.updatedAt);
   if (lost.examples.length < maxExamples)
     lost.examples.push({ clientId, name: original ?? name, isCurrent: original === undefined });
 }

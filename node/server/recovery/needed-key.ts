@@ -12,15 +12,24 @@ export function describeNeededKey({ keys }: ClusterKeysRow): readonly string[] {
   return [`${needOf(current)}, which it does not contain. Keep that key as long as the backup, even after a rotation`];
 }
 
+/** Says which key the backup needs. Undefined if it needs none, or if one of `given` opens it. */
+export function describeMissingKey({ keys }: ClusterKeysRow, given: readonly EncryptionKey[]): string | undefined {
+  const current = keys.at(-1);
+  const atHand = given.map((key) => new OperatorKey(key));
+  if (current === undefined || atHand.some((key) => key.unwrap(current) !== undefined)) return undefined;
+  return `${needOf(current)}, but you gave ${atHand.map(labelText).join(" and ") || "none"}`;
+}
+
 /**
  * The notes on a restore.
  * @throws {DepositoError} `config-invalid` if this is a rehearsal, and none of `given` opens the backup's key
  */
 export function checkNeededKey(
-  { keys }: ClusterKeysRow,
+  row: ClusterKeysRow,
   given: readonly EncryptionKey[],
   isRehearsal: boolean,
 ): readonly string[] {
+  const { keys } = row;
   const current = keys.at(-1);
   if (current === undefined) return [];
   const atHand = given.map((key) => new OperatorKey(key));
@@ -28,10 +37,9 @@ export function checkNeededKey(
   const earlier = keys
     .filter((key) => key !== current && !opens(key))
     .map((key) => `files that were encrypted before the cluster started over need the key ${labelsOf(key)}`);
-  if (opens(current))
+  const problem = describeMissingKey(row, given);
+  if (problem === undefined)
     return [`${needOf(current)}. The key that you gave opens it: start every node with it`, ...earlier];
-  const cause = atHand.length === 0 ? "you gave none" : `you gave ${atHand.map(labelText).join(" and ")}`;
-  const problem = `${needOf(current)}, but ${cause}`;
   if (isRehearsal)
     throw refusal(
       `${problem}: set DEPOSITO_ENCRYPTION_KEY to that key and keep any key that it replaces, or pass --encryption-key-lost if it is gone for good`,

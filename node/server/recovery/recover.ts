@@ -16,7 +16,7 @@ import { readEncryptionSettings } from "../settings/encryption-variables.ts";
 import { readMemoryLimit } from "../settings/memory-limit.ts";
 import { readVariables } from "../settings/variables.ts";
 import { type BackupSource, type SavedBackup, saveBackup } from "./backup.ts";
-import type { RemoteBackup, RemoteSource } from "./remote-restore.ts";
+import type { NewSecrets, RemoteBackup, RemoteSource } from "./remote-restore.ts";
 import { type RestoreCommandOptions, type RestoredNode, restoreNode } from "./restore.ts";
 import { type SalvageRequest, salvageNode } from "./salvage/salvage.ts";
 import { backupSourceOf, chooseSecret, restoreServer, salvageServer } from "./server-recovery.ts";
@@ -94,7 +94,7 @@ export async function restore(options: RecoveryTarget & RestoreRequest): Promise
   const { config, self } = loadNodeConfig(options);
   const { replace, warn } = options;
   const logger = createLogger({ node: self.id }, "warn", process.stderr.fd);
-  const { result, remoteBackup } = await withBackup(options, config.secret, (from, stop) =>
+  const { result, remoteBackup } = await withBackup(options, { secret: config.secret, encryptionKeys }, (from, stop) =>
     restoreNode({ self, from, encryptionKeys, replace, warn, logger, stop }),
   );
   const others = config.nodes.filter(({ id }) => id !== self.id).map(({ id }) => id);
@@ -113,7 +113,7 @@ async function restoreServerDirectory(
   // The rows of a backup file stay sealed under the old secret, which the operator may still supply.
   const secrets = typeof options.from === "string" ? given : { ...given, ...generated };
   const request = { directory, secrets, others, replace, warn, logger: createLogger({}, "warn", process.stderr.fd) };
-  const { result, remoteBackup } = await withBackup(options, secret, (from, stop) =>
+  const { result, remoteBackup } = await withBackup(options, { secret, encryptionKeys }, (from, stop) =>
     restoreServer({ ...request, from, encryptionKeys, stop }),
   );
   const isSecretUnstored = remoteBackup !== undefined && Boolean(process.env["DEPOSITO_SECRET"]);
@@ -138,17 +138,17 @@ export async function salvage(options: RecoveryTarget & SalvageRequest): Promise
   });
 }
 
-/** Calls `work` with the backup that the options name. A backup on a remote is sealed again under `secret`. */
+/** Calls `work` with the backup that the options name. A backup on a remote is sealed again under the new secret. */
 function withBackup<Result>(
   { from: source, secrets }: RecoveryTarget & RestoreRequest,
-  secret: string,
+  newSecrets: NewSecrets,
   work: (from: RestoreCommandOptions["from"], stop: AbortSignal) => Promise<Result>,
 ): Promise<{ readonly result: Result; readonly remoteBackup?: RemoteBackup }> {
   return runUntilSignal(async (stop) => {
     if (typeof source === "string") return { result: await work(source, stop) };
     const remote = await source(environmentWith(secrets), stop);
     const { restoreFromRemote } = await import("./remote-restore.ts");
-    return await restoreFromRemote(remote, { secret, stop }, (from) => work(from, stop));
+    return await restoreFromRemote(remote, { ...newSecrets, stop }, (from) => work(from, stop));
   });
 }
 

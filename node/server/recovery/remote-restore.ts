@@ -5,6 +5,7 @@ import { formatRemoteAddress } from "../../../client/base/remote-address.ts";
 import { systemClock } from "../../base/clock.ts";
 import { systemRandom } from "../../base/random-source.ts";
 import { deriveKeys } from "../../base/sealing.ts";
+import type { EncryptionKey } from "../../config/encryption-key.ts";
 import { planRestore, type RestorePlan } from "../../remote/backups/plan-restore.ts";
 import type { RowChanges, SealingKeys } from "../../remote/backups/restored-rows.ts";
 import { parseRecoveryKey } from "../../remote/format/recovery-key.ts";
@@ -14,6 +15,7 @@ import { isFolder } from "../../remote/types.ts";
 import { SealedSecrets } from "../../service/access/sealed-secrets.ts";
 import { systemNetwork } from "../../startup/network.ts";
 import { keyForRestore } from "../../storage/system/folder-marker.ts";
+import { describeMissingKey } from "./needed-key.ts";
 import type { RestoreCommandOptions } from "./restore.ts";
 
 /** Which backup to read, and how. */
@@ -35,8 +37,11 @@ export interface RemoteSource
   readonly recoveryKey: string;
   readonly isOnDemand?: RowChanges["isOnDemand"];
   readonly onThrottled?: (error: Error) => void;
-  /** Gets the chosen backup before the disk is changed, and throws to decline it. */
-  readonly confirm?: (backup: RemoteBackup) => Promise<void>;
+  /** Gets the chosen backup before the disk is changed, and throws to decline it. See `describeMissingKey`. */
+  readonly confirm?: (
+    backup: RemoteBackup & Pick<RestorePlan, "findNewerFiles">,
+    missingKey: string | undefined,
+  ) => Promise<void>;
 }
 
 export type RemoteBackup = Pick<
@@ -54,13 +59,19 @@ export type RemoteBackup = Pick<
   | "neededRemotes"
 >;
 
+/** What the new cluster will run with. */
+export interface NewSecrets {
+  readonly secret: string;
+  readonly encryptionKeys: readonly EncryptionKey[];
+}
+
 /**
- * Calls `restore` with the chosen backup. `secret` is the one that the new cluster will run with.
+ * Calls `restore` with the chosen backup.
  * @throws {DepositoError} with advice, before `restore` is called
  */
 export async function restoreFromRemote<Result>(
   source: RemoteSource,
-  { secret, stop: signal }: { readonly secret: string; readonly stop: AbortSignal },
+  { secret, encryptionKeys, stop: signal }: NewSecrets & { readonly stop: AbortSignal },
   restore: (from: RestoreCommandOptions["from"]) => Promise<Result>,
 ): Promise<{ readonly result: Result; readonly remoteBackup: RemoteBackup }> {
   const { address } = source;
@@ -79,7 +90,7 @@ export async function restoreFromRemote<Result>(
       nowMs: systemClock.wallMs(),
       signal,
     });
-    await source.confirm?.(plan);
+    await source.confirm?.(plan, describeMissingKey(plan.clusterKeys, encryptionKeys));
     const isRehearsal = source.ownership === "leave" && source.isEncryptionKeyLost !== true;
     const result = await restore({
       ...plan,

@@ -6,7 +6,13 @@ import type { RemoteBackup } from "../../../node/server/server.ts";
 test("Restore notes: they name a few newer backups, and say which backups are partial", () => {
   const header = { madeAt: "noon" } as RemoteBackup["header"];
   const newer = Array.from({ length: 60 }, (_, at) => `id${at}`);
-  const backup = { id: "id", header, lost: { count: 0, bytes: 0, examples: [] }, otherRemotes: [], newer };
+  const backup = {
+    id: "id",
+    header,
+    lost: { count: 0, bytes: 0, oldestMs: Number.POSITIVE_INFINITY, examples: [] },
+    otherRemotes: [],
+    newer,
+  };
   const notes = (isPartial: boolean, asOf?: Date) =>
     describeRemoteBackup(
       { ...backup, isPartial, standby: undefined, lacksRoom: false, neededRemotes: [] },

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { changedSinceFlag } from "../../../cli/node/take-over.ts";
 import { systemRandom } from "../../../node/base/random-source.ts";
 import { readWebhooks } from "../../../node/catalog/events/webhooks.ts";
 import type { ObjectId } from "../../../node/catalog/model/remote-types.ts";
@@ -61,6 +62,19 @@ test("Restore plan: the newest backup, with the given address and credentials, t
   );
   assert.deepEqual((await plan()).header, chosen.header);
   assert.deepEqual(new Set(store.calls.map(({ method }) => method)), new Set(["get", "list"]));
+});
+
+test("Restore plan: the export that a take-over advises reaches back to an old file that the backup lacks", async (t) => {
+  const { cluster, backUp, plan } = await clusterWithRemote(t);
+  await cluster.deposit(0, "only here", Buffer.from("bytes"));
+  const storedMs = cluster.clock.wallMs();
+  await backUp();
+  const chosen = await plan();
+  const madeAt = new Date(storedMs + 86_400_000).toISOString();
+
+  const [, since = ""] = changedSinceFlag({ ...chosen, header: { ...chosen.header, madeAt } }).split(" ");
+
+  assert.ok(Date.parse(since) <= storedMs && Date.parse(since) > storedMs - 60_000, since);
 });
 
 test("Restore plan: a webhook's token is sealed under the new cluster's secret", async (t) => {

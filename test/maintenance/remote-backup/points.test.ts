@@ -7,6 +7,7 @@ import { DepositoError } from "../../../node/base/errors.ts";
 import { isFinished, isPoint } from "../../../node/catalog/remotes/backups.ts";
 import { isFileKey } from "../../../node/catalog/tables/keys.ts";
 import { fileOfRow } from "../../../node/catalog/tables/read-rows.ts";
+import { findNewerFiles } from "../../../node/remote/backups/newer-files.ts";
 import { openRemoteBackup } from "../../../node/remote/backups/open-backup.ts";
 import { copiesOf } from "../../../node/remote/backups/runs.ts";
 import { earlierBackups } from "../../../node/service/encryption/earlier-backups.ts";
@@ -30,6 +31,7 @@ async function start(t: TestContext) {
     backups,
     open,
     backUp,
+    newerFiles: (id: string, laterIds: string[]) => findNewerFiles({ store, keys: remote.keys, id }, laterIds, signal),
     keptBytes: () => cluster.node(0).jobs.temporaryCopies.keptBytes,
     verify: () => cluster.advanceUntilSettled(service.remotes.verify(offsite.name, undefined, signal)),
     save: async (name: string, sizeBytes = 10) => {
@@ -74,6 +76,20 @@ test("Points: a blob that is replaced before its upload stays until its point ha
   const pending = () => far.replication.totals().nodes.get(far.cluster.node(0).id)?.pendingDeletion;
   await far.cluster.until(() => pending() === 0, "the blob is deleted");
   assert.deepEqual(await far.restore(id), { "far/dump": largeBytes });
+});
+
+test("Points: the newer files of a partial backup are those that it can give, and the point cannot", async (t) => {
+  const far = await start(t);
+  await far.put("far/replaced", 10);
+  const point = await far.save("far/same");
+  for (const name of ["far/added", "far/replaced"]) await far.put(name, 11);
+  await far.untilUploaded();
+  const partial = (await far.replaceAwaitedFile()) ?? assert.fail();
+
+  const found = await far.newerFiles(point.id, [randomUUID(), partial]);
+
+  assert.deepEqual(found, { backupId: partial, count: 2, names: ["far/added", "far/replaced"] });
+  assert.equal(await far.newerFiles(partial, [partial]), undefined);
 });
 
 test("Points: when space runs short, the blob goes, and a later state becomes the point", async (t) => {
