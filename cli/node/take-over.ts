@@ -70,7 +70,7 @@ export async function takeOver(request: TakeOverRequest): Promise<void> {
   ]);
   const words = ["server", directory, ...flags];
   print([
-    `Keep deposito lend running. From now on, start this server with: deposito ${words.map(shellQuote).join(" ")}`,
+    `Keep deposito lend running. ${readOnly ? "Start the rehearsal" : "From now on, start this server"} with: deposito ${words.map(shellQuote).join(" ")}`,
   ]);
   if (!request.start) return;
   await new Promise((resolve) => process.stdout.write("", resolve));
