@@ -250,7 +250,9 @@ async function verify(request: RestoreRequest, survey: Survey, chosen: Candidate
   });
   let standby: StandbyState | undefined;
   const revise: typeof restoreRow = (row) => {
-    if (isRemotesKey(row.key)) standby = readRemote({ get: () => row.value }, cover.remoteId as RemoteId)?.standby;
+    // The old cluster does not look for a successor on a mirror.
+    if (isRemotesKey(row.key) && owner?.mirrorId === undefined)
+      standby = readRemote({ get: () => row.value }, cover.remoteId as RemoteId)?.standby;
     return restoreRow(row);
   };
   const read: RestorePlan["read"] = (onRows) => readRevisedBackup(readStored, revise, onRows);

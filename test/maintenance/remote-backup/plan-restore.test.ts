@@ -12,6 +12,7 @@ import { readStoreSettings } from "../../../node/catalog/tables/store-settings.t
 import { writeBackupObject } from "../../../node/remote/backups/backup-object.ts";
 import type { RestorePlan } from "../../../node/remote/backups/plan-restore.ts";
 import { newestKey, newKeyring, rotateKeyring } from "../../../node/remote/format/keyring.ts";
+import { claimOwner } from "../../../node/remote/owner.ts";
 import { RemoteSecrets } from "../../../node/remote/secrets.ts";
 import { heartbeatPause } from "../../../node/service/notifications/stored-targets.ts";
 import { checkOwner } from "../../remote/support/ownership.ts";
@@ -75,6 +76,18 @@ test("Restore plan: the export that a take-over advises reaches back to an old f
   const [, since = ""] = changedSinceFlag({ ...chosen, header: { ...chosen.header, madeAt } }).split(" ");
 
   assert.ok(Date.parse(since) <= storedMs && Date.parse(since) > storedMs - 60_000, since);
+});
+
+test("Restore plan: a standby's mirror is no standby, because the old server does not look at it", async (t) => {
+  const { options, store, keys, clusterId, record, backUp, plan } = await clusterWithRemote(t);
+  await options.replication.propose({ type: "set-remote", remoteId: record().id, standby: "following" });
+  await backUp();
+  assert.equal((await plan()).standby, "following");
+
+  const self = { clusterId, keys, excludesOldReleases: true, mirrorId: 7 } as const;
+  await claimOwner(store, { self, found: "damaged" }, systemRandom, signal);
+
+  assert.equal((await plan()).standby, undefined);
 });
 
 test("Restore plan: a webhook's token is sealed under the new cluster's secret", async (t) => {
