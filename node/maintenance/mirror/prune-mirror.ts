@@ -52,16 +52,23 @@ interface Survey {
   readonly absentIds: readonly string[];
 }
 
+/** The covers that neither the mirror's row nor the backup's lists. */
+export function unknownCovers(found: FoundMirror, stored: readonly StoredBackup[]): readonly StoredBackup[] {
+  const known = new Set([...knownIds(found), ...found.backup.backups.map((each) => each.id)]);
+  return stored.filter((each) => !known.has(each.id));
+}
+
 /** Compares the covers with the mirror's row, and records the extra ones. Only the job that copies may record a loss. */
 export async function surveyCovers(context: RemoteContext, id: MirrorId, store: RemoteStore): Promise<Survey> {
   const { backups: expected } = requireMirror(context, id).mirror;
   const stored = await listBackupObjects(store, context.signal);
   await context.barrier();
   const found = requireMirror(context, id);
-  const known = new Set([...knownIds(found), ...found.backup.backups.map((each) => each.id)]);
-  const unknown = stored.filter((each) => !known.has(each.id));
+  const unknown = unknownCovers(found, stored);
   // A restored catalog does not know of the last rounds, and the backup may expire those covers before they are sent again.
-  const begun = stored.map((each) => each.id).filter((each) => known.has(each) && !knownIds(found).includes(each));
+  const begun = stored
+    .filter((each) => !unknown.includes(each) && !knownIds(found).includes(each.id))
+    .map((each) => each.id);
   const absent = expected.filter((each) => !stored.some((cover) => cover.id === each.id && !cover.isArchived));
   if (begun.length > 0 || unknown.length !== (found.mirror.unknownBackups ?? 0))
     await noteMirror(context, id, { begun, unknownBackups: unknown.length });

@@ -3,10 +3,10 @@
 import type { RemoteRecord } from "../../catalog/model/remote-types.ts";
 import { isPartial } from "../../catalog/remotes/backups.ts";
 import { type FoundMirror, mirrorAsRemote } from "../../catalog/remotes/mirrors.ts";
-import { surveyCovers } from "../../maintenance/mirror/prune-mirror.ts";
+import { unknownCovers } from "../../maintenance/mirror/prune-mirror.ts";
 import { RemoteContext } from "../../maintenance/remote/context.ts";
 import { unknownBackups } from "../../maintenance/remote/unknown.ts";
-import { isBackupDamage, readBackupObject, readTwice } from "../../remote/backups/backup-object.ts";
+import { isBackupDamage, listBackupObjects, readBackupObject, readTwice } from "../../remote/backups/backup-object.ts";
 import type { ServiceOptions } from "../options.ts";
 import type { UnknownPoint } from "./types.ts";
 
@@ -25,9 +25,9 @@ export async function readUnknownPoints(
   if (record.state === "lost" || (isMirror ? source.mirror.unknownBackups : record.heldUpTo) === undefined) return [];
   const { store, keys } = await options.remotes.open(record);
   const points: UnknownPoint[] = [];
-  const unknown = await (isMirror
-    ? surveyCovers(new RemoteContext(options, source.backup, signal), record.id, store)
-    : unknownBackups(new RemoteContext(options, record, signal), store));
+  const unknown = isMirror
+    ? unknownCovers(source, await listBackupObjects(store, signal))
+    : await unknownBackups(new RemoteContext(options, record, signal), store);
   for (const { id } of unknown)
     try {
       const cover = await readTwice(() => readBackupObject({ store, keys, id }, signal, async (read) => read));
