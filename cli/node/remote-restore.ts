@@ -104,11 +104,12 @@ export function describeLostFiles(lost: RemoteBackup["lost"]): readonly string[]
 }
 
 export function describeRemoteBackup(
-  { id, header, lost, otherRemotes, newer, isPartial, nearerId, promotedName }: RemoteBackup,
+  { id, header, lost, otherRemotes, newer, isPartial, nearerId, promotedName, replacedKey }: RemoteBackup,
   flags: RemoteRestoreFlags,
 ): readonly string[] {
   return [
     `this is backup ${id}. Changes after ${header.madeAt} are lost. ${describeNewer(newer, flags)}`,
+    ...(replacedKey === undefined ? [] : [replacedKey]),
     ...(nearerId === undefined
       ? []
       : [`--backup ${nearerId} is nearer to that time, but lacks the files that were not uploaded yet`]),

@@ -35,7 +35,7 @@ export const englishRemotes = {
   backupGoesOn: "the backup goes on; deposito status shows what it holds",
   endsBackup: (name: string, files: number, size: string) =>
     `removing ${name} ends the backup of ${versionsEn(files)}, ${size}; the nodes keep their replicas`,
-  oldKeyReplaced: "It replaces the previous recovery key.",
+  oldKeyReplaced: "It replaces the previous recovery key, which opens only the existing recovery points.",
   needsOldKey: "the key is rotated, but the remote or a mirror could not be told yet",
   needsOldKeyHint: (name: string) =>
     `keep both recovery keys until deposito remote backup ${name} succeeds, and each mirror has that backup`,
@@ -102,6 +102,24 @@ export const englishRemotes = {
   backTo: (time: string) => `back to ${time}`,
   endsHistory: (backups: number) =>
     `the cluster gives up its history there: ${counted(backups, "backup", "backups")}, with the deleted and replaced files`,
+  reachesBack: (time: string) => `that history reaches back to ${time}`,
+  keepHistory: (name: string) =>
+    `To move the backup with its history instead, run deposito remote add NEW ADDRESS --mirror and deposito remote promote NEW, and then remove ${name}.`,
+  confirmRemoval: (name: string) => `Remove ${name}?`,
+  noRoom: "the nodes lack the space for the files that only the remote holds, so nothing was changed",
+  noRoomHint: (isBackup: boolean) =>
+    `add a node or delete files${isBackup ? "; to move the backup, which needs no space, use deposito remote add --mirror and deposito remote promote" : ""}`,
+  protection: {
+    label: "protected",
+    holds: (period: string) =>
+      `The backup is protected: its history reaches back ${period}, and deleting recovery points takes a wait of seven days.`,
+    shortens: (name: string, time: string) =>
+      `The lower settings take effect at ${time}. To cancel them: deposito remote set ${name} --protect`,
+    ends: (name: string, time: string) =>
+      `The protection ends at ${time}. To cancel that: deposito remote set ${name} --protect`,
+    detaches:
+      "nothing is deleted there, because the backup is protected: deposito restore and deposito export still read its points",
+  },
   othersLoseFiles: (name: string, others: string) =>
     `the existing recovery points on ${others} lose the files that lie on ${name}`,
   points: {
@@ -115,6 +133,7 @@ export const englishRemotes = {
       day: "daily",
       read: "being read",
       mirror: "being mirrored",
+      protected: "protected",
     } as Readonly<Record<string, string>>,
     kinds: { point: "point", partial: "partial", legacy: "earlier release" },
     isDefault: "a restore takes this",
@@ -213,7 +232,7 @@ export const portugueseRemotes: typeof englishRemotes = {
   backupGoesOn: "o backup continua; deposito status mostra o que ele contém",
   endsBackup: (name, files, size) =>
     `remover ${name} encerra o backup de ${versionsPt(files)}, ${size}; os nós mantêm suas réplicas`,
-  oldKeyReplaced: "Ela substitui a chave de recuperação anterior.",
+  oldKeyReplaced: "Ela substitui a chave de recuperação anterior, que só abre os pontos de recuperação existentes.",
   needsOldKey: "a chave foi trocada, mas o remoto ou um espelho ainda não pôde ser atualizado",
   needsOldKeyHint: (name) =>
     `guarde as duas chaves de recuperação até que deposito remote backup ${name} funcione, e cada espelho tenha esse backup`,
@@ -280,6 +299,23 @@ export const portugueseRemotes: typeof englishRemotes = {
   backTo: (time) => `desde ${time}`,
   endsHistory: (backups) =>
     `o cluster abre mão do histórico de lá: ${counted(backups, "backup", "backups")}, com os arquivos apagados e substituídos`,
+  reachesBack: (time) => `esse histórico vai até ${time}`,
+  keepHistory: (name) =>
+    `Para mudar o backup de lugar com o histórico, execute deposito remote add NOVO ENDEREÇO --mirror e deposito remote promote NOVO, e então remova ${name}.`,
+  confirmRemoval: (name) => `Remover ${name}?`,
+  noRoom: "falta espaço nos nós para os arquivos que só o remoto tem, então nada foi alterado",
+  noRoomHint: (isBackup) =>
+    `adicione um nó ou apague arquivos${isBackup ? "; para mudar o backup de lugar, o que não exige espaço, use deposito remote add --mirror e deposito remote promote" : ""}`,
+  protection: {
+    label: "protegido",
+    holds: (period) =>
+      `O backup está protegido: o histórico cobre ${period}, e apagar pontos de recuperação exige uma espera de sete dias.`,
+    shortens: (name, time) =>
+      `As configurações menores valem a partir de ${time}. Para cancelá-las: deposito remote set ${name} --protect`,
+    ends: (name, time) => `A proteção termina em ${time}. Para cancelar isso: deposito remote set ${name} --protect`,
+    detaches:
+      "nada é apagado lá, porque o backup está protegido: deposito restore e deposito export ainda leem os pontos dele",
+  },
   othersLoseFiles: (name, others) =>
     `os pontos de recuperação existentes em ${others} perdem os arquivos que estão em ${name}`,
   points: {
@@ -293,6 +329,7 @@ export const portugueseRemotes: typeof englishRemotes = {
       day: "do dia",
       read: "em leitura",
       mirror: "em cópia",
+      protected: "protegido",
     },
     kinds: { point: "ponto", partial: "parcial", legacy: "versão anterior" },
     isDefault: "a restauração usa este",

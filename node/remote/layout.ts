@@ -2,6 +2,7 @@
  * The names of the objects under a remote's prefix. None of them says anything about a file.
  *
  *   owner             which cluster may write and delete here, and the master keys (`owner.ts`)
+ *   key-chain         after two rotations: each master key under the next one (`key-chain.ts`)
  *   marks/<mark>      which of a cluster and its copies that is, and whether another objects (`marks.ts`)
  *   newest-point      on a standby: its newest recovery point, in plain text for the lender (`newest-point.ts`)
  *   reserve/<random>  random bytes that keep room for a backup
@@ -13,6 +14,7 @@ import { DepositoError } from "../base/errors.ts";
 import type { ObjectPage, RemoteStore } from "./types.ts";
 
 export const ownerKey = "owner";
+export const keyChainKey = "key-chain";
 export const newestPointKey = "newest-point";
 export const dataPrefix = "data/";
 export const backupsPrefix = "backups/";

@@ -18,7 +18,8 @@ import type { ClusterId } from "../base/ids.ts";
 import type { RandomSource } from "../base/random-source.ts";
 import { decodeKeyring, encodeKeyring, type Keyring, type MasterKey, newestKey } from "./format/keyring.ts";
 import { openStream, sealStream } from "./format/sealed-stream.ts";
-import { listObjects, marksPrefix, ownerKey } from "./layout.ts";
+import { writeKeyChain } from "./key-chain.ts";
+import { keyChainKey, listObjects, marksPrefix, ownerKey } from "./layout.ts";
 import { usingReserve } from "./reserve-objects.ts";
 import type { RemoteStore } from "./types.ts";
 
@@ -78,7 +79,10 @@ export async function claimOwner(
   signal: AbortSignal,
 ): Promise<void> {
   const write = (options?: { readonly ifAbsent: boolean }) =>
-    usingReserve(store, signal, async () => store.put(ownerKey, await encodeOwner(self, random), signal, options));
+    usingReserve(store, signal, async () => {
+      await writeKeyChain(store, self.keys, random, signal);
+      await store.put(ownerKey, await encodeOwner(self, random), signal, options);
+    });
   if (found === "damaged") await write();
   if (found === undefined) await write({ ifAbsent: true });
   // Reading decides, because a retried request finds its own object, and some stores ignore the condition.
@@ -136,7 +140,7 @@ export async function releaseOwner(store: RemoteStore, self: Owner, signal: Abor
       marks.map(({ key }) => key),
       signal,
     );
-  await store.delete([ownerKey], signal);
+  await store.delete([ownerKey, keyChainKey], signal);
 }
 
 async function fetchOwner(store: RemoteStore, signal: AbortSignal): Promise<Uint8Array | undefined> {

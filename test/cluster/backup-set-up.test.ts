@@ -122,6 +122,22 @@ test("Backup set-up: only the same request gets the key again, put needs no stor
   assert.deepEqual(await client.rules.list(), rules);
 });
 
+test("Backup set-up: a protected backup says what waits, and its removal leaves the points", async (t) => {
+  const { store, client, operator, run, setUp } = await start(t);
+  await client.put("files/a", "a");
+  assert.match((await run([...setUp, "--protect"])).stderr, /The backup is protected/);
+
+  const { stderr } = await run(["remote", "set", "offsite", "--history", "off", "--no-protect", "--force"]);
+  assert.match(stderr, /lower settings take effect at .*The protection ends at /s);
+  await assert.rejects(operator.remotes.prune("offsite"), /still protected/);
+  await run(["remote", "set", "offsite", "--protect"]);
+  const [{ historySeconds, protection } = assert.fail()] = await operator.remotes.list();
+  assert.deepEqual([historySeconds, protection], [30 * 86_400, { historySeconds }]);
+
+  assert.match((await run(["remote", "remove", "offsite", "--wait"])).stderr, /reaches back to .*nothing is deleted/s);
+  assert.ok((await Array.fromAsync(store.client().list())).some(({ name }) => name.includes("/backups/")));
+});
+
 test("remote backup: it says what a restore brings back, and --wait includes a file that was just stored", async (t) => {
   const { client, run, setUp } = await start(t);
   await client.put("files/a", "a");

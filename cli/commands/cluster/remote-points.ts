@@ -1,9 +1,9 @@
 /** `deposito remote points` and `forget`, and the question before `remote set` shortens a history. */
 
 import type { Command } from "commander";
-import { timeWithSeconds } from "../../../client/display/format.ts";
+import { ageText, timeText, timeWithSeconds } from "../../../client/display/format.ts";
 import { sourceFlags } from "../../../client/display/restore-command.ts";
-import type { ListedBackup, RemoteEdit } from "../../../client/index.ts";
+import type { ListedBackup, RemoteEdit, RemoteJson } from "../../../client/index.ts";
 import { attempt } from "../../attempt.ts";
 import { clusterCommand } from "../../cluster-command.ts";
 import { CommandError } from "../../errors/command-error.ts";
@@ -110,27 +110,51 @@ async function forget(session: Session, name: string, ids: string[], options: Fo
   if (!dryRun && backups.length > 0) output.note(texts.spaceReturns);
 }
 
-/** The backups that `edit` deletes by shortening the history. */
-export async function backupsCutOff(
+/**
+ * Returns the backups that `edit` deletes by shortening how far back the remote reaches, or undefined if the user
+ * declines. Without a terminal, only a shorter history needs `force`, because scripts rely on the other settings.
+ * @throws as `confirmDeletion`
+ */
+export async function confirmCutOff(
   session: Session,
   name: string,
-  { historySeconds, keepBackups }: RemoteEdit,
-): Promise<readonly ListedBackup[]> {
-  if (historySeconds === undefined) return [];
+  edit: RemoteEdit,
+  force = false,
+): Promise<readonly ListedBackup[] | undefined> {
+  const { historySeconds, keepBackups, backupEverySeconds, standby } = edit;
+  if ((historySeconds ?? keepBackups ?? backupEverySeconds) === undefined && !standby) return [];
   const { signal } = session;
   const { remotes } = session.operator();
   const remote = (await remotes.list({ signal })).find((each) => each.name.toLowerCase() === name.toLowerCase());
-  if (historySeconds >= (remote?.historySeconds ?? 0)) return [];
-  return (await remotes.backups(name, { historySeconds, keepBackups, signal })).filter((each) => each.wouldExpire);
+  if (remote === undefined) return [];
+  const backups = await remotes.backups(name, { historySeconds, keepBackups, backupEverySeconds, standby, signal });
+  const isShorter = (historySeconds ?? Number.POSITIVE_INFINITY) < (remote.historySeconds ?? 0);
+  const cutOff = isShorter || losesOldest(backups) ? backups.filter((each) => each.wouldExpire) : [];
+  const asks = cutOff.length > 0 && !force && (isShorter || canPrompt(session));
+  return asks && !(await confirmDeletion(session, cutOff)) ? undefined : cutOff;
 }
 
-export function noteCutOff(session: Session, backups: readonly ListedBackup[]): void {
+function losesOldest(backups: readonly ListedBackup[]): boolean {
+  const counts = ({ kind, files, keptFor }: ListedBackup) => kind !== "partial" && files !== 0 && keptFor?.length !== 0;
+  return backups.find(counts)?.wouldExpire === true;
+}
+
+export function noteCutOff(session: Session, backups: readonly ListedBackup[], { protection }: RemoteJson): void {
   const { points: texts } = session.output.texts.remotes;
-  for (const line of [...describe(session, texts.willDelete, backups), texts.spaceReturns]) session.output.note(line);
+  for (const line of describe(session, texts.willDelete, backups)) session.output.note(line);
+  if (protection?.shortensAt === undefined) session.output.note(texts.spaceReturns);
+}
+
+export function noteProtection({ output }: Session, { name, protection }: RemoteJson): void {
+  if (protection === undefined) return;
+  const { protection: texts } = output.texts.remotes;
+  const { historySeconds, shortensAt, endsAt } = protection;
+  if (shortensAt !== undefined) output.note(texts.shortens(name, timeText(shortensAt)));
+  output.note(endsAt === undefined ? texts.holds(ageText(historySeconds)) : texts.ends(name, timeText(endsAt)));
 }
 
 /** @throws {CommandError} `usage`, with the list, if nobody can be asked */
-export async function confirmDeletion(session: Session, backups: readonly ListedBackup[]): Promise<boolean> {
+async function confirmDeletion(session: Session, backups: readonly ListedBackup[]): Promise<boolean> {
   const { remotes: texts } = session.output.texts;
   const lines = [...describe(session, texts.points.wouldDelete, backups), texts.points.risk];
   if (!canPrompt(session)) throw new CommandError("usage", lines, texts.pruneNeedsForce);

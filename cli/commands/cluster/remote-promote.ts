@@ -9,6 +9,7 @@ import { CommandError } from "../../errors/command-error.ts";
 import { canPrompt, confirm } from "../../output/confirm.ts";
 import type { CommonOptions, Session } from "../../session.ts";
 import { findMirror, watchMirror } from "./mirror-watch.ts";
+import { confirmCutOff, noteCutOff } from "./remote-points.ts";
 
 interface PromoteOptions extends CommonOptions {
   readonly standby?: true;
@@ -44,6 +45,8 @@ async function promote(session: Session, name: string, options: PromoteOptions):
   const former = mirror && (await remotes.list({ signal })).find((each) => each.name === mirror.mirrorOf);
   if (former?.standby !== undefined && !standby) output.note(texts.endsStandby(former.name, name));
   if (mirror !== undefined && acceptDataLoss && !(await acceptsLoss(session, mirror))) return;
+  const cutOff = mirror === undefined ? [] : await confirmCutOff(session, mirror.mirrorOf, { standby });
+  if (cutOff === undefined) return;
   const { done } = await mirrors.promote(name, { standby, acceptDataLoss, signal });
   if (mirror !== undefined && !done) await follow(session, mirror);
   const backup = (await remotes.list({ signal })).find((each) => each.name.toLowerCase() === name.toLowerCase());
@@ -52,6 +55,7 @@ async function promote(session: Session, name: string, options: PromoteOptions):
     texts.promoted(backup.name, backup.standby !== undefined),
     remoteTexts.restoreWith(restoreCommand(backup)),
   ]);
+  if (cutOff.length > 0) noteCutOff(session, cutOff, backup);
   if (mirror !== undefined) output.note(texts.formerBackup(mirror.mirrorOf));
   if (backup.standby !== undefined) output.note(remoteTexts.standsBy);
 }

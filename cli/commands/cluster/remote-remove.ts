@@ -2,6 +2,7 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import type { Command } from "commander";
+import { timeText } from "../../../client/display/format.ts";
 import { sizeText } from "../../../client/display/sizes.ts";
 import type { RemoteRemoval } from "../../../client/index.ts";
 import { clusterCommand } from "../../cluster-command.ts";
@@ -16,6 +17,7 @@ interface RemoveOptions extends CommonOptions, WaitOptions {
   readonly cancel?: boolean;
   readonly dryRun?: boolean;
   readonly acceptDataLoss?: boolean;
+  readonly force?: boolean;
 }
 
 const pollMs = 500;
@@ -26,10 +28,12 @@ export function addRemoteRemove(remote: Command): void {
     .summary("bring a remote's replicas back, and remove it")
     .description(
       "Moves the remote's replicas to the nodes. Then the cluster deletes its objects and backups there, and forgets it. " +
-        "Soon after a start or an election, it first waits 150 s for a running copy of the cluster to object.",
+        "Soon after a start or an election, it first waits 150 s for a running copy of the cluster to object. While " +
+        "the backup is protected, nothing is deleted.",
     )
     .option("--dry-run", "only show the rules that name it, and what would return or be lost")
     .option("--delete", "for a mirror, which otherwise keeps its objects: delete them")
+    .option("-f, --force", "skip the confirmation")
     .option("--cancel", "stop the removal; the remote takes replicas again")
     .option("--accept-data-loss", "the remote will never return: give up the files that only it holds");
   clusterCommand(withWait(command, "wait until the remote has been removed"), {
@@ -37,6 +41,7 @@ export function addRemoteRemove(remote: Command): void {
     "--cancel": { conflicts: ["--wait", "--wait-limit", "--dry-run", "--accept-data-loss"] },
     "--delete": { conflicts: ["--cancel"] },
     "--accept-data-loss": "always",
+    "--force": { conflicts: ["--dry-run", "--cancel"] },
   }).run(remove);
 }
 
@@ -47,12 +52,13 @@ async function remove(session: Session, name: string, options: RemoveOptions): P
   const { dryRun, acceptDataLoss } = options;
   if (await removeIfMirror(session, name, options)) return;
   if (options.cancel === true) return output.result(await remotes.cancelRemoval(name, { signal }), texts.kept(name));
-  if (acceptDataLoss && !dryRun && canPrompt(session)) {
-    const { onlyThere } = await remotes.remove(name, { dryRun: true, acceptDataLoss, signal });
-    const question = `${texts.wouldLose(onlyThere.files)}\n${texts.confirmLoss}`;
-    if (onlyThere.files > 0 && !(await confirm(session, question))) return;
+  const plan = await remotes.remove(name, { dryRun: true, acceptDataLoss, signal });
+  if (plan.lacksSpace && !acceptDataLoss) {
+    output.result(plan, describe(session, plan, { ...options, dryRun: true }));
+    throw new CommandError("unsafe", texts.noRoom, texts.noRoomHint(plan.backup === true));
   }
-  const removal = await remotes.remove(name, { dryRun, acceptDataLoss, signal });
+  if (!dryRun && !options.force && canPrompt(session) && !(await confirmRemoval(session, plan, options))) return;
+  const removal = dryRun ? plan : await remotes.remove(name, { acceptDataLoss, signal });
   const lines = describe(session, removal, options);
   const lacksSpace = !acceptDataLoss && removal.neededBytes > removal.freeBytes;
   if (options.wait !== true || removal.state === "removed" || lacksSpace) output.result(removal, lines);
@@ -60,10 +66,25 @@ async function remove(session: Session, name: string, options: RemoveOptions): P
     for (const line of lines) output.note(line);
     const { leavesObjects } = await waitUntilRemoved(session, removal, options);
     output.result({ ...removal, state: "removed", leavesObjects }, texts.removed(removal.name));
-    if (leavesObjects && !acceptDataLoss)
+    if (leavesObjects && !acceptDataLoss && !removal.detaches)
       throw new CommandError("conflict", texts.objectsLeft(removal.name), texts.objectsLeftHint);
   }
   if (lacksSpace) throw new CommandError("unsafe", texts.noSpace, texts.noSpaceHint);
+}
+
+/** Asks if files or recovery points are at stake. */
+async function confirmRemoval(session: Session, plan: RemoteRemoval, options: RemoveOptions): Promise<boolean> {
+  const { remotes: texts } = session.output.texts;
+  const { name, state, backup, backups = 0, dependentRemotes = [], onlyThere } = plan;
+  const losesFiles = options.acceptDataLoss === true && onlyThere.files > 0;
+  const losesPoints = state === "active" && ((backup === true && backups > 0) || dependentRemotes.length > 0);
+  if (!losesFiles && !losesPoints) return true;
+  const lines = [
+    ...describe(session, plan, { ...options, dryRun: true }),
+    ...(backup && !options.acceptDataLoss ? [texts.keepHistory(name)] : []),
+    losesFiles ? texts.confirmLoss : texts.confirmRemoval(name),
+  ];
+  return await confirm(session, lines.join("\n"));
 }
 
 function describe({ output }: Session, removal: RemoteRemoval, { dryRun, acceptDataLoss }: RemoveOptions): string[] {
@@ -75,6 +96,7 @@ function describe({ output }: Session, removal: RemoteRemoval, { dryRun, acceptD
     ruleCount === 0 ? [] : [texts.namedBy(ruleCount), ...named, ...(ruleCount > rules.length ? ["  …"] : [])];
   const history = [
     ...(backups > 0 ? [texts.endsHistory(backups)] : []),
+    ...(removal.history ? [texts.reachesBack(timeText(removal.history.since))] : []),
     ...(dependentRemotes.length > 0 ? [texts.othersLoseFiles(name, dependentRemotes.join(", "))] : []),
   ];
   if (acceptDataLoss)
@@ -85,7 +107,13 @@ function describe({ output }: Session, removal: RemoteRemoval, { dryRun, acceptD
     ];
   const state = dryRun ? texts.wouldDrain(stored.files, size) : texts.draining(name, stored.files, size);
   const space = texts.space(sizeText(removal.neededBytes, locale), sizeText(removal.freeBytes, locale));
-  const staying = removal.leavesObjects === true ? [texts.objectsStay] : [texts.deletesObjects(name)];
+  const staying = [
+    removal.detaches
+      ? texts.protection.detaches
+      : removal.leavesObjects
+        ? texts.objectsStay
+        : texts.deletesObjects(name),
+  ];
   if (removal.backup && onlyThere.files === 0)
     return [texts.endsBackup(name, stored.files, size), ...history, ...staying];
   return [

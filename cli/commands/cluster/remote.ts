@@ -32,7 +32,7 @@ import { addRemoteBackup, followBackup } from "./remote-backup.ts";
 import { type RemoteCredentials, readRegion, readRemoteCredentials } from "./remote-credentials.ts";
 import { withFolder } from "./remote-folder.ts";
 import { addRemoteHandOver } from "./remote-hand-over.ts";
-import { addRemotePoints, backupsCutOff, confirmDeletion, noteCutOff } from "./remote-points.ts";
+import { addRemotePoints, confirmCutOff, noteCutOff, noteProtection } from "./remote-points.ts";
 import { addRemotePromote } from "./remote-promote.ts";
 import { addRemoteRemove } from "./remote-remove.ts";
 import { verify } from "./remote-verify.ts";
@@ -48,6 +48,7 @@ interface SettingOptions extends CommonOptions, MirrorOptions {
   readonly keepBackups?: number;
   /** In seconds. */
   readonly history?: number;
+  readonly protect?: boolean;
 }
 
 interface AddOptions extends SettingOptions {
@@ -79,6 +80,8 @@ const settingRules = {
   "--backup-every": "always",
   "--keep-backups": "always",
   "--history": "always",
+  "--protect": "always",
+  "--no-protect": "always",
 } as const;
 
 export function addRemote(program: Command): void {
@@ -129,7 +132,7 @@ export function addRemote(program: Command): void {
     .option("--credentials", "use the key in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY from now on")
     .option("--address <address>", "reach the same objects at this URL/BUCKET[/PREFIX], or in this folder")
     .option("--accept-data-loss", "with --address: accept that it lacks some of the objects")
-    .option("-f, --force", "with --history: delete recovery points without a confirmation")
+    .option("-f, --force", "shorten how far back the backup reaches without a confirmation")
     .option("--rotate-key", "encrypt new objects with a new key, and print the new recovery key")
     .option("--standby", "make this backup a standby, with a point every 10 s")
     .option("--no-standby", "make it an ordinary backup again, with a point every 15 minutes")
@@ -139,7 +142,7 @@ export function addRemote(program: Command): void {
     "--credentials": "always",
     "--address": "always",
     "--accept-data-loss": { needs: ["--address"] },
-    "--force": { needs: ["--history"] },
+    "--force": "always",
     "--rotate-key": "always",
     "--standby": "always",
     "--no-standby": "always",
@@ -190,7 +193,9 @@ function withSettings(command: Command, defaultRegion: string): Command {
       "--history <time>",
       "how far back to keep recovery points, or off; a new backup without --keep-backups gets 30d",
       (text) => (text === "off" ? 0 : durationParser(730)(text)),
-    );
+    )
+    .option("--protect", "make the backup outlast the root password by 7 days; cancels changes that wait")
+    .option("--no-protect", "do without that; an existing protection ends after 7 days");
 }
 
 function parseName(text: string): string {
@@ -216,6 +221,7 @@ function settingsOf({ output }: Session, options: SettingOptions): RemoteEdit {
     backupEverySeconds: options.backupEvery,
     keepBackups: options.keepBackups,
     historySeconds: options.history,
+    protect: options.protect,
   };
 }
 
@@ -246,7 +252,8 @@ async function addOne(session: Session, name: string, address: string, options: 
   output.note(added.backup ? texts.backupCovers : texts.nextStep(added.name));
   if (added.standby) output.note(texts.standsBy);
   if (added.historySeconds) output.note(texts.keepsHistory(added.name, ageText(added.historySeconds)));
-  else if (added.backup) output.note(texts.keepsNoHistory(added.keepBackups));
+  else if (added.backup && !added.protection) output.note(texts.keepsNoHistory(added.keepBackups));
+  noteProtection(session, added);
   if (added.backup && !options.detach) await followBackup(session, added.name);
 }
 
@@ -266,13 +273,14 @@ async function change(session: Session, name: string, options: SetOptions): Prom
   if (await changeIfMirror(session, name, edit, options)) return;
   if (Object.values(edit).every((value) => value === undefined))
     throw new CommandError("usage", texts.nothingToChange(name), texts.nothingToChangeHint);
-  const cutOff = await backupsCutOff(session, name, edit);
-  if (cutOff.length > 0 && !options.force && !(await confirmDeletion(session, cutOff))) return;
+  const cutOff = await confirmCutOff(session, name, edit, options.force);
+  if (cutOff === undefined) return;
   const set = (credentials = edit.credentials) =>
     session.operator().remotes.set(name, { ...edit, credentials }, { signal: session.signal });
   const changed = await (folder === undefined ? set() : withFolder(session, folder, set));
   await print(session, [changed]);
-  if (cutOff.length > 0) noteCutOff(session, cutOff);
+  if (cutOff.length > 0) noteCutOff(session, cutOff, changed);
+  if ((edit.protect ?? edit.historySeconds ?? edit.keepBackups) !== undefined) noteProtection(session, changed);
   if (changed.keptBackups) session.output.note(texts.keptBackups(changed.name, changed.keptBackups));
   if (changed.recoveryKey === undefined) return;
   if (!session.output.isJson) session.output.result(changed, texts.recoveryKey(changed.recoveryKey));
@@ -323,6 +331,7 @@ async function print(session: Session, remotes: readonly RemoteJson[], cluster?:
     remote.backupEverySeconds === 0 ? "-" : texts.every(ageText(remote.backupEverySeconds), remote.keepBackups),
     [
       remote.historySeconds ? ageText(remote.historySeconds) : texts.historyOff,
+      ...(remote.protection ? [texts.protection.label] : []),
       ...(remote.history ? [texts.backTo(timeText(remote.history.since)), sizeText(remote.history.bytes, locale)] : []),
     ].join(", "),
   ]);

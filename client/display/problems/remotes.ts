@@ -1,10 +1,12 @@
 /** The texts of the problems of remotes. */
 
 import type { RemoteStatusJson } from "../../wire/remote-status.ts";
+import { timeText } from "../format.ts";
 import { remoteStatusLabels as labels, stateLabel } from "../remote-status.ts";
 
 type Remote = { readonly remote: string };
 type Failing = Remote & { readonly state: RemoteStatusJson["state"]; readonly error?: string; readonly kind?: string };
+type Waiting = Remote & { readonly at: string };
 type Files = Remote & { readonly files: number };
 type Refused = Files & { readonly names?: readonly string[]; readonly error?: string };
 type Content = Remote & { readonly objects: number; readonly backups: number };
@@ -39,6 +41,12 @@ const en = {
       `${points} recovery ${points === 1 ? "point" : "points"} on the remote ${remote} may have damaged or missing files.`,
     "remote-history-unset": ({ remote }: Remote) =>
       `The backup on the remote ${remote} keeps no history, so a deleted or replaced file leaves it after a few backups.`,
+    "remote-unprotected": ({ remote }: Remote) =>
+      `The backup on the remote ${remote} is not protected, so whoever has the root password can erase it at once.`,
+    "remote-history-shrinking": ({ remote, at }: Waiting) =>
+      `Somebody has lowered the settings of the protected backup ${remote}. From ${timeText(at)} on, it keeps fewer recovery points.`,
+    "remote-protection-ending": ({ remote, at }: Waiting) =>
+      `Somebody has ended the protection of the remote ${remote}. From ${timeText(at)} on, what recovery points need there can be deleted.`,
     "remote-contested": ({ remote }: Remote) =>
       `A copy or the original of this cluster has used the remote ${remote} too, so the objects and backups that it may need are not deleted.`,
     "remote-unknown-content": ({ remote, objects, backups }: Content) =>
@@ -69,6 +77,8 @@ const en = {
     "list-points": () => "See which points are affected.",
     "name-lost-files": () => "See which files they lack. This reads the whole remote.",
     "keep-history": () => "Keep 30 days, which takes more space there. To decline, give “off” as the period.",
+    "protect-backup": () => "Make any request that would delete recovery points wait for seven days.",
+    "cancel-backup-change": () => "If that was not intended, change the root password, and cancel the change.",
     "take-over-remote": () => "If the other cluster is gone for good, take the remote over.",
     "verify-remote": () => "Check its other replicas.",
     "back-up-to-remote": () => "Write a backup now. If that fails, the command names the cause.",
@@ -102,6 +112,12 @@ const pt: typeof en = {
       `Pode haver arquivos danificados ou ausentes em ${points} ${points === 1 ? "ponto" : "pontos"} de recuperação no remoto ${remote}.`,
     "remote-history-unset": ({ remote }) =>
       `O backup no remoto ${remote} não mantém histórico, então um arquivo apagado ou substituído sai dele após poucos backups.`,
+    "remote-unprotected": ({ remote }) =>
+      `O backup no remoto ${remote} não está protegido, então quem tem a senha de root pode apagá-lo de uma vez.`,
+    "remote-history-shrinking": ({ remote, at }) =>
+      `Alguém reduziu as configurações do backup protegido ${remote}. A partir de ${timeText(at)}, ele mantém menos pontos de recuperação.`,
+    "remote-protection-ending": ({ remote, at }) =>
+      `Alguém encerrou a proteção do remoto ${remote}. A partir de ${timeText(at)}, aquilo de que os pontos de recuperação precisam lá pode ser apagado.`,
     "remote-contested": ({ remote }) =>
       `Uma cópia ou o original deste cluster também usou o remoto ${remote}, então os objetos e backups de que possa precisar não são apagados.`,
     "remote-unknown-content": ({ remote, objects, backups }) =>
@@ -132,6 +148,8 @@ const pt: typeof en = {
     "list-points": () => "Veja quais pontos foram afetados.",
     "name-lost-files": () => "Veja quais arquivos faltam neles. Isso lê o remoto inteiro.",
     "keep-history": () => "Mantenha 30 dias, o que ocupa mais espaço lá. Para recusar, informe “off” como período.",
+    "protect-backup": () => "Faça qualquer pedido que apagaria pontos de recuperação esperar sete dias.",
+    "cancel-backup-change": () => "Se isso não foi intencional, troque a senha de root e cancele a alteração.",
     "take-over-remote": () => "Se o outro cluster não existe mais, assuma o remoto.",
     "verify-remote": () => "Verifique as outras réplicas dele.",
     "back-up-to-remote": () => "Grave um backup agora. Se falhar, o comando indica a causa.",

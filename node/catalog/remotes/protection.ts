@@ -8,7 +8,6 @@
  *                                            --protect
  */
 
-import type { CommandOf } from "../commands/command-types.ts";
 import type { Moment, Protection, RemoteRecord } from "../model/remote-types.ts";
 import { refuseProtected, refuseStillProtected } from "../model/stored-refusals.ts";
 import type { CatalogView, Refusal } from "../model/types.ts";
@@ -18,6 +17,14 @@ import { readRemotes } from "./read-remotes.ts";
 export const protectionMs = 7 * 86_400_000;
 
 type Kept = Pick<Protection, "historyMs" | "keepBackups">;
+
+/** The fields of `set-remote` that concern a protection. */
+interface Change {
+  readonly isProtected?: boolean | undefined;
+  readonly at?: number | undefined;
+  readonly historyMs?: number | undefined;
+  readonly settings?: { readonly keepBackups?: number | undefined } | undefined;
+}
 
 export function keptBy({ historyMs = 0, settings }: Pick<RemoteRecord, "historyMs" | "settings">): Kept {
   return { historyMs, keepBackups: settings.keepBackups };
@@ -42,7 +49,7 @@ export function refuseIfProtected(remote: RemoteRecord | undefined): Refusal | u
 export function withProtection(
   before: RemoteRecord,
   changed: RemoteRecord,
-  { isProtected, at = 0, historyMs, settings }: CommandOf<"set-remote">,
+  { isProtected, at = 0, historyMs, settings }: Change,
 ): RemoteRecord {
   const { protection } = before;
   if (protection === undefined) return isProtected ? { ...changed, protection: keptBy(changed) } : changed;

@@ -12,7 +12,7 @@ import { isWhole } from "../../catalog/remotes/backups.ts";
 import { type FoundMirror, readMirror } from "../../catalog/remotes/mirrors.ts";
 import { readObject } from "../../catalog/remotes/read-remotes.ts";
 import { backupKey, listBackupObjects, type StoredBackup } from "../../remote/backups/backup-object.ts";
-import { dataKey, dataPrefix, listObjects, ownerKey } from "../../remote/layout.ts";
+import { dataKey, dataPrefix, keyChainKey, listObjects, ownerKey } from "../../remote/layout.ts";
 import type { RemoteStore } from "../../remote/types.ts";
 import { listUploads } from "../../remote/upload-stream.ts";
 import { maxSuspects } from "../confirm-unused.ts";
@@ -135,7 +135,7 @@ export async function emptyMirror(context: RemoteContext, id: MirrorId): Promise
   }
   for (const { key, uploadId } of await listUploads(store, dataPrefix, signal))
     await store.abortUpload(key, uploadId, signal);
-  if (unknown.length === 0) await store.delete([ownerKey], signal);
+  if (unknown.length === 0) await store.delete([ownerKey, keyChainKey], signal);
   // Applying the command stops this job, so the outcome is awaited without its signal.
   await context.options.replication.propose({ type: "note-mirror", mirrorId: id, step: "forget" });
 }

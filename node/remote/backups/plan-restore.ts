@@ -20,6 +20,8 @@ import { isFileKey } from "../../catalog/tables/keys.ts";
 import { fileOfRow } from "../../catalog/tables/read-rows.ts";
 import { isRemotesKey } from "../../catalog/tables/remote-keys.ts";
 import type { Keyring, MasterKey } from "../format/keyring.ts";
+import { keyNumberOf } from "../format/sealed-stream.ts";
+import { readKeyChain } from "../key-chain.ts";
 import { type Owner, readOwner } from "../owner.ts";
 import type { RemoteStore } from "../types.ts";
 import {
@@ -94,6 +96,8 @@ export interface RestorePlan {
   readonly newer: readonly string[];
   /** The newest of those that is partial and not after `asOfMs`. */
   readonly nearerId?: string | undefined;
+  /** Says so if a rotation has replaced the recovery key, and newer backups may be closed to it. */
+  readonly replacedKey?: string | undefined;
 }
 
 type BackupChoice = Omit<RestoreRequest, "sealingKeys">;
@@ -104,6 +108,7 @@ interface Survey {
   readonly owner: Owner | undefined;
   readonly keys: Keyring;
   readonly candidates: readonly Candidate[];
+  readonly replacedKey: RestorePlan["replacedKey"];
 }
 
 const idleMs = 24 * 3_600_000;
@@ -175,26 +180,37 @@ async function surveyRemote({
   signal,
 }: BackupChoice): Promise<Survey> {
   const readRecord = () => readOwner(store, recoveryKey, signal);
+  let keyRefusal: DepositoError | undefined;
   const owner = await readTwice(readRecord)
     .then((found) => found ?? readRecord())
     .catch((error: unknown) => {
+      if (hasCode(error, "remote-foreign")) keyRefusal = error;
       // Only a take-over needs it, because each backup has the earlier keys too.
-      if (ownership !== "leave" || !hasCode(error, "remote-damaged")) throw error;
-      onDamagedOwner?.(error);
+      else if (ownership === "leave" && hasCode(error, "remote-damaged")) onDamagedOwner?.(error);
+      else throw error;
       return undefined;
     });
   const stored = await listBackupObjects(store, signal);
   if (stored.length === 0)
-    throw new DepositoError(
-      "remote-not-found",
-      owner === undefined
-        ? "no cluster has used this bucket and prefix: give the address exactly as in deposito remote add"
-        : "the remote has no backup: if the cluster still runs, make one with deposito remote backup",
+    throw (
+      keyRefusal ??
+      new DepositoError(
+        "remote-not-found",
+        owner === undefined
+          ? "no cluster has used this bucket and prefix: give the address exactly as in deposito remote add"
+          : "the remote has no backup: if the cluster still runs, make one with deposito remote backup",
+      )
     );
-  const keys = owner?.keys ?? [recoveryKey];
+  const keys = owner?.keys ?? (await readKeyChain(store, recoveryKey, signal));
   const candidates: Candidate[] = [];
+  const damaged: (readonly [string, DepositoError])[] = [];
+  let closed = 0;
   for (const backup of stored) {
     try {
+      if (keyRefusal && (await keyNumberOf(store.get(backup.key, undefined, signal))) > recoveryKey.number) {
+        closed++;
+        continue;
+      }
       const cover = await readTwice(() =>
         readBackupObject({ store, keys, id: backup.id }, signal, async (read) => read),
       );
@@ -202,20 +218,33 @@ async function surveyRemote({
     } catch (error) {
       if (!isBackupDamage(error)) throw error;
       // A running cluster may have expired it since the listing.
-      if ((await store.list(backup.key, undefined, signal)).objects.length > 0)
-        onDamaged(`${backup.id} of unknown age`, error);
+      if ((await store.list(backup.key, undefined, signal)).objects.length > 0) damaged.push([backup.id, error]);
     }
   }
+  // To the key of another remote, every backup looks damaged.
+  if (candidates.length === 0 && keyRefusal !== undefined) throw keyRefusal;
+  for (const [id, error] of damaged) onDamaged(`${id} of unknown age`, error);
   if (candidates.length === 0) throw noIntactBackup(undefined);
   // A predecessor may have gone on counting after the take-over, and a rollback repeats log indexes.
   const isOwners = ({ cover }: Candidate) => Number(cover.clusterId === owner?.clusterId);
   candidates.sort(
     (a, b) => isOwners(b) - isOwners(a) || (b.cover.mark ?? 0) - (a.cover.mark ?? 0) || b.cover.index - a.cover.index,
   );
-  return { owner, keys, candidates };
+  const replacedKey =
+    keyRefusal &&
+    `a key rotation has replaced this recovery key, and the remote has ${closed} newer ${closed === 1 ? "backup" : "backups"} that it does not open`;
+  return { owner, keys, candidates, replacedKey };
 }
 
-function requireConsent({ ownership, nowMs, asOfMs }: BackupChoice, { candidates }: Survey): void {
+function requireConsent({ ownership, nowMs, asOfMs, backupId }: BackupChoice, survey: Survey): void {
+  const { candidates, replacedKey } = survey;
+  const last = replacedKey && defaultBackup(candidates.map(({ id, cover }) => ({ id, ...cover })).toReversed());
+  // An old point must not pass for the newest, and only the newest key can claim `owner`.
+  if (last && ((backupId ?? asOfMs) === undefined || ownership !== "leave"))
+    throw new DepositoError(
+      "remote-foreign",
+      `${replacedKey}: use the newest recovery key. To get the state of ${timeOf(last)} with this one, pass --backup ${last.id} to deposito export, or to deposito restore --read-only`,
+    );
   // Most people who ask for the past have a running server, which writes nothing while it is only read.
   if (ownership === "take-if-idle" && asOfMs !== undefined)
     throw new DepositoError(
@@ -298,6 +327,7 @@ async function verify(request: RestoreRequest, survey: Survey, chosen: Candidate
       ),
     isPartial: isPartial(cover),
     nearerId: newer.find((each) => isPartial(each.cover) && each.cover.at <= (request.asOfMs ?? -1))?.id,
+    replacedKey: survey.replacedKey,
     newer: newer.map((each) => `${each.id} (${timeOf(each.cover)})`),
   };
 }

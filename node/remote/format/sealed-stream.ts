@@ -70,6 +70,13 @@ export async function* openStream(
   for await (const { plain } of openBlocks(keys, name, chunks, firstBlock)) if (plain.length > 0) yield plain;
 }
 
+/** The number of the key that the stream's header names, which nothing has authenticated. 0 without a header. */
+export async function keyNumberOf(chunks: Chunks): Promise<number> {
+  await using reader = new ByteReader(chunks);
+  const header = Buffer.from(await reader.take(headerBytes));
+  return header.length < headerBytes ? 0 : header.readUInt16BE(1);
+}
+
 /** Yields a whole sealed stream unchanged, and no byte before it is authenticated. @throws as `openStream` */
 export async function* checkedStream(keys: Keyring, name: string, chunks: Chunks): AsyncGenerator<Uint8Array> {
   for await (const { sealed } of openBlocks(keys, name, chunks, 0)) yield* sealed;

@@ -54,6 +54,7 @@ export type RemoteBackup = Pick<
   | "newer"
   | "isPartial"
   | "nearerId"
+  | "replacedKey"
   | "standby"
   | "lacksRoom"
   | "neededRemotes"

@@ -2,7 +2,7 @@
 
 import { DepositoError } from "../../base/errors.ts";
 import { hasFeature } from "../../catalog/model/level.ts";
-import type { RemoteBackup, RemoteRecord } from "../../catalog/model/remote-types.ts";
+import { maxRemoteBackups, type RemoteBackup, type RemoteRecord } from "../../catalog/model/remote-types.ts";
 import {
   defaultBackup,
   type FinishedBackup,
@@ -60,7 +60,7 @@ export async function listBackups(
   };
 }
 
-/** The backups that the new ones of a shorter interval push out of the count, and that those of the old one would not. */
+/** The backups that a shorter interval pushes out sooner, because only their count keeps them. */
 function displacedBackups(record: RemoteRecord, retention: Retention, nowMs: number): readonly RemoteBackup[] {
   const { backups, settings, agedMs = 0 } = record;
   const becomesStandby = retention.isStandby === true && record.standby === undefined;
@@ -69,15 +69,14 @@ function displacedBackups(record: RemoteRecord, retention: Retention, nowMs: num
   const oldEveryMs = settings.backupEveryMs || Number.POSITIVE_INFINITY;
   if (newest === undefined || everyMs === 0 || everyMs >= oldEveryMs) return [];
   const policy = policyOf(record, retention);
-  const spanMs = policy.keepBackups * everyMs;
-  const keptWith = (stepMs: number) => {
-    const length = Math.floor(spanMs / stepMs);
-    const coming = Array.from({ length }, (_, step) => ({ ...newest, id: "", at: nowMs + (step + 1) * stepMs }));
-    // At the present time, so that no backup counts that the history would drop anyway.
-    return applyPolicy([...backups, ...coming], policy, { at: nowMs, agedMs });
-  };
-  const [before, after] = [keptWith(oldEveryMs), keptWith(everyMs)];
-  return backups.filter((backup) => before.has(backup) && !after.has(backup));
+  const coming = Array.from({ length: Math.min(policy.keepBackups, maxRemoteBackups) }, (_, step) => ({
+    ...newest,
+    id: "",
+    at: nowMs + (step + 1) * everyMs,
+  }));
+  // At the present time, so that no backup counts that the history would drop anyway.
+  const kept = applyPolicy([...backups, ...coming], policy, { at: nowMs, agedMs });
+  return backups.filter((backup) => !kept.has(backup));
 }
 
 export async function forgetBackups(

@@ -268,6 +268,27 @@ test("Restore plan: after a key rotation, the new recovery key opens an older ba
   assert.deepEqual(newSecrets.openKeys(source.sealedKeys), rotated);
 });
 
+test("Restore plan: a replaced key opens the backups up to its time, but only if one is chosen", async (t) => {
+  const { cluster, options, record, backUp, plan, damaged } = await clusterWithRemote(t);
+  const rotate = async () => {
+    await cluster.advanceUntilSettled(cluster.node(0).service.remotes.set(record().name, { rotateKey: true }));
+    return newestKey((await options.remotes.open(record())).keys);
+  };
+  const old = await backUp();
+  // No backup is sealed under this key, so only the chain leads to the first.
+  const recoveryKey = await rotate();
+  await rotate();
+  const closed = await backUp();
+  const saved = { recoveryKey, ownership: "leave" } as const;
+
+  const chosen = await plan({ ...saved, asOfMs: closed.at });
+
+  assert.deepEqual([chosen.id, damaged], [old.id, []]);
+  assert.match(chosen.replacedKey ?? "", /1 newer backup that it does not open/);
+  await assert.rejects(plan(saved), new RegExp(`1 newer backup .* --backup ${old.id}`));
+  await assert.rejects(plan({ ...saved, backupId: old.id, ownership: "take" }), /--read-only/);
+});
+
 test("Restore plan: a wrong prefix, a wrong key and a missing backup are told apart", async (t) => {
   const { store, keys, clusterId, backUp, plan } = await clusterWithRemote(t);
 

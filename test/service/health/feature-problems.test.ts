@@ -165,8 +165,13 @@ test("Problems: a remote's faults are warnings, and its backlog and foreign cont
     [{ space: { freeBytes: 16, totalBytes: 100 } }, ""],
     [{ space: { freeBytes: 15, totalBytes: 100 } }, "info remote-filling"],
     [{ record: recordWith({ backups: [{ ...point, hasDamage: true }] }) }, "info remote-history-damaged"],
-    [{ record: recordWith({ isBackup: true }) }, "info remote-history-unset"],
-    [{ record: recordWith({ isBackup: true, historyMs: 0, backups: [point] }) }, ""],
+    [{ record: recordWith({ isBackup: true }) }, "info remote-history-unset, info remote-unprotected"],
+    [{ record: recordWith({ isBackup: true, historyMs: 0, backups: [point] }) }, "info remote-unprotected"],
+    [{ record: recordWith({ isBackup: true, protection: {} }) }, ""],
+    [
+      { record: recordWith({ isBackup: true, protection: { shortening: { at: 1 }, ending: { at: 1 } } }) },
+      "warning remote-history-shrinking, warning remote-protection-ending",
+    ],
     [{ damagedFiles: 1, backlog: { files: 1, bytes: 1 } }, "warning remote-damaged, info remote-backlog"],
     [
       { record: recordWith({ contestedAt: 1, unknown: { objects: 1, backups: 0 } }) },

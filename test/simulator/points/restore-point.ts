@@ -13,7 +13,8 @@ import { RangeOpener } from "../../../node/encryption/sealed-file.ts";
 import { planRestore } from "../../../node/remote/backups/plan-restore.ts";
 import type { MasterKey } from "../../../node/remote/format/keyring.ts";
 import { readSealed } from "../../../node/remote/format/sealed-blob.ts";
-import { readOwner } from "../../../node/remote/owner.ts";
+import { readKeyChain } from "../../../node/remote/key-chain.ts";
+import { readOwner, unlessForeign } from "../../../node/remote/owner.ts";
 import type { RemoteStore } from "../../../node/remote/types.ts";
 import { TestCatalog } from "../../catalog/support/fixture.ts";
 import { allFiles, checkCatalog } from "../../catalog/support/invariant-checker.ts";
@@ -42,7 +43,8 @@ export async function restorePoint(store: RemoteStore, secrets: OperatorSecrets,
     assert.deepEqual([plan.isPartial, plan.lost.count], [false, plan.lost.examples.length]);
     checkCatalog(catalog, true);
     const clusterKeys = new Keyring(() => catalog, secrets.encryptionKeys);
-    const { keys = [] } = (await readOwner(store, secrets.recoveryKey, never)) ?? {};
+    const owner = await unlessForeign(readOwner(store, secrets.recoveryKey, never));
+    const keys = owner?.keys ?? (await readKeyChain(store, secrets.recoveryKey, never));
     const keyOf = ({ remote }: FileRecord) => {
       const object = remote?.location && readObject(catalog, remote.id, remote.location.objectId);
       return keys.find(({ number }) => number === object?.keyNumber) ?? secrets.recoveryKey;

@@ -1,7 +1,7 @@
 /** The bucket behind a simulated remote: its objects, the faults in force, and what the nodes meant to store. */
 
 import { DepositoError } from "../../../node/base/errors.ts";
-import { backupsPrefix, dataPrefix, ownerKey } from "../../../node/remote/layout.ts";
+import { backupsPrefix, dataPrefix, keyChainKey, ownerKey } from "../../../node/remote/layout.ts";
 import type { ByteSpan } from "../../../node/remote/types.ts";
 import { MemoryRemote } from "../../remote/support/memory-remote.ts";
 import { SeededRandom } from "../runtime/seeded-random.ts";
@@ -159,7 +159,7 @@ export class SimulatedBucket {
 
   #onStored(key: string, bytes: Buffer, observer: BucketObserver): void {
     const earlier = this.#sent.get(key);
-    if (key === ownerKey) return;
+    if (key === ownerKey || key === keyChainKey) return;
     if (key.startsWith(dataPrefix) && earlier?.equals(bytes) === false) observer.onRewritten(key);
     this.#sent.set(key, bytes);
     // A repeated request may arrive after the object was verified, and then hold the last good copy.

@@ -54,7 +54,8 @@ export async function withBackupSource(
         onDamaged,
         signal,
       },
-      ({ keys, candidates }, chosen) => {
+      ({ keys, candidates, replacedKey }, chosen) => {
+        if (replacedKey !== undefined) report.note(replacedKey);
         const newer = candidates.slice(0, candidates.indexOf(chosen));
         const partial = newer.find(({ cover }) => isPartial(cover) && cover.at <= (remote.asOfMs ?? cover.at));
         if (partial) report.note(`a partial backup may have newer files: export it too, with --backup ${partial.id}`);

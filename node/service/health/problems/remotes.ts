@@ -2,6 +2,7 @@
 
 import { hasFeature } from "../../../catalog/model/level.ts";
 import { isPoint, listedBackups } from "../../../catalog/remotes/backups.ts";
+import { protectionMs } from "../../../catalog/remotes/protection.ts";
 import { keptBackups } from "../../../maintenance/remote-backup/retention.ts";
 import { isFolder } from "../../../remote/types.ts";
 import { isBackupUnfinished, type RemoteStatus } from "../../cluster/remote-status.ts";
@@ -20,6 +21,9 @@ const codes = [
   "remote-refuses-files",
   "remote-history-damaged",
   "remote-history-unset",
+  "remote-history-shrinking",
+  "remote-protection-ending",
+  "remote-unprotected",
   "remote-contested",
   "remote-unknown-content",
   "remote-backlog",
@@ -138,13 +142,29 @@ function* problemsOf(status: RemoteStatus, facts: Facts): Generator<Finding<(typ
       steps: [run("list-points", `points ${remote}`), ...ifUp(run("name-lost-files", `verify ${remote}`))],
     };
   const isOwnBackup = record.isBackup && record.state === "active" && !record.isReadOnly && state !== "foreign";
-  if (isOwnBackup && record.historyMs === undefined && hasFeature(facts.level, "recoveryPoints"))
+  const { protection } = record;
+  if (isOwnBackup && (record.historyMs ?? protection) === undefined && hasFeature(facts.level, "recoveryPoints"))
     yield {
       ...info,
       code: "remote-history-unset",
       steps: [run("keep-history", `set ${remote} --history 30d`)],
       forClients: false,
     };
+  const protect = (code: string) => (record.isBackup ? [run(code, `set ${remote} --protect`)] : []);
+  if (isOwnBackup && protection === undefined && hasFeature(facts.level, "protection"))
+    yield { ...info, code: "remote-unprotected", steps: protect("protect-backup"), forClients: false };
+  for (const [code, since] of [
+    ["remote-history-shrinking", protection?.shortening],
+    ["remote-protection-ending", protection?.ending],
+  ] as const)
+    if (since !== undefined)
+      yield {
+        ...warning,
+        code,
+        values: { remote, at: new Date(since.at + protectionMs).toISOString() },
+        steps: protect("cancel-backup-change"),
+        forClients: false,
+      };
   // Each election makes the points of its time stay for the copy, until the list is full.
   const isCrowded = () =>
     (record.historyMs ?? 0) > 0 &&
