@@ -106,7 +106,12 @@ test("Mirrors: a promotion waits for its disk and can be repeated, and a mirror 
   await run("remote backup main --wait");
   assert.match(await run("remote verify main"), /checked 3 files.*0 damaged/);
 
+  move("dead", "spare");
   await run("remote add spare @spare --mirror");
+  await until("its points are found", async () => (await operator.mirrors.list())[0]?.unknownBackups !== undefined);
+  assert.match(await run("remote points spare"), new RegExp(`does not know.*${lacking.id}.*export`, "s"));
+  await run("remote remove spare --delete", 5);
+  await run("remote prune spare --force");
   await run("remote backup spare --wait");
   await run("remote remove main --delete", 2);
   await run("remote remove spare --delete --wait");
