@@ -1,8 +1,9 @@
 /** Shows the server's answer to "is it backed up?". There is none for a key that may not list all of the files. */
 
+import { featureLevels } from "../../client/base/feature-levels.ts";
 import { backupHistory, backupText } from "../../client/display/backup-status.ts";
 import { statusSizeText } from "../../client/display/sizes.ts";
-import type { BackupStatusJson } from "../../client/index.ts";
+import type { BackupStatusJson, ClusterStatusJson, MirrorStatusJson } from "../../client/index.ts";
 import { useAction } from "../components/async-hooks.ts";
 import { Button } from "../components/button.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
@@ -12,10 +13,12 @@ import { locale } from "../state/preferences.ts";
 import { operator } from "../state/session.ts";
 import { text } from "../text/text.ts";
 import { completeBackup, partialMessage } from "./complete-backup.ts";
+import { mirrorNeedsAttention, mirrorStateText } from "./mirror-state.ts";
+import { Protection } from "./protection.tsx";
 import { backupName, SetUpBackupButton } from "./set-up-backup.tsx";
 
 /** Without seconds, the time would promise the whole minute. */
-function untilText(at: string): string {
+export function untilText(at: string): string {
   return isToday(at) ? clockTime(at) : dateTime(at);
 }
 
@@ -38,6 +41,10 @@ export function BackupSummary() {
   const history = backupHistory(status);
   const labels = text.value.backupStatus;
   const { headline, details, needsAttention } = backupText(backup, labels, untilText);
+  const [api, name] = [operator.value, backupName.value];
+  const standby = status.remotes?.find((each) => each.name === name)?.standby;
+  // A client is not told which files a mirror lacks, so the mirror's time holds only if the backup has all of its files.
+  const mirrors = api !== undefined || backup.state === "complete" ? status.mirrors : undefined;
   return (
     <section class="backup-summary" aria-label={labels.title}>
       <p>
@@ -51,7 +58,29 @@ export function BackupSummary() {
       </p>
       {backup.state !== "complete" && <SetUpBackupButton />}
       <BackUpNowButton backup={backup} />
+      {standby && name && <p class="backup-line dim">{text.value.setUpBackup.standby[standby](name)}</p>}
+      {api !== undefined && name !== undefined && status.level >= featureLevels.protection && (
+        <Protection api={api} name={name} />
+      )}
+      {mirrors?.map((mirror) => (
+        <MirrorLine key={mirror.name} mirror={mirror} status={status} />
+      ))}
     </section>
+  );
+}
+
+function MirrorLine({ mirror, status }: { readonly mirror: MirrorStatusJson; readonly status: ClusterStatusJson }) {
+  const strings = text.value.mirrors;
+  const { name, until, missingFiles } = mirror;
+  const facts = [
+    mirrorStateText(mirror),
+    until === undefined ? strings.noPoint : strings.until(untilText(until)),
+    ...(missingFiles === undefined ? [] : [strings.without(missingFiles)]),
+  ];
+  return (
+    <p class={`backup-line ${mirrorNeedsAttention(status, name) ? "backup-lacking" : "dim"}`}>
+      {strings.named(name)}: {facts.join(", ")}.
+    </p>
   );
 }
 

@@ -17,10 +17,12 @@ export function SetUpBackupButton() {
   return <Button onClick={open}>{text.value.setUpBackup.title}</Button>;
 }
 
-/** Repeating the set-up shows the recovery key again, for an operator whose first attempt broke off. Only the command can repeat that of a folder. */
+/** Repeating the set-up shows the recovery key again, for an operator whose first attempt broke off. Only the command can repeat that of a folder or a standby. */
 export function RecoveryKeyButton() {
-  const isFolder = cluster.value?.remotes?.some(({ name, folder }) => name === backupName.value && folder);
-  return operator.value === undefined || backupName.value === undefined || isFolder ? null : (
+  const needsCommand = cluster.value?.remotes?.some(
+    ({ name, folder, standby }) => name === backupName.value && (folder ?? standby),
+  );
+  return operator.value === undefined || backupName.value === undefined || needsCommand ? null : (
     <Button class="quiet" onClick={open}>
       {text.value.setUpBackup.recoveryKey}
     </Button>

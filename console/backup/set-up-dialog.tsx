@@ -10,7 +10,8 @@ import { useAction, useQuery } from "../components/async-hooks.ts";
 import { Button } from "../components/button.tsx";
 import { Dialog, FormActions } from "../components/dialog.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
-import { Field, fieldValue, Select } from "../components/form-fields.tsx";
+import { Choice, Select } from "../components/form-fields.tsx";
+import { InlineCommand } from "../components/inline-command.tsx";
 import { period } from "../format.ts";
 import { cluster } from "../state/cluster.ts";
 import { locale } from "../state/preferences.ts";
@@ -19,8 +20,11 @@ import { text } from "../text/text.ts";
 import { BackupSummary } from "./backup-status.tsx";
 import { completeBackup, partialMessage } from "./complete-backup.ts";
 import { backupName, isSettingUpBackup } from "./set-up-backup.tsx";
+import { freeName, StoreFields, storeOf } from "./store-fields.tsx";
 
 const historyChoices = [0, 1, 7, 30, 90, 365];
+/** A protected backup keeps so much history, whatever its setting. */
+const protectedDays = 7;
 
 function close(): void {
   isSettingUpBackup.value = false;
@@ -59,62 +63,57 @@ function StoreForm({ api, onAdded }: { readonly api: OperatorClient; readonly on
   const strings = text.value.setUpBackup;
   const [existing] = useState(backupName.peek());
   // Chosen once, so that a second try after a lost response is the same request.
-  const [name] = useState(existing ?? freeName());
+  const [name] = useState(existing ?? freeName("offsite"));
   const { isBusy, error, submit } = useAction();
   const isNew = existing === undefined;
   const asksHistory = isNew && (cluster.value?.level ?? 0) >= featureLevels.recoveryPoints;
   const offersFolder = asksHistory && new Set(cluster.value?.nodes.map(({ machine }) => machine)).size === 1;
-  const [historyDays, setHistoryDays] = useState(30);
+  const asksProtection = isNew && (cluster.value?.level ?? 0) >= featureLevels.protection;
+  const [isTicked, setTicked] = useState(true);
+  const protect = asksProtection && isTicked ? true : undefined;
+  const leastDays = protect ? protectedDays : 0;
+  const [chosenDays, setHistoryDays] = useState(30);
+  const historyDays = Math.max(chosenDays, leastDays);
   const add = async (form: HTMLFormElement) => {
-    const value = (field: string) => fieldValue(form, field).trim();
-    const credentials = { accessKeyId: value("access-key"), secretAccessKey: value("secret-key") };
-    const store = { address: value("address"), region: value("region") || undefined, credentials };
     const historySeconds = asksHistory ? 86_400 * historyDays : undefined;
-    onAdded(await api.remotes.add({ name, ...store, backup: true, historySeconds }));
+    onAdded(await api.remotes.add({ name, ...storeOf(form), backup: true, historySeconds, protect }));
   };
   return (
     <Dialog title={isNew ? strings.title : strings.recoveryKey} isBusy={isBusy} onClose={close}>
       <form class="fields" onSubmit={submit(add)}>
         <p>{isNew ? strings.detail : strings.repeatDetail}</p>
-        <Field
-          label={strings.address}
-          name="address"
-          inputMode="url"
-          required
-          placeholder="https://s3.example.com/bucket"
-        />
-        <Field label={strings.accessKey} name="access-key" required autocomplete="off" spellcheck={false} />
-        {/* In a password field, the browser would offer the operator's own password. */}
-        <Field label={strings.secretKey} name="secret-key" required autocomplete="off" spellcheck={false} />
-        <Field label={strings.region} name="region" placeholder="us-east-1" autocomplete="off" spellcheck={false} />
+        <StoreFields />
         {asksHistory && (
           <Select
             label={strings.history}
             value={historyDays}
             onChange={(event) => setHistoryDays(Number(event.currentTarget.value))}
-            options={historyChoices.map((days) => [days, days === 0 ? strings.noHistory : period(days)])}
+            options={historyChoices
+              .filter((days) => days >= leastDays)
+              .map((days) => [days, days === 0 ? strings.noHistory : period(days)])}
           />
         )}
+        {asksProtection && (
+          <Choice label={text.value.protection.choice} checked={isTicked} onChange={() => setTicked(!isTicked)} />
+        )}
         {offersFolder && (
-          <p class="dim">
-            {strings.toFolder} <code>deposito remote add usb /mnt/usb/backup --backup</code>
-          </p>
+          <>
+            <p class="dim">
+              {strings.toFolder}{" "}
+              <InlineCommand
+                command={`deposito remote add usb /mnt/usb/backup --backup${protect ? " --protect" : ""}`}
+              />
+            </p>
+            <p class="dim">
+              {strings.toStandby} <InlineCommand command="deposito lend DIR" />
+            </p>
+          </>
         )}
         <ErrorMessage error={error} />
         <FormActions action={isNew ? strings.start : strings.show} isBusy={isBusy} onClose={close} />
       </form>
     </Dialog>
   );
-}
-
-/** Remotes and nodes share their names. */
-function freeName(): string {
-  const status = cluster.peek();
-  const isTaken = (name: string) =>
-    status?.nodes.some(({ id }) => id === name) || status?.remotes?.some((each) => each.name.toLowerCase() === name);
-  let name = "offsite";
-  for (let number = 2; isTaken(name); number += 1) name = `offsite-${number}`;
-  return name;
 }
 
 function Progress({ api, name }: { readonly api: OperatorClient; readonly name: string }) {

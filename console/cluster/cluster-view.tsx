@@ -8,6 +8,7 @@ import { shownFileCount } from "../../client/display/file-count.ts";
 import { statusSizeText, usedText } from "../../client/display/sizes.ts";
 import type { ClusterStatusJson } from "../../client/index.ts";
 import { BackupSummary } from "../backup/backup-status.tsx";
+import { Mirrors } from "../backup/mirrors.tsx";
 import { count } from "../format.ts";
 import { cluster, connection, isSingleServer } from "../state/cluster.ts";
 import { locale } from "../state/preferences.ts";
@@ -51,6 +52,7 @@ export function ClusterView() {
       <Totals status={status} />
       <Nodes status={status} />
       <Remotes status={status} />
+      <Mirrors status={status} />
       {operator.value !== undefined && <Notifications operator={operator.value} />}
       <Webhooks status={status} />
       <UnsafeFiles status={status} />

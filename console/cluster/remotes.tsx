@@ -4,10 +4,12 @@ import { remoteNeedsAttention } from "../../client/display/problem-list.ts";
 import { remoteStateText } from "../../client/display/remote-status.ts";
 import { statusSizeText, usedText } from "../../client/display/sizes.ts";
 import type { ClusterStatusJson, RemoteStatusJson } from "../../client/index.ts";
+import { BackupActions } from "../backup/backup-actions.tsx";
 import { RecoveryKeyButton } from "../backup/set-up-backup.tsx";
 import { TableHead } from "../components/action-table.tsx";
 import { ago, count } from "../format.ts";
 import { locale } from "../state/preferences.ts";
+import { operator } from "../state/session.ts";
 import { text } from "../text/text.ts";
 import { Cell } from "./node-row.tsx";
 
@@ -22,7 +24,7 @@ export function Remotes({ status }: { readonly status: ClusterStatusJson }) {
         <RecoveryKeyButton />
       </div>
       <table class="nodes" aria-labelledby="remotes-title">
-        <TableHead titles={Object.values(columns)} />
+        <TableHead titles={Object.values(columns)} hasActions={operator.value !== undefined} />
         <tbody>
           {remotes.map((remote) => (
             <RemoteRow key={remote.name} remote={remote} status={status} />
@@ -62,6 +64,9 @@ function RemoteRow({ remote, status }: { readonly remote: RemoteStatusJson; read
         {lastError === null ? "–" : ago(lastError.at)}
         {lastError !== null && <small>{lastError.message ?? lastError.code}</small>}
       </td>
+      {operator.value !== undefined && (
+        <td class="node-actions">{remote.backup && <BackupActions api={operator.value} remote={remote} />}</td>
+      )}
     </tr>
   );
 }

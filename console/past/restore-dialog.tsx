@@ -79,6 +79,7 @@ export function OutcomeList({ outcome, folder, tense, isFromBackup = false }: Ou
     ...past[tense],
     ...fromBackup[tense],
     ...fromBackup.left,
+    doubtful: fromBackup.doubtful,
     ...(isFromBackup && { lost: fromBackup.lost }),
   };
   return (

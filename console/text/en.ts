@@ -6,6 +6,8 @@
 import { stateLabels } from "../../client/display/state-labels.ts";
 import { accessEn } from "./access-en.ts";
 import { actionsEn } from "./actions-en.ts";
+import { protectionEn, removeBackupEn } from "./backup/history-en.ts";
+import { mirrorsEn } from "./backup/mirrors-en.ts";
 import { setUpBackupEn } from "./backup/set-up-en.ts";
 import { bucketsEn } from "./buckets/buckets-en.ts";
 import { activityEn } from "./cluster/activity-en.ts";
@@ -33,6 +35,9 @@ export const en = {
   access: accessEn,
   activity: activityEn,
   setUpBackup: setUpBackupEn,
+  mirrors: mirrorsEn,
+  protection: protectionEn,
+  removeBackup: removeBackupEn,
   rules: rulesEn,
   bucketsPage: bucketsEn,
   actions: actionsEn,

@@ -36,7 +36,7 @@ export const filesEn = {
     bucket: { title: "Create a bucket", help: "A bucket holds your files and folders." },
     application: { title: "Connect an application", help: "Give it the S3 endpoint and its own key." },
     getKey: "Get a key",
-    backup: { title: "Back up", help: "Keep a copy in another S3 service." },
+    backup: { title: "Back up", help: "Keep a copy in another S3 service, on a second disk or on a standby." },
   },
   file: {
     download: "Download",

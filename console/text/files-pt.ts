@@ -36,7 +36,10 @@ export const filesPt: FilesText = {
     bucket: { title: "Crie um bucket", help: "Um bucket guarda seus arquivos e pastas." },
     application: { title: "Conecte um aplicativo", help: "Dê a ele o endpoint S3 e uma chave própria." },
     getKey: "Obter chave",
-    backup: { title: "Faça backup", help: "Mantenha uma cópia em outro serviço S3." },
+    backup: {
+      title: "Faça backup",
+      help: "Mantenha uma cópia em outro serviço S3, em um segundo disco ou em uma máquina reserva.",
+    },
   },
   file: {
     download: "Baixar",

@@ -68,6 +68,8 @@ export const historyEn = {
       more: "Search further",
       restore: (name: string) => `Restore ${name}`,
       lost: "Content lost",
+      mayBeDamaged: "May be damaged in this backup.",
+      intact: (time: string) => `The backup of ${time} has it with no known damage, perhaps with older content.`,
       damaged: (points: number) => `Damaged recovery points that could not be searched: ${count(points)}.`,
       unknown: (points: number) =>
         `Recovery points that this server does not know, and cannot search: ${count(points)}. “deposito remote points” lists them, and “deposito export” saves their files.`,
@@ -103,6 +105,7 @@ export const historyEn = {
       unconfirmed: (number: number) =>
         `${files(number)} skipped because of a change since the preview. Restore again to confirm`,
     },
+    doubtful: (number: number) => `Of these, ${files(number)} may be damaged in this backup, and may not come back`,
     lost: (number: number) => `${files(number)} cannot be restored: the backup lacks the content, or no key opens it`,
   },
   past: {

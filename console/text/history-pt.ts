@@ -71,6 +71,8 @@ export const historyPt: HistoryText = {
       more: "Continuar a busca",
       restore: (name) => `Restaurar ${name}`,
       lost: "Conteúdo perdido",
+      mayBeDamaged: "Pode estar danificado neste backup.",
+      intact: (time) => `O backup de ${time} o contém sem dano conhecido, talvez com conteúdo mais antigo.`,
       damaged: (points) => `Pontos de recuperação danificados que a busca pulou: ${count(points)}.`,
       unknown: (points) =>
         `Pontos de recuperação que este servidor não conhece, e nos quais não pode buscar: ${count(points)}. “deposito remote points” os lista, e “deposito export” salva os arquivos deles.`,
@@ -105,6 +107,7 @@ export const historyPt: HistoryText = {
       refused: (number) => `${skipped(number)} por causa de uma negação ou de um nome inválido`,
       unconfirmed: (number) => `${skipped(number)} por uma alteração desde a prévia. Restaure de novo para confirmar`,
     },
+    doubtful: (number) => `Destes, pode haver dano em ${files(number)} neste backup, e a restauração pode falhar`,
     lost: (number) => `Não é possível restaurar ${files(number)}: o backup não tem o conteúdo, ou nenhuma chave o abre`,
   },
   past: {

@@ -3,6 +3,8 @@
 import { stateLabels } from "../../client/display/state-labels.ts";
 import { accessPt } from "./access-pt.ts";
 import { actionsPt } from "./actions-pt.ts";
+import { protectionPt, removeBackupPt } from "./backup/history-pt.ts";
+import { mirrorsPt } from "./backup/mirrors-pt.ts";
 import { setUpBackupPt } from "./backup/set-up-pt.ts";
 import { bucketsPt } from "./buckets/buckets-pt.ts";
 import { activityPt } from "./cluster/activity-pt.ts";
@@ -31,6 +33,9 @@ export const pt: Text = {
   access: accessPt,
   activity: activityPt,
   setUpBackup: setUpBackupPt,
+  mirrors: mirrorsPt,
+  protection: protectionPt,
+  removeBackup: removeBackupPt,
   rules: rulesPt,
   bucketsPage: bucketsPt,
   actions: actionsPt,

@@ -8,7 +8,7 @@ import { Button } from "../components/button.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
 import { Time } from "../components/time.tsx";
 import { FileIcon } from "../files/list/file-icon.tsx";
-import { bytes } from "../format.ts";
+import { bytes, dateTime } from "../format.ts";
 import { PointDialog } from "../past/point-dialog.tsx";
 import { OutcomeList } from "../past/restore-dialog.tsx";
 import { type BackupSearch, noSearch, searchFurther, waitForTyping } from "../state/history/from-backup.ts";
@@ -115,15 +115,23 @@ function Match({ file: { name, states }, folder, onChoose }: MatchProps) {
   const { fromBackup, history } = text.value;
   const state = states.find(({ change }) => change !== "lost") ?? states[0];
   if (state === undefined) return null;
-  const { last: point, size, change } = state;
+  const { last: point, size, change, mayBeDamaged } = state;
+  const intact = states.find((each) => each.change !== "lost" && each.mayBeDamaged !== true)?.last;
+  const linkTo = ({ at, id }: RecoveryPoint) => pastLink(Date.parse(at), parentOf(name), id);
   const path = escapeUnprintable(name.slice(folder.length));
   return (
     <tr>
       <th scope="row">
         <span class="entry">
           <FileIcon name={name} />
-          <a href={pastLink(Date.parse(point.at), parentOf(name), point.id)}>{path}</a>
+          <a href={linkTo(point)}>{path}</a>
         </span>
+        {mayBeDamaged && (
+          <small class="backup-lacking">
+            {fromBackup.matches.mayBeDamaged}{" "}
+            {intact && <a href={linkTo(intact)}>{fromBackup.matches.intact(dateTime(intact.at))}</a>}
+          </small>
+        )}
       </th>
       <td class="size">{bytes(size)}</td>
       <td class="time">

@@ -133,5 +133,22 @@ test("Console: files come back from the backup", async (t) => {
     await inBackup.getByText("Scan 101.pdf").waitFor({ state: "detached" });
     assert.deepEqual(await contents("scans/"), ["scans/2026/Scan 101.pdf=old"]);
   });
+
+  await t.test("a file that may be damaged is marked in the search and in the restore's preview", async () => {
+    const name = "scans/2026/Scan 229.pdf";
+    await page.route(/\/v1\/points\/(files|reverts)/, async (route) => {
+      const response = await route.fetch();
+      const json = await response.json();
+      for (const { states } of json.files ?? []) states.unshift({ ...states[0], mayBeDamaged: true });
+      await route.fulfill({ response, json: json.files ? json : { ...json, doubtfulNames: json.revertedNames } });
+    });
+    await page.getByLabel("Search deleted files").fill("scan 229");
+    await page.getByText("May be damaged in this backup.").waitFor();
+    await page.getByRole("link", { name: "has it with no known damage" }).waitFor();
+    await look("doubtful-search");
+    await button(`Restore ${name}`).click();
+    assert.deepEqual(await named("1 file may be damaged"), [name]);
+    await look("doubtful");
+  });
   user.assertNoErrors();
 });

@@ -1,4 +1,4 @@
-/** Sets up a backup in the console, destroys the server, and restores it with what the console said to keep. */
+/** Sets up a backup in the console and restores the server with what the console said to keep; manages its mirrors. */
 
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
@@ -6,7 +6,7 @@ import { randomBytes } from "node:crypto";
 import { rmSync } from "node:fs";
 import { test } from "node:test";
 import { promisify } from "node:util";
-import { DepositoClient } from "../../client/index.ts";
+import { DepositoClient, OperatorClient } from "../../client/index.ts";
 import { bundled } from "../support/node-bundle.ts";
 import { temporaryFolder } from "../support/serve.ts";
 import { ServerProcess } from "../support/server-process.ts";
@@ -46,10 +46,20 @@ test("Console: the backup that it sets up, even in a second attempt, brings back
   await look("refused");
   const history = dialog.getByLabel("History of deleted");
   assert.equal(await history.inputValue(), "30");
-  await history.selectOption("7");
-  const added = page.waitForResponse(/\/cluster\/remotes$/);
+  const protect = dialog.getByLabel("Protect the backup");
+  assert.ok(await protect.isChecked());
+  await protect.uncheck();
+  await history.selectOption("1");
+  await protect.check();
+  assert.equal(await history.inputValue(), "7", "a protected backup has no shorter history");
+  const added = page.waitForResponse(
+    (each) => each.url().endsWith("/cluster/remotes") && each.request().method() === "POST",
+  );
   await send(root.secret, "Test and start");
-  assert.partialDeepStrictEqual(await (await added).json(), { historySeconds: 7 * 86_400 });
+  assert.partialDeepStrictEqual(await (await added).json(), {
+    historySeconds: 7 * 86_400,
+    protection: { historySeconds: 7 * 86_400 },
+  });
   const recoveryKey = await dialog.locator("dd code").innerText();
   await page.getByRole("button", { name: "Set up backup" }).waitFor({ state: "detached" });
   await look("key");
@@ -93,4 +103,95 @@ test("Console: the backup that it sets up, even in a second attempt, brings back
   await server.start([directory], { variables });
   for (const [name, bytes] of files)
     assert.ok(bytes.equals(await new Response((await client().get(name)).stream).bytes()), name);
+});
+
+test("Console: it manages mirrors, shows the protection, and says what the removal of the backup costs", async (t) => {
+  const [store, { api }] = await Promise.all([startServer(t, { DEPOSITO_BUCKETS: "first,second" }), startServer(t)]);
+  const login = { endpoints: [api], ...credentials };
+  const { remotes, mirrors } = new OperatorClient(login);
+  const addressOf = (bucket: string) => `http://127.0.0.1:${store.s3Port}/${bucket}`;
+  const key = { accessKeyId: root.id, secretAccessKey: root.secret };
+  await new DepositoClient(login).put("photos/cat", "a cat");
+  await remotes.add({ name: "far", address: addressOf("first"), credentials: key, backup: true });
+  await remotes.completeBackup("far");
+  const user = await ConsoleUser.open(await openBrowser(t), api, { reducedMotion: "reduce" });
+  const { page } = user;
+  const dialog = page.getByRole("dialog");
+  const summary = page.getByRole("region", { name: "Backup", exact: true });
+  const row = page.getByRole("table", { name: "Mirrors" }).getByRole("row", { name: /^offsite/ });
+  const button = (name: string) => dialog.getByRole("button", { name, exact: true });
+  const look = async (name: string) => {
+    await user.screenshot(`mirrors-${name}`);
+    await user.assertAccessible();
+    await user.assertFitsWidth();
+  };
+  await user.signInAsClient(credentials);
+  await user.goTo("Cluster");
+
+  await t.test("a removal names the points and the way to keep them, and waits for a tick", async () => {
+    await summary.getByText("Not protected").waitFor();
+    await user.choose("Actions for far", "Remove backup");
+    await dialog.getByText(/\d recovery points? will be deleted permanently. The history reaches back to \d/).waitFor();
+    await dialog.getByText("deposito remote promote").waitFor();
+    assert.ok(await button("Remove backup").isDisabled());
+    await look("remove-backup");
+    await button("Cancel").click();
+    assert.partialDeepStrictEqual(await remotes.list(), [{ state: "active" }]);
+  });
+
+  await t.test("a mirror is added without a new recovery key, and catches up", async () => {
+    await page.getByRole("button", { name: "Add mirror" }).click();
+    await dialog.getByText("You need no new recovery key").waitFor();
+    await dialog.getByLabel("Address of the bucket").fill(addressOf("second"));
+    await dialog.getByLabel("Access key").fill(root.id);
+    await dialog.getByLabel("Secret key").fill(root.secret);
+    await look("add");
+    await button("Test and start").click();
+    await dialog.getByText(`--from-remote ${addressOf("second")}`).waitFor();
+    await button("Close").click();
+    await summary.getByText(/^Mirror offsite: up, backed up until \d/).waitFor();
+    await row.getByText(/\d\d:\d\d:\d\d/).waitFor();
+    await user.choose("Actions for offsite", "Make it the backup");
+    await dialog.getByText("deposito remote promote offsite").waitFor();
+    await button("Close").click();
+    await user.choose("Actions for far", "Remove backup");
+    await dialog.getByText("while it has mirrors: offsite.").waitFor();
+    await button("Cancel").click();
+  });
+
+  await t.test("the summary shows a standby, the protection, and the changes that wait", async () => {
+    await remotes.set("far", { protect: true, standby: true });
+    await remotes.set("far", { protect: false, historySeconds: 8 * 86_400 });
+    await summary.getByText("far is a standby").waitFor();
+    await summary.getByText("Protected: 30 days of history").waitFor();
+    await summary
+      .getByText(/fewer recovery points takes effect on \d.* The protection ends on \d.* far --protect/)
+      .waitFor();
+    await page.setViewportSize({ width: 1280, height: 1400 });
+    await look("cluster");
+    await page.emulateMedia({ colorScheme: "dark" });
+    await page.setViewportSize({ width: 375, height: 2200 });
+    await look("cluster-phone");
+    await page.setViewportSize({ width: 375, height: 740 });
+  });
+
+  await t.test("removing a mirror deletes nothing", async () => {
+    const lent = new DepositoClient({ endpoints: [store.api], ...credentials });
+    await user.choose("Actions for offsite", "Remove");
+    await dialog.getByText("Nothing is deleted").waitFor();
+    await button("Remove").click();
+    await row.waitFor({ state: "detached" });
+    assert.deepEqual(await mirrors.list(), []);
+    assert.notDeepEqual(await Array.fromAsync(lent.list({ prefix: "second/" })), []);
+  });
+
+  await t.test("a protected backup is only detached", async () => {
+    await user.choose("Actions for far", "Remove backup");
+    await dialog.getByText("nothing is deleted there").waitFor();
+    await dialog.getByLabel("Stop backing up").check();
+    await look("detach-phone");
+    await button("Remove backup").click();
+    await summary.getByRole("button", { name: "Set up backup" }).waitFor();
+  });
+  user.assertNoErrors();
 });

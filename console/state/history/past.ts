@@ -108,6 +108,7 @@ export type RestoreTarget = Pick<PastRow, "type" | "name">;
 /** What a restore can do to a file, in the order of display. */
 export const outcomeKinds = [
   "reverted",
+  "doubtful",
   "deleted",
   "lost",
   "busy",
@@ -121,7 +122,9 @@ type NameLists = Readonly<Record<`${(typeof outcomeKinds)[number]}Names`, readon
 export type RestoreOutcome = NameLists & { readonly plannedAt?: string | undefined };
 
 /** Joins the results of several targets. */
-export function outcomeOf(results: readonly Partial<NameLists>[]): NameLists {
+export function outcomeOf(
+  results: readonly { readonly [List in keyof NameLists]?: NameLists[List] | undefined }[],
+): NameLists {
   const lists = outcomeKinds.map((kind) => [`${kind}Names`, results.flatMap((each) => each[`${kind}Names`] ?? [])]);
   return Object.fromEntries(lists) as NameLists;
 }

@@ -1,0 +1,98 @@
+/** The operator's table of the backup's mirrors, on the Cluster page. */
+
+import { useState } from "preact/hooks";
+import { featureLevels } from "../../client/base/feature-levels.ts";
+import type { ClusterStatusJson, MirrorStatusJson, OperatorClient } from "../../client/index.ts";
+import { Cell } from "../cluster/node-row.tsx";
+import { ActionTable } from "../components/action-table.tsx";
+import { Button } from "../components/button.tsx";
+import { MenuButton } from "../components/menu.tsx";
+import { ago } from "../format.ts";
+import { refreshCluster } from "../state/cluster.ts";
+import { operator } from "../state/session.ts";
+import { text } from "../text/text.ts";
+import { untilText } from "./backup-status.tsx";
+import { AddMirrorDialog, PromoteMirrorDialog, RemoveMirrorDialog } from "./mirror-dialogs.tsx";
+import { mirrorNeedsAttention, mirrorStateText } from "./mirror-state.ts";
+import { backupName } from "./set-up-backup.tsx";
+
+const dialogs = { promote: PromoteMirrorDialog, remove: RemoveMirrorDialog };
+
+export function Mirrors({ status }: { readonly status: ClusterStatusJson }) {
+  const { mirrors = [], level } = status;
+  const [isAdding, setAdding] = useState(false);
+  const strings = text.value.mirrors;
+  const api = operator.value;
+  if (api === undefined || backupName.value === undefined || level < featureLevels.mirrors) return null;
+  const close = () => {
+    setAdding(false);
+    void refreshCluster();
+  };
+  return (
+    <section class="mirrors" aria-labelledby="mirrors-title">
+      <div class="section-head">
+        <h2 id="mirrors-title">{strings.title}</h2>
+        <Button class="quiet" onClick={() => setAdding(true)}>
+          {strings.add}
+        </Button>
+      </div>
+      <p class="dim">{strings.help}</p>
+      {mirrors.length > 0 && (
+        <ActionTable label={strings.title} titles={Object.values(strings.columns)}>
+          {mirrors.map((mirror) => (
+            <MirrorRow key={mirror.name} api={api} mirror={mirror} status={status} />
+          ))}
+        </ActionTable>
+      )}
+      {isAdding && <AddMirrorDialog api={api} onClose={close} />}
+    </section>
+  );
+}
+
+interface RowProps {
+  readonly api: OperatorClient;
+  readonly mirror: MirrorStatusJson;
+  readonly status: ClusterStatusJson;
+}
+
+function MirrorRow({ api, mirror, status }: RowProps) {
+  const [selected, setSelected] = useState<keyof typeof dialogs>();
+  const { mirrors: strings, nodes } = text.value;
+  const { columns, actions } = strings;
+  const { name, state, until, missingFiles, lastError } = mirror;
+  const close = () => {
+    setSelected(undefined);
+    void refreshCluster();
+  };
+  const Selected = selected && dialogs[selected];
+  return (
+    <tr class={`node ${mirrorNeedsAttention(status, name) ? "down" : state === "up" ? "up" : "unknown"}`}>
+      <th scope="row">
+        <strong>{name}</strong>
+      </th>
+      <td class="node-condition">
+        <span>{mirrorStateText(mirror)}</span>
+      </td>
+      <Cell name={columns.until} note={missingFiles === undefined ? "" : strings.without(missingFiles)}>
+        {until === undefined ? strings.noPoint : untilText(until)}
+      </Cell>
+      <td class="last-error" data-name={columns.lastError}>
+        {lastError === null ? "–" : ago(lastError.at)}
+        {lastError !== null && <small>{lastError.message ?? lastError.code}</small>}
+      </td>
+      <td class="node-actions">
+        <MenuButton
+          class="quiet"
+          icon="more"
+          isIconOnly
+          label={nodes.actionsLabel(name)}
+          groups={[
+            [{ label: actions.promote, run: () => setSelected("promote") }],
+            [{ label: actions.remove, isDestructive: true, run: () => setSelected("remove") }],
+          ]}
+        />
+        {Selected && <Selected api={api} name={name} onClose={close} />}
+      </td>
+    </tr>
+  );
+}
