@@ -138,8 +138,9 @@ async function confirmTakeOver(
   ]);
   if (missingKey !== undefined)
     warn(`${missingKey}. Without it, the server serves neither S3 nor the files. Set DEPOSITO_ENCRYPTION_KEY`);
-  const isLossless = isHandedOver(backup) && lost.count + neededRemotes.length === 0 && missingKey === undefined;
-  if (force === true || isLossless) return;
+  const isLossless = isHandedOver(backup) && lost.count + neededRemotes.length === 0;
+  // A script may give the key only to the service that it starts afterwards.
+  if (force === true || (isLossless && (missingKey === undefined || !process.stdin.isTTY))) return;
   if (!process.stdin.isTTY) throw new CommandError("usage", "nothing was changed", "to accept that, add --force");
   const { confirm } = await textsFor({}).prompts();
   const subject = missingKey === undefined ? "Take over" : "Take over without the encryption key";
