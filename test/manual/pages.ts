@@ -123,7 +123,7 @@ export const pages: Readonly<Record<string, Page>> = {
     },
   },
   "docs/guide/06-backup.md": {
-    placeholders: { "bucket --backup": "bucket --backup > added.txt" },
+    placeholders: { "--backup --protect": "--backup --protect > added.txt" },
     before: {
       "export AWS_ACCESS_KEY_ID=… AWS_SECRET_ACCESS_KEY=… ": `${remote}; ${storedCat}`,
       "export AWS_ACCESS_KEY_ID=… AWS_SECRET_ACCESS_KEY=…\n":

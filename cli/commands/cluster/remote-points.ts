@@ -129,7 +129,9 @@ export async function confirmCutOff(
   if (remote === undefined) return [];
   const backups = await remotes.backups(name, { historySeconds, keepBackups, backupEverySeconds, standby, signal });
   const isShorter = (historySeconds ?? Number.POSITIVE_INFINITY) < (remote.historySeconds ?? 0);
-  const cutOff = isShorter || losesOldest(backups) ? backups.filter((each) => each.wouldExpire) : [];
+  const expiring = isShorter || losesOldest(backups) ? backups.filter((each) => each.wouldExpire) : [];
+  // The newest point goes only once a newer one is the default.
+  const cutOff = expiring.map((each) => ({ ...each, isDefault: false }));
   const asks = cutOff.length > 0 && !force && (isShorter || canPrompt(session));
   return asks && !(await confirmDeletion(session, cutOff)) ? undefined : cutOff;
 }
