@@ -57,6 +57,7 @@ class MirrorJob {
   readonly #copier: ObjectCopier;
   #roundMs = Number.NEGATIVE_INFINITY;
   #comparedMs = Number.NEGATIVE_INFINITY;
+  #lastRoundTookMs = Number.POSITIVE_INFINITY;
   #needsCollection = true;
   #hasFailed = true;
   /** The backup has returned the cover of a point from before its late uploads, and may go on doing so. */
@@ -142,7 +143,7 @@ class MirrorJob {
     // The former backup may be removed right after the switch, so the last listing is not enough.
     if (isPromoting) this.#copier.forget();
     const isWhole = await this.#round({ collects: isPromoting });
-    if (!isWhole || !isPromoting) return;
+    if (!isWhole || !isPromoting || this.#isCatchingUp()) return;
     await noteMirror(context, this.#id, { step: "pause" });
     // From here on the backup stands still, so one more round leaves nothing out.
     if (this.#found.mirror.state !== "switching" || !(await this.#round({ collects: true }))) return;
@@ -153,6 +154,15 @@ class MirrorJob {
       step: "switch",
     });
     if (outcome.type === "done") context.logger.info("a mirror has become the backup");
+  }
+
+  /** The pause lasts as long as it takes to copy what came during the round before. So it waits while rounds get shorter. */
+  #isCatchingUp(): boolean {
+    const { clock, tuning } = this.#context;
+    const tookMs = clock.monotonicMs() - this.#roundMs;
+    const isCatchingUp = tookMs > tuning.maxRetryMs && tookMs < this.#lastRoundTookMs / 2;
+    this.#lastRoundTookMs = isCatchingUp ? tookMs : Number.POSITIVE_INFINITY;
+    return isCatchingUp;
   }
 
   /** Returns whether it has left nothing to do. */

@@ -139,3 +139,23 @@ test("Promotion: a check of the owner that began before it leaves the former bac
   await save({ second: 10 });
   await untilMirrored("usb");
 });
+
+test("Promotion: the backup does not pause for all that was written during a long first round", async (t) => {
+  const { store, settle, remotes, cluster, backup, mirror, save } = await start(t);
+  await cluster.pass(1000);
+  const slow = Promise.withResolvers<void>();
+  const sentIn = new Set<string | undefined>();
+  store("cloud").beforeCall = async ({ method, key }) => {
+    if (method === "put" && key.startsWith("data/")) sentIn.add(mirror("cloud")?.state);
+    // The last request of a round.
+    if (method === "listUploads") await slow.promise;
+  };
+  await settle(remotes.mirrors.promote("cloud"));
+  await cluster.pass(3000);
+  await save({ second: 10 });
+
+  slow.resolve();
+
+  await cluster.until(() => backup().name === "cloud", "the mirror is the backup");
+  assert.equal(sentIn.has("switching"), false);
+});
