@@ -46,7 +46,11 @@ async function runPhases(run: Run): Promise<void> {
     repeatDuring(world, faults, 2000, () => operate(run)),
     repeatDuring(world, faults, 1000, async () => random.happens(0.1) && points.verifyAll()),
   ]);
-  for (const bucket of world.buckets) bucket.heal();
+  for (const bucket of world.buckets) {
+    bucket.heal();
+    // Over the slowest line, a mirror copies less than the store writes.
+    bucket.delayMs = 1;
+  }
   await history.removeSomeStable();
   await whileInUse(run, takeMirrorAway(run));
   await whileInUse(run, promote(run, random.pick(points.mirrors)));
