@@ -1,7 +1,7 @@
 /**
  * `node bench/backup.ts`: measures a backup beside restic: the metadata that a small change sends, the space of a
- * history, the time to find a name in it, the memory for a large store, and the time of an export. It exits with 1 if a
- * figure is above its limit. Linux only.
+ * history, the time to find a name in it, the memory for a large store, the cost of a mirror, and the time of an
+ * export. It exits with 1 if a figure is above its limit. Linux only.
  */
 
 import { spawnSync } from "node:child_process";
@@ -14,12 +14,14 @@ import { measureHistoryCheck } from "./backup/check-history.ts";
 import { largeFiles, measureExport, smallFiles } from "./backup/export.ts";
 import { measureHistory, measureResticHistory, measureSearch } from "./backup/history.ts";
 import { measureMemory, measureResticMemory } from "./backup/memory.ts";
+import { measureMirror } from "./backup/mirror.ts";
 import { sum } from "./usage.ts";
 
 const usage = `node bench/backup.ts [OPTIONS]: needs minio and restic on the path
 
-  --only PART     changes, history, check, search, memory or export (default: all)
-  --files COUNT   the stored files (default: 10000 and 100000 for changes, 1000000 for memory, 100000 for the others)
+  --only PART     changes, history, check, search, memory, mirror or export (default: all)
+  --files COUNT   the stored files (default: 10000 and 100000 for changes, 1000000 for memory and mirror,
+                  100000 for the others)
   --mib SIZE      the total size of the large files of export (default: 4096)
   --days COUNT    the simulated days of the history (default: 40)
   --keep DIR      keeps what the parts memory and export have set up there, and uses it again
@@ -36,10 +38,11 @@ const parts = {
   check: printCheck,
   search: printSearch,
   memory: printMemory,
+  mirror: printMirror,
   export: printExport,
 };
 if (values.only !== undefined && !Object.hasOwn(parts, values.only))
-  fail("--only must be changes, history, check, search, memory or export");
+  fail("--only must be changes, history, check, search, memory, mirror or export");
 for (const program of ["minio", "restic"])
   if (spawnSync(program, ["--help"]).error !== undefined) fail(`${program} is not on the path`);
 
@@ -113,6 +116,19 @@ async function printMemory(): Promise<void> {
     if (peakBytes > limits.memoryBytes) process.exitCode = 1;
   }
   for await (const [title, peakBytes] of measureResticMemory(workDir, count)) print(title, peakBytes);
+}
+
+async function printMirror(): Promise<void> {
+  printHead(["", "requests to the mirror", "sent", "received", "peak of anonymous memory"]);
+  for await (const step of measureMirror(workDir, files ?? 1_000_000)) {
+    printRow([
+      step.title,
+      step.requests.toLocaleString("en-US"),
+      ...[step.sentBytes, step.receivedBytes].map((bytes) => `${Math.round(bytes / 1000).toLocaleString("en-US")} kB`),
+      `${Math.round(step.peakBytes / 2 ** 20)} MiB`,
+    ]);
+    if (step.peakBytes > limits.memoryBytes) process.exitCode = 1;
+  }
 }
 
 async function printExport(): Promise<void> {
