@@ -3,7 +3,7 @@
  *
  *   1. Nodes crash, the lines fail, and days pass. Files change and are reverted. An operator rotates the key, and
  *      promotes mirrors.
- *   2. A mirror is away while the history is thinned.
+ *   2. A mirror is away while the key is rotated and the history is thinned.
  *   3. A mirror is promoted while files change.
  *   4. The store rests.
  */
@@ -82,20 +82,26 @@ function whileInUse(run: Run, work: Promise<void>): Promise<void> {
 }
 
 /** Any of these may fail. */
-async function operate({ world, points, random }: Run): Promise<void> {
+async function operate(run: Run): Promise<void> {
+  const { world, points, random } = run;
   const { name } = random.pick(points.mirrors);
   if (random.happens(0.2)) await call(world, random, ({ mirrors }) => mirrors.promote(name));
   else if (random.happens(0.05)) await call(world, random, ({ mirrors }) => mirrors.cancel(name));
-  else if (random.happens(0.25)) {
-    const { type } = await call(world, random, (remotes) => remotes.set(points.backup.name, { rotateKey: true }));
-    if (type === "done") world.coverage.count("keys of mirrors rotated");
-  }
+  else if (random.happens(0.25)) await rotateKey(run);
 }
 
-/** It returns with points whose objects the backup has deleted. */
-async function takeMirrorAway({ world, points, random }: Run): Promise<void> {
+async function rotateKey({ world, points, random }: Run): Promise<boolean> {
+  const { type } = await call(world, random, (remotes) => remotes.set(points.backup.name, { rotateKey: true }));
+  if (type === "done") world.coverage.count("keys of mirrors rotated");
+  return type === "done";
+}
+
+/** It returns with an old key, and with points whose objects the backup has deleted. */
+async function takeMirrorAway(run: Run): Promise<void> {
+  const { world, points, random } = run;
   const { faults } = world.bucket(random.pick(points.mirrors).bucket).memory;
   faults.set("down", 1);
+  await waitUntil(world, "the key is rotated", settleTimeoutMs, () => rotateKey(run));
   await world.timeline.sleep(world.plan.remoteTuning.listEveryMs + 2000);
   faults.clear();
 }
