@@ -175,12 +175,10 @@ export const changedRemote = z
     keptBackups: count
       .optional()
       .meta({ description: "After `takeOver`: how many backups of the previous owner stay" }),
-    needsOldKey: onlyTrue
-      .optional()
-      .meta({
-        description:
-          "The remote or a mirror has not got the new key yet. Keep both recovery keys until each has a new backup",
-      }),
+    needsOldKey: onlyTrue.optional().meta({
+      description:
+        "The remote or a mirror has not got the new key yet. Keep both recovery keys until each has a new backup",
+    }),
   })
   .meta({ id: "ChangedRemote" });
 export type ChangedRemote = z.infer<typeof changedRemote>;
