@@ -34,8 +34,8 @@ const execArgv = [
   "--stack-trace-limit=0",
 ];
 
-/** Each finished run leaks about 100 KiB of calls that never complete, so processes are recycled. */
-const seedsPerProcess = 1000;
+/** A finished run leaks its calls that never complete, and one with a history tens of MiB. So processes are recycled. */
+const maxProcessBytes = 1 << 30;
 
 /** The check that a hung seed fails. Such a seed cannot be replayed or shrunk, because that would hang too. */
 export const hungCheck = "Hung";
@@ -67,11 +67,11 @@ export async function runSeedsInChildren(
   const runBatch = async (first: number): Promise<void> => {
     const worker = fork(child, [JSON.stringify(options.overrides)], { execArgv });
     try {
-      for (let seed: number | undefined = first, count = 1; seed !== undefined; seed = takeSeed(), count++) {
+      for (let seed: number | undefined = first; seed !== undefined; seed = takeSeed()) {
         const result = await runInChild(worker, seed, options);
         if (result === undefined) unfinished.push(seed);
         else onResult(result);
-        if (count === seedsPerProcess || result?.violation?.check === hungCheck) return;
+        if ((result?.memoryBytes ?? 0) > maxProcessBytes || result?.violation?.check === hungCheck) return;
       }
     } finally {
       worker.kill();
