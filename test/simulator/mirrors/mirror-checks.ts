@@ -8,7 +8,7 @@ import { backupsPrefix, ownerKey } from "../../../node/remote/layout.ts";
 import { relatedOwner } from "../../../node/remote/owner.ts";
 import type { MemoryRemote } from "../../remote/support/memory-remote.ts";
 import { assertCheck, Violation } from "../checkers/violation.ts";
-import type { Files } from "../points/file-history.ts";
+import { type Files, leftOut } from "../points/file-history.ts";
 import { type BackedUpStore, findingsOf } from "../points/point-checks.ts";
 import { restoreCatalog, restorePoint } from "../points/restore-point.ts";
 import { isCollectable, type SimulatedBucket } from "../remote/simulated-bucket.ts";
@@ -162,8 +162,10 @@ export class MirrorChecks {
     const cover = await readBackupObject({ store, keys: owner.keys, id }, never, async (read) => read);
     if (!isPoint(cover)) return findingsOf(id, cover, (await restoreCatalog(store, secrets, id)).catalog).neededKeys;
     const { catalog, files } = await restorePoint(store, secrets, id);
-    history.verify(`the point of entry ${cover.index}`, files, cover);
-    this.#files.set(id, files);
+    // A point leaves out, and names, a file that a full backup refuses.
+    const allowsGaps = world.plan.faults.includes("fill a remote");
+    history.verify(`the point of entry ${cover.index}`, files, cover, { allowsGaps });
+    this.#files.set(id, new Map([...files].filter(([, sum]) => sum !== leftOut)));
     if (isMirror) world.coverage.count("points restored from a mirror");
     return findingsOf(id, cover, catalog).neededKeys;
   }

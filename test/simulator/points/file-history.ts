@@ -92,14 +92,19 @@ export class FileHistory {
     return this.#apply({ [name]: sha256 }, async () => (await send()) ?? (await this.#deposit(name, bytes)));
   }
 
-  /** @throws {Violation} unless the store had exactly these files at that moment. A change in flight may show or not. */
-  verify(what: string, found: Files, { at, index }: Moment): void {
+  /**
+   * With `allowsGaps`, any file may be named as lacking.
+   * @throws {Violation} unless the store had exactly these files at that moment. A change in flight may show or not.
+   */
+  verify(what: string, found: Files, { at, index }: Moment, { allowsGaps = false } = {}): void {
     const possible = this.#states.filter(
       ({ sentAtIndex, ended }) =>
         sentAtIndex < index && (ended === undefined || (ended.index > index && ended.at >= at)),
     );
     const differences = possible.map(({ files }) =>
-      [...new Set([...files.keys(), ...found.keys()])].filter((name) => files.get(name) !== found.get(name)),
+      [...new Set([...files.keys(), ...found.keys()])].filter((name) =>
+        allowsGaps && found.get(name) === leftOut ? !files.has(name) : files.get(name) !== found.get(name),
+      ),
     );
     assertCheck(
       "PointsExact",
