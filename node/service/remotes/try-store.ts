@@ -4,7 +4,7 @@ import { asExpectedError, DepositoError, hasCode } from "../../base/errors.ts";
 import type { FileName } from "../../catalog/model/names.ts";
 import { readFile } from "../../catalog/tables/read-rows.ts";
 import { defaultRemoteTuning } from "../../maintenance/remote-tuning.ts";
-import { listObjects, marksPrefix, newestPointKey, ownerKey, reservePrefix } from "../../remote/layout.ts";
+import { keyChainKey, listObjects, marksPrefix, newestPointKey, ownerKey, reservePrefix } from "../../remote/layout.ts";
 import type { Deletion, RemoteAddress, RemoteCredentials, RemoteStore } from "../../remote/types.ts";
 import { WrongSetting } from "../../remote/wrong-setting.ts";
 import type { ServiceOptions } from "../options.ts";
@@ -239,9 +239,9 @@ async function refuseOwnBucket(
     throw new DepositoError("remote-unusable", "this bucket is in this cluster itself: use another store");
 }
 
-/** Test objects that an earlier key could not delete do not count, nor do a removed remote's late marks, or a folder's marker. */
+/** Test objects that an earlier key could not delete do not count, nor does what a removed remote left, or a folder's marker. */
 export async function requireEmpty(store: RemoteStore, signal: AbortSignal): Promise<void> {
-  const leftovers = [probePrefix, marksPrefix, reservePrefix, newestPointKey];
+  const leftovers = [probePrefix, marksPrefix, reservePrefix, newestPointKey, keyChainKey];
   const refusal = await inStep("list the prefix", async () => {
     if (await hasOwner(store, signal))
       return "another cluster or remote uses this prefix: choose another prefix, or recover that cluster with deposito restore --from-remote";

@@ -118,6 +118,12 @@ test("Trial: a wrong setting is named first, before anything is written", async 
   assert.deepEqual(leftovers(store), []);
 });
 
+test("Trial: the key chain that a removal by release 0.9 leaves does not block the prefix", async () => {
+  const { store, remotes } = await start();
+  await store.put("key-chain", Buffer.alloc(64), new AbortController().signal);
+  await remotes.add(offsite);
+});
+
 test("Trial: a test object that an earlier try left in a subfolder does not block the prefix", async () => {
   const { store, remotes } = await start();
   const { signal } = new AbortController();
