@@ -194,7 +194,7 @@ export const pages: Readonly<Record<string, Page>> = {
     },
     before: {
       "deposito lend": `${storedCat}
-        stand_by() { eval "$("$NODE" "$MAIN" lend $1 --show --json | jq -r .command | sed "s|add [^ ]*|add $2|") \${3:---standby}"; }`,
+        stand_by() { eval "$("$NODE" "$MAIN" lend $1 --show --json | jq -r .command | sed "s|add [^ ]*|add $2|") \${3:---standby --protect}"; }`,
       "deposito take-over /mnt/spare /mnt/rehearsal":
         "stand_by /mnt/spare spare | sed -n 's|^recovery key: ||p' > key.txt",
       "deposito take-over /mnt/spare /data": "stop 1; holds photos/cat.jpg miaow; stop 0",
