@@ -57,6 +57,8 @@ export const englishMirrors = {
   emptyingStarted: (name: string) =>
     `${name}  being emptied; after a start or a take-over, that first waits up to 150 s`,
   emptied: (name: string) => `${name}  emptied and removed`,
+  isProtected: (backup: string) => `${backup} is protected, so its mirrors cannot be emptied`,
+  isProtectedHint: "leave out --delete, and then empty the store yourself",
   hasUnknown: (name: string) =>
     `${name} has backups that this cluster does not know, and its objects would stay for them`,
   hasUnknownHint: (name: string) => `first run deposito remote prune ${name}, or leave out --delete`,
@@ -113,6 +115,8 @@ export const portugueseMirrors: typeof englishMirrors = {
   confirmEmpty: "Apagá-los definitivamente?",
   emptyingStarted: (name) => `${name}  esvaziando; após iniciar ou assumir o serviço, isso primeiro aguarda até 150 s`,
   emptied: (name) => `${name}  esvaziado e removido`,
+  isProtected: (backup) => `${backup} está protegido, então seus espelhos não podem ser esvaziados`,
+  isProtectedHint: "omita --delete e depois esvazie o armazenamento você mesmo",
   hasUnknown: (name) => `${name} tem backups que este cluster não conhece, e seus objetos ficariam por causa deles`,
   hasUnknownHint: (name) => `primeiro execute deposito remote prune ${name}, ou omita --delete`,
 };

@@ -106,6 +106,12 @@ export const englishRemotes = {
   keepHistory: (name: string) =>
     `To move the backup with its history instead, run deposito remote add NEW ADDRESS --mirror and deposito remote promote NEW, and then remove ${name}.`,
   confirmRemoval: (name: string) => `Remove ${name}?`,
+  hasMirrors: (name: string, mirrors: string) => `${name} has mirrors: ${mirrors}`,
+  hasMirrorsHint: (name: string, mirror: string) =>
+    `to keep the history, run deposito remote promote ${mirror}, and then remove ${name}; otherwise remove the mirrors first`,
+  forgetsMirrors: (mirrors: string) => `the cluster forgets its mirrors too: ${mirrors}`,
+  promoteInstead: (mirror: string) =>
+    `to keep the history and the files that a mirror has, run deposito remote promote ${mirror} --accept-data-loss instead`,
   noRoom: "the nodes lack the space for the files that only the remote holds, so nothing was changed",
   noRoomHint: (isBackup: boolean) =>
     `add a node or delete files${isBackup ? "; to move the backup, which needs no space, use deposito remote add --mirror and deposito remote promote" : ""}`,
@@ -303,6 +309,12 @@ export const portugueseRemotes: typeof englishRemotes = {
   keepHistory: (name) =>
     `Para mudar o backup de lugar com o histórico, execute deposito remote add NOVO ENDEREÇO --mirror e deposito remote promote NOVO, e então remova ${name}.`,
   confirmRemoval: (name) => `Remover ${name}?`,
+  hasMirrors: (name, mirrors) => `${name} tem espelhos: ${mirrors}`,
+  hasMirrorsHint: (name, mirror) =>
+    `para manter o histórico, execute deposito remote promote ${mirror} e então remova ${name}; senão, remova antes os espelhos`,
+  forgetsMirrors: (mirrors) => `o cluster esquece também os espelhos dele: ${mirrors}`,
+  promoteInstead: (mirror) =>
+    `para manter o histórico e os arquivos que um espelho tem, execute em vez disso deposito remote promote ${mirror} --accept-data-loss`,
   noRoom: "falta espaço nos nós para os arquivos que só o remoto tem, então nada foi alterado",
   noRoomHint: (isBackup) =>
     `adicione um nó ou apague arquivos${isBackup ? "; para mudar o backup de lugar, o que não exige espaço, use deposito remote add --mirror e deposito remote promote" : ""}`,

@@ -335,7 +335,11 @@ export const remoteRemoval = z
     neededBytes: count.meta({ description: "The most space that the nodes need to take the replicas back" }),
     freeBytes: count.meta({ description: "The space that the nodes have for replicas" }),
     lacksSpace: onlyTrue.optional().meta({
-      description: "The nodes have no room for `onlyThere`, so the removal is refused, except with `accept-data-loss`",
+      description:
+        "The nodes have no room for `onlyThere`. A removal would begin, fill their disks and not finish, so look at a dry run first",
+    }),
+    mirrors: z.array(z.string()).optional().meta({
+      description: "The backup's mirrors. With any, the removal is refused, and `accept-data-loss` forgets them too",
     }),
     leavesObjects,
     detaches: onlyTrue.optional().meta({

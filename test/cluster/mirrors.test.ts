@@ -77,6 +77,15 @@ test("Mirrors: two disks take turns at one path, and either restores alone", asy
   assert.equal((await operatorOf(other).remotes.completeBackup("odd")).kind, "point");
 });
 
+test("Mirrors: the dry run of a removal says what the mirrors and a protection mean for it", async (t) => {
+  const { run } = await start(t);
+  await run("remote add spare @spare --mirror");
+  assert.match(await run("remote remove main --dry-run", 5), /main has mirrors: spare.*promote spare/s);
+  assert.match(await run("remote remove main --dry-run --accept-data-loss"), /forgets its mirrors too: spare/);
+  await run("remote set main --protect");
+  assert.match(await run("remote remove spare --delete --dry-run", 5), /main is protected/);
+});
+
 test("Mirrors: a promotion waits for its disk and can be repeated, and a mirror replaces a dead backup", async (t) => {
   const { server, operator, at, run, problems, move } = await start(t);
   await run("remote add new @new --mirror");

@@ -135,6 +135,8 @@ async function empty(session: Session, mirror: MirrorJson, options: RemoveOption
   const { mirrors: texts } = output.texts;
   const { mirrors, remotes } = session.operator();
   const { name } = mirror;
+  const backup = (await remotes.list({ signal })).find((each) => each.name === mirror.mirrorOf);
+  if (backup?.protection) throw new CommandError("conflict", texts.isProtected(backup.name), texts.isProtectedHint);
   if (mirror.unknownBackups) throw new CommandError("conflict", texts.hasUnknown(name), texts.hasUnknownHint(name));
   const plan = texts.wouldEmpty(name, (await remotes.backups(name, { signal })).length, mirror.mirrorOf);
   if (options.dryRun) return output.result({ name, done: false }, plan);

@@ -53,6 +53,13 @@ async function remove(session: Session, name: string, options: RemoveOptions): P
   if (await removeIfMirror(session, name, options)) return;
   if (options.cancel === true) return output.result(await remotes.cancelRemoval(name, { signal }), texts.kept(name));
   const plan = await remotes.remove(name, { dryRun: true, acceptDataLoss, signal });
+  if (plan.mirrors !== undefined && !acceptDataLoss)
+    throw new CommandError(
+      "conflict",
+      texts.hasMirrors(plan.name, plan.mirrors.join(", ")),
+      texts.hasMirrorsHint(plan.name, plan.mirrors[0] ?? ""),
+    );
+  // The server accepts it, because programs of release 0.9 rely on that.
   if (plan.lacksSpace && !acceptDataLoss) {
     output.result(plan, describe(session, plan, { ...options, dryRun: true }));
     throw new CommandError("unsafe", texts.noRoom, texts.noRoomHint(plan.backup === true));
@@ -89,7 +96,7 @@ async function confirmRemoval(session: Session, plan: RemoteRemoval, options: Re
 
 function describe({ output }: Session, removal: RemoteRemoval, { dryRun, acceptDataLoss }: RemoveOptions): string[] {
   const { remotes: texts, locale } = output.texts;
-  const { name, stored, onlyThere, ruleCount, rules, backups = 0, dependentRemotes = [] } = removal;
+  const { name, stored, onlyThere, ruleCount, rules, mirrors, backups = 0, dependentRemotes = [] } = removal;
   const size = sizeText(stored.bytes, locale);
   const named = rules.map(({ clientId, folder }) => `  ${clientId}  ${folder || "/"}`);
   const ruleLines =
@@ -103,6 +110,8 @@ function describe({ output }: Session, removal: RemoteRemoval, { dryRun, acceptD
     return [
       ...(dryRun ? [texts.wouldLose(onlyThere.files)] : [`${name}  ${texts.states.lost}`, texts.lost(onlyThere.files)]),
       ...history,
+      ...(mirrors === undefined ? [] : [texts.forgetsMirrors(mirrors.join(", "))]),
+      ...(mirrors !== undefined && dryRun ? [texts.promoteInstead(mirrors[0] ?? "")] : []),
       ...ruleLines,
     ];
   const state = dryRun ? texts.wouldDrain(stored.files, size) : texts.draining(name, stored.files, size);

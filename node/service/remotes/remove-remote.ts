@@ -39,11 +39,6 @@ export async function removeRemote(options: ServiceOptions, name: string, reques
   if (isDryRun) return removal;
   await changeOnce(replication, request, ["remove-remote", name, acceptLoss], () => {
     const { id: remoteId, state } = findRemote(replication.catalog, name);
-    if (removal.lacksSpace && !acceptLoss)
-      throw new DepositoError(
-        "precondition-failed",
-        `the nodes lack the space for the files that only ${removal.name} holds, so nothing was changed: add a node or delete files`,
-      );
     return acceptLoss || state === "lost"
       ? { type: "forget-remote", remoteId, acceptLoss: true, ...protectionFields(options) }
       : { type: "set-remote", remoteId, state: "draining" };
@@ -108,6 +103,7 @@ async function describeRemoval(options: ServiceOptions, record: RemoteRecord): P
     leavesObjects,
     ...(readProtected(replication.catalog) && { detaches: true }),
     history,
+    ...(record.mirrors && { mirrors: record.mirrors.map(({ name }) => name) }),
     backups: record.backups.filter(isFinished).length,
     // A remote's id is the index of the entry that added it.
     dependentRemotes: readRemotes(replication.catalog)

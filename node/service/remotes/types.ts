@@ -81,11 +81,13 @@ export interface Removal {
   /** The most space that the nodes need to take the replicas back, and the space that they have. */
   readonly neededBytes: number;
   readonly freeBytes: number;
-  /** The nodes have no room for the files that only the remote holds, so the removal is refused. */
+  /** The nodes have no room for the files that only the remote holds, so the removal cannot finish. */
   readonly lacksSpace?: true;
   readonly leavesObjects?: boolean;
   /** Nothing is deleted there, because a backup is protected. */
   readonly detaches?: true;
+  /** The removal is refused while it has these, and accepting loss forgets them too. */
+  readonly mirrors?: string[];
   readonly history?: History | undefined;
   /** The backups there, and the other remotes whose backups may need its files. */
   readonly backups?: number;

@@ -231,6 +231,7 @@ const remoteFields = {
   keepBackups: optional(3),
   historySeconds: optional(86_400),
   standby: optional(true),
+  protect: optional(true),
 };
 const remoteParams = () => ({ params: { remote: "offsite" } });
 const noAddress = { ...operator, refusal: "'address'" };

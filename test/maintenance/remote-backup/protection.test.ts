@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { asExpectedError } from "../../../node/base/errors.ts";
+import type { ReplicaCount } from "../../../node/base/ids.ts";
 import { readBackupRemote, readRemoteByName } from "../../../node/catalog/remotes/read-remotes.ts";
 import { remoteAssignment } from "../../../node/maintenance/leader/remote-assignment.ts";
 import { reasonsToKeep } from "../../../node/maintenance/remote-backup/retention.ts";
@@ -157,6 +158,19 @@ for (const first of ["usb", "cold"])
     assert.deepEqual(dataKeys("cold"), before);
     await setUp.assertRestores("usb", ids);
   });
+
+test("Removal: a lack of space is reported, and the request is accepted as in release 0.9", async (t) => {
+  const { cluster, remotes, settle, write } = await startWithBackup(t);
+  const { record } = await settle(remotes.add({ ...offsite, name: "cold", bucket: "cold" }));
+  await cluster.node(0).service.rules.set(cluster.grant, "cold/", { remote: record.id, replicas: 1 as ReplicaCount });
+  await write({ "cold/a": 100 });
+  const plan = () => remotes.remove("cold", { isDryRun: true });
+  await cluster.until(async () => (await plan()).onlyThere.files === 1, "only cold storage has the file");
+  cluster.freeBytes.set(cluster.node(0).id, 0);
+
+  assert.equal((await plan()).lacksSpace, true);
+  assert.equal((await settle(remotes.remove("cold"))).state, "draining");
+});
 
 test("Preview: a shorter interval marks the backups that only their count keeps", async (t) => {
   const { remotes, settle, ids } = await startWithHistory(t, false);
