@@ -194,7 +194,7 @@ function withSettings(command: Command, defaultRegion: string): Command {
       "how far back to keep recovery points, or off; a new backup without --keep-backups gets 30d",
       (text) => (text === "off" ? 0 : durationParser(730)(text)),
     )
-    .option("--protect", "make the backup outlast the root password by 7 days; cancels changes that wait")
+    .option("--protect", "let no request erase the history within 7 days; cancels changes that wait")
     .option("--no-protect", "do without that; an existing protection ends after 7 days");
 }
 
