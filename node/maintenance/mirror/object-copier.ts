@@ -3,7 +3,7 @@
  * log creates, so a round costs what has changed. It stores nothing: the next leader compares again.
  */
 
-import { asExpectedError } from "../../base/errors.ts";
+import { asExpectedError, DepositoError } from "../../base/errors.ts";
 import type { MirrorId, ObjectId, RemoteObject } from "../../catalog/model/remote-types.ts";
 import { isFinished, isNeededByBackup, isRun, mayRefer } from "../../catalog/remotes/backups.ts";
 import { isSwitching } from "../../catalog/remotes/mirrors.ts";
@@ -14,11 +14,11 @@ import { copyRun } from "../../remote/backups/copy-backup.ts";
 import { dataKey } from "../../remote/layout.ts";
 import type { OpenRemote } from "../../remote/open-remote.ts";
 import { checkRun, isKeptRun } from "../remote/check-backup.ts";
-import { finishCheck, neededBlobsOf } from "../remote/check-object.ts";
+import { neededBlobsOf, recordCheck } from "../remote/check-object.ts";
 import type { RemoteContext } from "../remote/context.ts";
 import { copyBlobs } from "../remote/copy-object.ts";
 import { HistoryReader } from "../remote/history-reader.ts";
-import { mirrorReaders } from "../remote/repair-from-mirrors.ts";
+import { mirrorReaders, repairBlobs } from "../remote/repair-from-mirrors.ts";
 import { differences } from "./compare.ts";
 import { noteMirror, requireMirror } from "./open-mirror.ts";
 
@@ -123,22 +123,26 @@ export class ObjectCopier {
     if (isRun(object)) return await this.#copyRun(target, object);
     const blobs = await neededBlobsOf(context, history, object);
     const transfer = { context, sources: [context, ...mirrorReaders(context, this.#id)], target };
+    const copy = (takesPart: (damaged: typeof blobs.all) => boolean) =>
+      copyBlobs(transfer, object, blobs.all, takesPart).catch(async (error: unknown) => {
+        if (isBackupDamage(error))
+          await target.store.delete([dataKey(objectId)], context.signal).catch(asExpectedError);
+        throw error;
+      });
+    const found = await copy(() => false);
+    if (found.length === 0) return true;
+    const damaged = await repairBlobs(context, object, blobs.all, found);
+    await recordCheck(context, history, object, blobs, damaged);
+    // The next cover may need every blob that is not recorded as damaged.
+    const isRecorded = (left: typeof blobs.all) => left.every((blob) => damaged.includes(blob));
+    const left = damaged.length === blobs.all.length ? damaged : await copy(isRecorded);
+    if (!isRecorded(left))
+      throw new DepositoError("remote-damaged", `the backup returns object ${objectId} differently each time`);
     // Through a backup's mark, a later round learns that the object has been repaired.
-    const isMarked = () =>
-      context.record().backups.some((each) => isFinished(each) && each.hasDamage && mayRefer(each, object));
-    let isRecorded = false;
-    const record = async (damaged: typeof blobs.all) => {
-      if (!isRecorded) await finishCheck(context, history, object, blobs, damaged);
-      isRecorded = true;
-      return isMarked();
-    };
-    try {
-      const damaged = await copyBlobs(transfer, object, blobs.all, record);
-      return damaged.length === 0 || (await record(damaged));
-    } catch (error) {
-      if (isBackupDamage(error)) await target.store.delete([dataKey(objectId)], context.signal).catch(asExpectedError);
-      throw error;
-    }
+    return (
+      left.length === 0 ||
+      context.record().backups.some((each) => isFinished(each) && each.hasDamage && mayRefer(each, object))
+    );
   }
 
   async #copyRun(target: OpenRemote, run: RemoteObject): Promise<boolean> {

@@ -95,10 +95,20 @@ export async function finishCheck(
   context: RemoteContext,
   history: HistoryReader,
   object: RemoteObject,
-  { all, live }: NeededBlobs,
+  blobs: NeededBlobs,
   found: readonly PackedBlob[],
 ): Promise<Losses | undefined> {
-  const damaged = await repairBlobs(context, object, all, found);
+  return await recordCheck(context, history, object, blobs, await repairBlobs(context, object, blobs.all, found));
+}
+
+/** The part of `finishCheck` that follows the repair. */
+export async function recordCheck(
+  context: RemoteContext,
+  history: HistoryReader,
+  object: RemoteObject,
+  { live }: NeededBlobs,
+  damaged: readonly PackedBlob[],
+): Promise<Losses | undefined> {
   const isDeleted = damaged.length > 0 && (await isDeletedByOwner(context, object, history.cache.pages));
   await reportCheck(context, object, isDeleted ? [] : live, damaged);
   const losses = await reportHistory(context, history, object, {

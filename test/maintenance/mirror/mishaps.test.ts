@@ -4,7 +4,11 @@ import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { type TestContext, test } from "node:test";
 import { DepositoError } from "../../../node/base/errors.ts";
+import { isRun } from "../../../node/catalog/remotes/backups.ts";
+import { readObject } from "../../../node/catalog/remotes/read-remotes.ts";
+import { idInKey } from "../../../node/maintenance/remote/unknown.ts";
 import { parseRecoveryKey } from "../../../node/remote/format/recovery-key.ts";
+import { dataPrefix } from "../../../node/remote/layout.ts";
 import { readOwner } from "../../../node/remote/owner.ts";
 import { signal } from "../remote/support/remote-cluster.ts";
 import { largeBytes, startWithBackup } from "./support.ts";
@@ -72,6 +76,48 @@ test("Mirror: a dead object waits for the backup that is being written, which al
 
   await cluster.until(() => backup().mirrors?.[0]?.backups.length === 1, "the point is copied");
   assert.deepEqual(dataKeys("cloud"), before);
+});
+
+test("Mirror: an object that the backup returns only at the check arrives before its point", async (t) => {
+  const { store, save, cluster, addMirror, untilMirrored, assertRestores } = await startWithBackup(t);
+  await save({ first: 100 });
+  const pack = `data/${(await cluster.record(0, "first")).remote?.location?.objectId}`;
+  const usb = store("usb");
+  const bytes = usb.objects.get(pack) ?? assert.fail();
+  let reads = 0;
+  // A copy reads a damaged pack three times, and then the check reads it twice.
+  usb.beforeCall = ({ method, key }) => {
+    if (method !== "get" || key !== pack) return;
+    usb.objects.set(pack, reads < 10 && reads % 5 < 3 ? Buffer.alloc(bytes.length) : bytes);
+    reads += 1;
+  };
+
+  await addMirror("cloud");
+
+  await untilMirrored("cloud");
+  await assertRestores("cloud");
+});
+
+test("Mirror: a file that the backup had lost before a point does not keep its pack away", async (t) => {
+  const far = await startWithBackup(t);
+  const { store, cluster, remotes, replication, backup } = far;
+  await far.write({ lost: 1000, stays: 2000 });
+  await cluster.until(async () => (await remotes.list())[0]?.pending.files === 0, "the files are uploaded");
+  const { objectId, offset } = (await cluster.record(0, "lost")).remote?.location ?? assert.fail();
+  // As if no node had the file either.
+  store("usb").beforeCall = ({ method, key }) => {
+    const id = idInKey(dataPrefix, key);
+    const object = id && readObject(replication.catalog, backup().id, id);
+    if (method === "put" && object && !isRun(object)) throw new DepositoError("remote-refused", "AccessDenied");
+  };
+  far.damage("usb", `data/${objectId}`, offset + 500);
+  await far.verify("usb");
+  await far.settle(remotes.backUp("usb", signal));
+
+  await far.addMirror("cloud");
+
+  await far.untilMirrored("cloud");
+  assert.deepEqual(store("cloud").objects.get(`data/${objectId}`), store("usb").objects.get(`data/${objectId}`));
 });
 
 test("Mirror: a cover that stays behind in the backup is not fetched again and again", async (t) => {
