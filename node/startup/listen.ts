@@ -49,7 +49,7 @@ export async function listen(
       throw new DepositoError(
         "port-in-use",
         `${description} is in use by another process: stop it, or choose another port in the configuration ` +
-          `or with ${portFlags[portName] ?? "--peer-address"} of deposito server`,
+          `or with ${portFlags[portName] ?? "--peer-address"} of deposito server or deposito lend`,
         { cause: error },
       );
     if (code === "EADDRNOTAVAIL")
