@@ -39,6 +39,7 @@ export async function takeOver(request: TakeOverRequest): Promise<void> {
   const source = await node.standbySource(lent, directory);
   const caCertificate = loadCaCertificates(storeCa, {}, textsFor({}));
   const address = { ...source.address, ...(lender !== undefined && { url: lender }), caCertificate };
+  let shownId: string | undefined;
   const { header, access, advice, keyNotes, remoteBackup } = await node.restore({
     directory,
     secrets: undefined,
@@ -55,14 +56,17 @@ export async function takeOver(request: TakeOverRequest): Promise<void> {
       isOnOwnMachine: !readOnly,
       confirm: async (backup, missingKey) => {
         print([...describeLoss(backup, request), ...(await describeNewerFiles(backup, lent, address))]);
+        shownId = backup.id;
         if (readOnly) print(["This is a rehearsal: the old server goes on. Afterwards, delete the new directory."]);
-        else await confirmTakeOver(backup, missingKey, request, stop);
+        return { hasWaited: !readOnly && (await confirmTakeOver(backup, missingKey, request, stop)) };
       },
     }),
   });
   const room = `${directory} has no room for a second copy, so the files stay in ${lent}, and are read from there`;
   const paused = "folder rules and webhooks start paused, and deposito status says how to resume them";
+  const later = `a later recovery point came while the question was open, so this server has the state of ${header.madeAt}`;
   printNotes([
+    ...(remoteBackup?.id === shownId ? [] : [later]),
     ...(remoteBackup !== undefined && isHandedOver(remoteBackup) ? [paused] : describeAccess({ header, access })),
     ...advice,
     ...keyNotes,
@@ -123,12 +127,13 @@ async function describeNewerFiles(
   ];
 }
 
+/** Returns whether it has asked. */
 async function confirmTakeOver(
   backup: node.RemoteBackup,
   missingKey: string | undefined,
   { force }: TakeOverOptions,
   signal: AbortSignal,
-): Promise<void> {
+): Promise<boolean> {
   const { standby, lost, neededRemotes } = backup;
   print([
     "Share links, temporary keys and sessions end. Links that an S3 program has signed with a permanent key stay valid.",
@@ -140,11 +145,12 @@ async function confirmTakeOver(
     warn(`${missingKey}. Without it, the server serves neither S3 nor the files. Set DEPOSITO_ENCRYPTION_KEY`);
   const isLossless = isHandedOver(backup) && lost.count + neededRemotes.length === 0;
   // A script may give the key only to the service that it starts afterwards.
-  if (force === true || (isLossless && (missingKey === undefined || !process.stdin.isTTY))) return;
+  if (force === true || (isLossless && (missingKey === undefined || !process.stdin.isTTY))) return false;
   if (!process.stdin.isTTY) throw new CommandError("usage", "nothing was changed", "to accept that, add --force");
   const { confirm } = await textsFor({}).prompts();
   const subject = missingKey === undefined ? "Take over" : "Take over without the encryption key";
   const message = standby === undefined ? `${subject}?` : `${subject}, and stop the old server?`;
   if (!(await confirm({ message, default: false }, { signal })))
     throw new CommandError("failed", "nothing was changed");
+  return true;
 }

@@ -5,7 +5,9 @@ import fs from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
+import { parseRemoteAddress } from "../../client/base/remote-address.ts";
 import { OperatorClient } from "../../client/index.ts";
+import { restoreFromRemote } from "../../node/server/recovery/remote-restore.ts";
 import { InProcessServer, root, rootVariables } from "../server/in-process-server.ts";
 import { environmentOf, runDeposito } from "../support/run-deposito.ts";
 import { until } from "../support/until.ts";
@@ -123,9 +125,45 @@ test("Mirrors: a promotion waits for its disk and can be repeated, and a mirror 
   await run("remote prune spare --force");
   await run("remote backup spare --wait");
   await run("remote remove main --delete", 2);
+  assert.match(await run("remote remove main --dry-run", 4), /main has mirrors.*promote spare/s);
   await run("remote remove spare --delete --wait");
   assert.deepEqual(
     fs.readdirSync(at("spare"), { recursive: true, withFileTypes: true }).filter((each) => each.isFile()),
     [],
   );
+});
+
+test("A restore that has waited for an answer takes the point that came meanwhile, unless that lacks files", async (t) => {
+  const { server, operator, at, run, key } = await start(t);
+  const address = parseRemoteAddress(at("main"));
+  assert.ok(!("problem" in address));
+  const restoredAfter = async (change: () => Promise<unknown>) => {
+    const ids = { asked: "", newest: "" };
+    const { remoteBackup } = await restoreFromRemote(
+      {
+        address: { ...address, region: "us-east-1" },
+        credentials: { accessKeyId: "", secretAccessKey: "" },
+        recoveryKey: key,
+        ownership: "leave",
+        onDamaged: (id) => assert.fail(id),
+        confirm: async ({ id }) => {
+          await change();
+          Object.assign(ids, { asked: id, newest: (await operator.remotes.completeBackup("main")).id });
+          return { hasWaited: true };
+        },
+      },
+      { secret: root.secret, encryptionKeys: [], stop: t.signal },
+      async () => undefined,
+    );
+    assert.notEqual(ids.asked, ids.newest);
+    return { ...ids, restored: remoteBackup.id };
+  };
+
+  const whole = await restoredAfter(() => server.client().put("later", "later"));
+  assert.equal(whole.restored, whole.newest);
+  const lacking = await restoredAfter(async () => {
+    await run("rule set out/ --remote none");
+    await server.client().put("out/file", "left out");
+  });
+  assert.equal(lacking.restored, lacking.asked);
 });

@@ -41,7 +41,7 @@ export interface RemoteSource
   readonly confirm?: (
     backup: RemoteBackup & Pick<RestorePlan, "findNewerFiles">,
     missingKey: string | undefined,
-  ) => Promise<void>;
+  ) => Promise<{ readonly hasWaited: boolean }>;
 }
 
 export type RemoteBackup = Pick<
@@ -81,7 +81,7 @@ export async function restoreFromRemote<Result>(
   try {
     const sealingKeys = await sealingKeysOf(secret);
     const folderKey = isFolder(address) && (await keyForRestore(address.bucket, source.ownership !== "leave"));
-    const plan = await planRestore({
+    const request = {
       ...source,
       choosePoint,
       ...(folderKey && { credentials: folderKey }),
@@ -90,8 +90,14 @@ export async function restoreFromRemote<Result>(
       sealingKeys,
       nowMs: systemClock.wallMs(),
       signal,
-    });
-    await source.confirm?.(plan, describeMissingKey(plan.clusterKeys, encryptionKeys));
+    };
+    const missingKeyOf = ({ clusterKeys }: RestorePlan) => describeMissingKey(clusterKeys, encryptionKeys);
+    let plan = await planRestore(request);
+    if ((await source.confirm?.(plan, missingKeyOf(plan)))?.hasWaited) {
+      // A server that still runs has gone on saving points, and may have expired the confirmed one.
+      const latest = await planRestore(request);
+      if (losesNoMore(latest, plan) && missingKeyOf(latest) === missingKeyOf(plan)) plan = latest;
+    }
     const isRehearsal = source.ownership === "leave" && source.isEncryptionKeyLost !== true;
     const result = await restore({
       ...plan,
@@ -102,6 +108,18 @@ export async function restoreFromRemote<Result>(
   } finally {
     await store.close();
   }
+}
+
+/** Whether the operator's consent to `confirmed` covers `plan` too. */
+function losesNoMore(plan: RestorePlan, confirmed: RestorePlan): boolean {
+  return (
+    !plan.isPartial &&
+    plan.header.madeAt >= confirmed.header.madeAt &&
+    plan.standby === confirmed.standby &&
+    plan.lost.count <= confirmed.lost.count &&
+    plan.lost.oldestMs >= confirmed.lost.oldestMs &&
+    plan.neededRemotes.every((name) => confirmed.neededRemotes.includes(name))
+  );
 }
 
 /** Opens the store for a recovery command. Unlike a node's store, it waits while the remote throttles. */
