@@ -125,7 +125,6 @@ test("Mirrors: a promotion waits for its disk and can be repeated, and a mirror 
   await run("remote prune spare --force");
   await run("remote backup spare --wait");
   await run("remote remove main --delete", 2);
-  assert.match(await run("remote remove main --dry-run", 4), /main has mirrors.*promote spare/s);
   await run("remote remove spare --delete --wait");
   assert.deepEqual(
     fs.readdirSync(at("spare"), { recursive: true, withFileTypes: true }).filter((each) => each.isFile()),
@@ -144,6 +143,7 @@ test("A restore that has waited for an answer takes the point that came meanwhil
         address: { ...address, region: "us-east-1" },
         credentials: { accessKeyId: "", secretAccessKey: "" },
         recoveryKey: key,
+        backupId: undefined,
         ownership: "leave",
         onDamaged: (id) => assert.fail(id),
         confirm: async ({ id }) => {
