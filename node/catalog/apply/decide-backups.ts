@@ -9,6 +9,7 @@ import { type BlobId, type LogIndex, logIndex } from "../../base/ids.ts";
 import type { CommandOf } from "../commands/command-types.ts";
 import type { CheckedObject } from "../commands/remote-commands.ts";
 import { hasFeature } from "../model/level.ts";
+import { refuse } from "../model/preconditions.ts";
 import {
   maxRemoteBackups,
   type ObjectId,
@@ -49,6 +50,8 @@ export function decideNoteBackup(draft: Draft, index: LogIndex, remote: RemoteRe
   const backups = kept.map((backup) => changedBackup(backup, { index, agedMs }, note));
   if (begin !== undefined && !backups.some(({ id }) => id === begin.id)) {
     if (remote.state !== "active") return refuseInactiveRemote(remote.name);
+    if (remote.uncheckedSince !== undefined)
+      return refuse("node-busy", `the server is still finding out which files ${remote.name} lacks: try again later`);
     if (backups.length >= maxRemoteBackups) return refuseTooManyBackups(maxRemoteBackups);
     const reused = plan?.reused.map((objectId) => ({ remoteId: remote.id, objectId })) ?? [];
     if (!areStored(draft, reused)) return refuseExpiredBackup();
@@ -81,6 +84,7 @@ export function decideNoteBackup(draft: Draft, index: LogIndex, remote: RemoteRe
       lost.map(({ id }) => id),
     ),
     backups,
+    ...((note.inventoriedSince ?? -1) >= (remote.uncheckedSince ?? 0) && { uncheckedSince: undefined }),
     ...(hasPoints && (note.damaged ?? lostObject ?? checked?.damagedIn[0]) !== undefined && { damagedAt: index }),
   };
   putRemote(draft, remote.id, note.waitedUntil === undefined ? changed : afterWaits(changed, note.waitedUntil));

@@ -149,6 +149,7 @@ function switchPlaces(
     unknown: undefined,
     // Until an inventory has looked, as after a take-over.
     ...((isInDoubt || mirror.unknownBackups !== undefined) && { doubtedAt: index, heldUpTo: index }),
+    ...(isInDoubt && { uncheckedSince: index }),
   });
   return done;
 }

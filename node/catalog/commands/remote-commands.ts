@@ -194,6 +194,8 @@ export type RemoteCommand =
       readonly expire?: readonly string[] | undefined;
       /** A backup that cannot be read. It counts as unfinished again, so the next one replaces it, except in a history. */
       readonly damaged?: string | undefined;
+      /** An inventory that began at this log entry has ended. */
+      readonly inventoriedSince?: LogIndex | undefined;
       /** Adds to the remote's `agedMs`. */
       readonly agedByMs?: number | undefined;
       /** The leader's time, once it finds that a change of a protected backup has waited long enough. */
@@ -339,6 +341,7 @@ export const remoteCommandLayouts = {
         ...rowOf<CheckedObject>({ objectId, damagedIn: repeated(remoteText), intactIn: repeated(remoteText) }),
       },
       waitedUntil: protectionExtra(15, at),
+      inventoriedSince: { number: 16, level: featureLevels.mirrors, ...logIndex },
     },
   },
 } as const;

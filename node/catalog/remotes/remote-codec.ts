@@ -240,6 +240,7 @@ const remoteExtras = new OptionalFields<RemoteExtras>({
   agedMs: { number: 17, level: featureLevels.historyEvidence, ...integer },
   mirrors: { number: 18, level: featureLevels.mirrors, ...repeated<MirrorRecord>(mirrorField) },
   protection: { number: 19, level: featureLevels.protection, ...protectionField },
+  uncheckedSince: { number: 20, level: featureLevels.mirrors, ...logIndex },
 });
 
 export const remotesRow = repeated<RemoteRecord>(rowWithExtras(remoteLayout, remoteExtras));

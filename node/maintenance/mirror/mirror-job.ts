@@ -50,6 +50,8 @@ export async function runMirror(options: MaintenanceOptions, found: FoundMirror,
 
 /** How many polls pass between two looks for a mirror that is away. */
 const pollsWhileAway = 10;
+/** A round is long if it takes this many times the longest wait for a retry, so an hour. */
+const longRoundRetries = 60;
 
 class MirrorJob {
   readonly #context: RemoteContext;
@@ -84,7 +86,7 @@ class MirrorJob {
       this.#hasStaleCover = false;
       await (this.#found.mirror.state === "emptying" ? this.#empty() : this.#advance());
       this.#hasFailed = false;
-      return this.#hasStaleCover ? maxRetryMs : 0;
+      return this.#hasStaleCover || this.#copier.needsComparison ? maxRetryMs : 0;
     } finally {
       // The backup must not wait for a mirror that fails.
       if (!context.signal.aborted && this.#found.mirror.state === "switching")
@@ -156,13 +158,13 @@ class MirrorJob {
     if (outcome.type === "done") context.logger.info("a mirror has become the backup");
   }
 
-  /** The pause lasts as long as it takes to copy what came during the round before. So it waits while rounds get shorter. */
+  /** The pause lasts as long as it takes to copy what came during the round before. So it waits while rounds get shorter, or are long. */
   #isCatchingUp(): boolean {
     const { clock, tuning } = this.#context;
     const tookMs = clock.monotonicMs() - this.#roundMs;
     const isCatchingUp = tookMs > tuning.maxRetryMs && tookMs < this.#lastRoundTookMs / 2;
     this.#lastRoundTookMs = isCatchingUp ? tookMs : Number.POSITIVE_INFINITY;
-    return isCatchingUp;
+    return isCatchingUp || tookMs > longRoundRetries * tuning.maxRetryMs;
   }
 
   /** Returns whether it has left nothing to do. */

@@ -122,7 +122,8 @@ export class ObjectCopier {
     const { objectId } = object;
     if (isRun(object)) return await this.#copyRun(target, object);
     const blobs = await neededBlobsOf(context, history, object);
-    const transfer = { context, sources: [context, ...mirrorReaders(context, this.#id)], target };
+    // This mirror is a source too, so that a second copy never replaces one of its intact blobs.
+    const transfer = { context, sources: [context, ...mirrorReaders(context)], target };
     const copy = (takesPart: (damaged: typeof blobs.all) => boolean) =>
       copyBlobs(transfer, object, blobs.all, takesPart).catch(async (error: unknown) => {
         if (isBackupDamage(error))

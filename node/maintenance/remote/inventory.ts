@@ -84,6 +84,8 @@ async function takeInventory(context: RemoteContext): Promise<void> {
   if (unknown.objects + backups > 0)
     context.logger.warn(unknown, "the remote has objects that this cluster does not know; see deposito remote prune");
   await noteUnknown(context, since, unknown);
+  if (context.record().uncheckedSince !== undefined)
+    await context.propose({ type: "note-backup", remoteId: context.id, inventoriedSince: since });
 }
 
 type Note = Extract<Parameters<RemoteContext["propose"]>[0], { readonly type: "note-unknown" }>;

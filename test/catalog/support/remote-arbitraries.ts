@@ -134,6 +134,7 @@ export const remoteCommands: readonly fc.Arbitrary<Command>[] = [
       lostObject: uuid,
       checked: record({ objectId: uuid, damagedIn: few(text), intactIn: few(text) }),
       agedByMs: integer,
+      inventoriedSince: integer,
       read: record({ id: text, at: integer }),
       contents: record({
         backupId: text,

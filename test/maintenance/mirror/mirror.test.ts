@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
+import { DepositoError } from "../../../node/base/errors.ts";
 import { readRemotes } from "../../../node/catalog/remotes/read-remotes.ts";
 import { restoreCatalog } from "../../simulator/points/restore-point.ts";
 import { signal } from "../remote/support/remote-cluster.ts";
@@ -250,5 +251,20 @@ test("Promotion: without the backup, it keeps the mirror's history, and uploads 
 
   assert.equal(backup().name, "cloud");
   await cluster.until(() => dataKeys("cloud").length > count, "the file is uploaded again");
+  await cluster.until(() => backup().uncheckedSince === undefined, "the inventory has ended");
   await assertRestores("cloud", [first, await save({})]);
+});
+
+test("Promotion: without the backup, no point is made until an inventory has found what the mirror lacks", async (t) => {
+  const { remotes, settle, store, save } = await start(t);
+  store("cloud").faults.set("down", 1);
+  await save({ unmirrored: 10 });
+  store("usb").faults.set("down", 1);
+  store("cloud").faults.clear();
+  store("cloud").beforeCall = ({ method, key }) => {
+    if (method === "list" && key === "data/") throw new DepositoError("remote-unreachable", "the listing is slow");
+  };
+  await settle(remotes.mirrors.promote("cloud", { acceptLoss: true }));
+
+  await assert.rejects(settle(remotes.backUp("cloud", signal)), { code: "node-busy" });
 });
