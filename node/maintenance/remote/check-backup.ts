@@ -139,7 +139,11 @@ export async function checkRun(context: RemoteContext, object: RemoteObject): Pr
     } else {
       logger.warn({ objectId }, "one of the two copies of a backup's rows is damaged or gone");
       const owned = await unlessForeign(context.openForDeleting());
-      if (owned !== undefined) await readTwice(() => repairCopy(owned, objectId, { id, sizeBytes }, signal));
+      // The inventory must end on a full remote too, because freeing space may wait for it.
+      if (owned !== undefined)
+        await readTwice(() => repairCopy(owned, objectId, { id, sizeBytes }, signal)).catch((error: unknown) => {
+          if (!hasCode(error, "remote-full")) throw error;
+        });
     }
   }
   const at = context.clock.wallMs();

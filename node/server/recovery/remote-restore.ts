@@ -111,11 +111,11 @@ export async function restoreFromRemote<Result>(
 }
 
 /** Whether the operator's consent to `confirmed` covers `plan` too. */
-function losesNoMore(plan: RestorePlan, confirmed: RestorePlan): boolean {
+export function losesNoMore(plan: RestorePlan, confirmed: RestorePlan): boolean {
   return (
     !plan.isPartial &&
     plan.header.madeAt >= confirmed.header.madeAt &&
-    plan.standby === confirmed.standby &&
+    (plan.standby === confirmed.standby || (confirmed.standby === "following" && plan.standby === "handing-over")) &&
     plan.lost.count <= confirmed.lost.count &&
     plan.lost.oldestMs >= confirmed.lost.oldestMs &&
     plan.neededRemotes.every((name) => confirmed.neededRemotes.includes(name))

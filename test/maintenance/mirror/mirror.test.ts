@@ -268,3 +268,16 @@ test("Promotion: without the backup, no point is made until an inventory has fou
 
   await assert.rejects(settle(remotes.backUp("cloud", signal)), { code: "node-busy" });
 });
+
+test("Mirror: a check of the backup does not wait for a dead mirror again at each damaged object", async (t) => {
+  const { store, verify, damage, dataKeys } = await start(t);
+  const blobKeys = dataKeys("usb").filter((key) => store("usb").objects.get(key)?.subarray(0, 3).join() !== "1,0,1");
+  for (const key of blobKeys) damage("usb", key);
+  store("cloud").faults.set("down", 1);
+  store("cloud").calls.length = 0;
+
+  await verify("usb");
+
+  const asked = new Set(store("cloud").calls.flatMap(({ key }) => (blobKeys.includes(key) ? key : [])));
+  assert.deepEqual([blobKeys.length, asked.size], [3, 1]);
+});

@@ -189,6 +189,15 @@ test("Runs: while both copies of a base are gone, its point is withdrawn but sta
   assert.deepEqual([await far.restore(id), far.backups().every(isFinished)], [{ "far/a": 10 }, true]);
 });
 
+test("Runs: a copy for which a full remote has no space does not end the check", async (t) => {
+  const far = await start(t);
+  await far.save("far/a");
+  far.store.objects.delete(far.runKeys()[0] ?? "");
+  far.store.faults.set("nearly-full", 1);
+
+  assert.partialDeepStrictEqual(await far.verify(), { files: 1, damagedBackups: 1 });
+});
+
 test("Runs: the parts of a repair that was cut off go with their run", async (t) => {
   const { cluster, replication, store, id: remoteId, totals } = await start(t);
   const note = (fields: object) => replication.propose({ type: "note-backup", remoteId, ...fields });
