@@ -20,13 +20,13 @@ async function start(t: TestContext) {
   const operator = new OperatorClient({ endpoints: [server.apiUrl], adminToken });
   const environment = { ...environmentOf([server.apiUrl], { clientId: root.id, secret: root.secret }), ...storeKey };
   const address = `${store.s3Url}/lent`;
-  const run = async (args: readonly string[], input = "") => {
-    const result = await runDeposito(args, environment, { input });
+  const run = async (args: readonly string[], input = "", variables = {}) => {
+    const result = await runDeposito(args, { ...environment, ...variables }, { input });
     assert.equal(result.code, 0, result.stderr);
     return result;
   };
   const setUp = ["remote", "add", "offsite", address, "--backup"];
-  return { store, server, client: server.client(), operator, address, run, setUp };
+  return { store, server, client: server.client(), operator, adminToken, address, run, setUp };
 }
 
 /** For each file: its count, its replicas on nodes, and whether the backup has it. */
@@ -123,19 +123,45 @@ test("Backup set-up: only the same request gets the key again, put needs no stor
 });
 
 test("Backup set-up: a protected backup says what waits, and its removal leaves the points", async (t) => {
-  const { store, client, operator, run, setUp } = await start(t);
+  const { store, client, operator, adminToken, run, setUp } = await start(t);
   await client.put("files/a", "a");
   assert.match((await run([...setUp, "--protect"])).stderr, /The backup is protected/);
 
   const { stderr } = await run(["remote", "set", "offsite", "--history", "off", "--no-protect", "--force"]);
   assert.match(stderr, /lower settings take effect at .*The protection ends at /s);
-  await assert.rejects(operator.remotes.prune("offsite"), /still protected/);
+  await assert.rejects(operator.remotes.forget("offsite", { before: new Date().toISOString() }), /still protected/);
   await run(["remote", "set", "offsite", "--protect"]);
   const [{ historySeconds, protection } = assert.fail()] = await operator.remotes.list();
   assert.deepEqual([historySeconds, protection], [30 * 86_400, { historySeconds }]);
 
-  assert.match((await run(["remote", "remove", "offsite", "--wait"])).stderr, /reaches back to .*nothing is deleted/s);
+  const removal = await run(["remote", "remove", "offsite", "--wait"], "", { DEPOSITO_ADMIN_TOKEN: adminToken });
+  assert.match(removal.stderr, /reaches back to .*nothing is deleted/s);
   assert.ok((await Array.fromAsync(store.client().list())).some(({ name }) => name.includes("/backups/")));
+});
+
+test("Protection: only the admin token leads to a recovery key, the cluster's secret or a prune", async (t) => {
+  const { store, server, operator, address } = await start(t);
+  const byPassword = new OperatorClient({ endpoints: [server.apiUrl], clientId: root.id, secret: root.secret });
+  const credentials = { accessKeyId: root.id, secretAccessKey: root.secret };
+  const place = (name: string) => ({ name, address: `${address}/${name}`, credentials });
+  await byPassword.remotes.add({ ...place("main"), backup: true, protect: true });
+  await byPassword.mirrors.add(place("own"));
+  const elsewhere = { address: `${store.s3Url}/lent/elsewhere` };
+  const requests: readonly ((by: OperatorClient) => Promise<unknown>)[] = [
+    (by) => by.remotes.set("main", { rotateKey: true }),
+    (by) => by.remotes.add(place("cold")),
+    (by) => by.invite(),
+    (by) => by.remotes.prune("main"),
+    (by) => by.remotes.prune("own"),
+    (by) => by.mirrors.set("own", elsewhere),
+    (by) => by.remotes.set("main", { address: place("main").address }),
+    (by) => by.mirrors.promote("own"),
+    (by) => by.remotes.remove("main", { acceptDataLoss: true }),
+  ];
+
+  for (const request of requests) await assert.rejects(request(byPassword), /needs the admin token/, String(request));
+  for (const request of requests)
+    await request(operator).catch((error) => assert.doesNotMatch(String(error), /admin token|not a function/));
 });
 
 test("remote backup: it says what a restore brings back, and --wait includes a file that was just stored", async (t) => {

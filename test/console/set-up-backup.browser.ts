@@ -106,7 +106,11 @@ test("Console: the backup that it sets up, even in a second attempt, brings back
 });
 
 test("Console: it manages mirrors, shows the protection, and says what the removal of the backup costs", async (t) => {
-  const [store, { api }] = await Promise.all([startServer(t, { DEPOSITO_BUCKETS: "first,second" }), startServer(t)]);
+  const adminToken = randomBytes(32).toString("hex");
+  const [store, { api }] = await Promise.all([
+    startServer(t, { DEPOSITO_BUCKETS: "first,second" }),
+    startServer(t, { DEPOSITO_ADMIN_TOKEN: adminToken }),
+  ]);
   const login = { endpoints: [api], ...credentials };
   const { remotes, mirrors } = new OperatorClient(login);
   const addressOf = (bucket: string) => `http://127.0.0.1:${store.s3Port}/${bucket}`;
@@ -185,7 +189,15 @@ test("Console: it manages mirrors, shows the protection, and says what the remov
     assert.notDeepEqual(await Array.fromAsync(lent.list({ prefix: "second/" })), []);
   });
 
-  await t.test("a protected backup is only detached", async () => {
+  await t.test("a protected backup is only detached, and only with the admin token", async () => {
+    await user.choose("Actions for far", "Remove backup");
+    await dialog.getByText("needs the admin token").waitFor();
+    assert.ok(await button("Remove backup").isDisabled());
+    await button("Cancel").click();
+    assert.match(user.errors.splice(0).join(), /^Failed to load resource: [^,]* 403 \(Forbidden\)$/);
+    await page.evaluate(() => [localStorage.clear(), sessionStorage.clear()]);
+    await page.reload();
+    await user.signInAsOperator(adminToken);
     await user.choose("Actions for far", "Remove backup");
     await dialog.getByText("nothing is deleted there").waitFor();
     await dialog.getByLabel("Stop backing up").check();

@@ -264,6 +264,11 @@ export function credentialsOf({ headers }: Request): Credentials {
   return authorization;
 }
 
+/** Whether an already authenticated request has the admin token, or a session that the token has opened. */
+export function hasAdminToken({ headers }: Request): boolean {
+  return bearer.test(headers.authorization ?? "");
+}
+
 /** The id in the request's credentials, if they have one. It has not been verified. */
 export function claimedIdOf({ headers }: Request): string | undefined {
   return parseBasic(headers.authorization ?? "")?.clientId;

@@ -23,7 +23,7 @@ import { findRemote, summaryOf } from "./find-remote.ts";
 import { checkFolder } from "./folder-remote.ts";
 import { requireHistoryLevel } from "./history.ts";
 import { changeOnce, requireUnchanged } from "./operator-request.ts";
-import { protectionFields } from "./protection.ts";
+import { protectionFields, requireTokenIfProtected } from "./protection.ts";
 import { requireStandbyFit } from "./standby.ts";
 import { inStep, refuseEnclosingRemote, requireEmpty, tryStore, withDeadline } from "./try-store.ts";
 import type { NewRemote, RemoteOperations, RemotePlace } from "./types.ts";
@@ -67,6 +67,7 @@ export async function addRemote(
     if (historyMs !== undefined) requireHistoryLevel(options);
     if (isBackup) requireNoBackup(options);
     requireFreeName(options, name);
+    requireTokenIfProtected(options, context, "adding a remote other than a mirror");
     refuseOverlap(options, address);
     deletion = await tryStore(options, { address, credentials, isThorough: true }, async (store, signal, seen) => {
       await requireEmpty(store, signal);

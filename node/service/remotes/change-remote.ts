@@ -25,7 +25,7 @@ import { findRemote, summaryOf } from "./find-remote.ts";
 import { checkFolder } from "./folder-remote.ts";
 import { requireHistoryLevel } from "./history.ts";
 import { changeOnce, requireUnchanged } from "./operator-request.ts";
-import { protectionFields } from "./protection.ts";
+import { protectionFields, requireTokenIfProtected } from "./protection.ts";
 import { standbyFields } from "./standby.ts";
 import { inStep, tryStore, withDeadline } from "./try-store.ts";
 import type { RemoteChange, RemoteOperations } from "./types.ts";
@@ -48,6 +48,8 @@ export async function changeRemote(
   const fingerprint = ["set-remote", name, { ...change, credentials: credentials !== undefined }];
   const earlier = await changeOnce(replication, context, fingerprint, async () => {
     const before = findRemote(replication.catalog, name);
+    if (rotateKey) requireTokenIfProtected(options, context, "a new recovery key");
+    if (change.address !== undefined) requireTokenIfProtected(options, context, "a new address");
     if (historyMs !== undefined) requireHistoryLevel(options);
     const protection = protectionFields(options, isProtected);
     const standby = await standbyFields(options, before, change);

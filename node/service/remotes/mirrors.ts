@@ -24,6 +24,7 @@ import { changeRemote } from "./change-remote.ts";
 import { findMirror } from "./find-remote.ts";
 import { checkFolder } from "./folder-remote.ts";
 import { changeOnce } from "./operator-request.ts";
+import { requireTokenIfProtected } from "./protection.ts";
 import { requireStandbyFit, successorTimeoutMs } from "./standby.ts";
 import { inStep, refuseEnclosingRemote, requireEmpty, tryStore } from "./try-store.ts";
 import type { ConnectionChange, MirrorChange, MirrorOperations, NewMirror, PromotionRequest } from "./types.ts";
@@ -141,6 +142,8 @@ export async function changeMirror(
   await setMirror(options, { name, context, fingerprint }, async ({ backup, mirror }) => {
     const fields = { seen: mirror.changedBy, settings: { ...mirror.settings, ...settings } };
     if (Object.values(change).every((value) => value === undefined)) return fields;
+    // The new host would get requests that are signed with the store's key, and could pass them on.
+    if (change.address !== undefined) requireTokenIfProtected(options, context, "a new address");
     const secrets = await options.remotes.secrets();
     const credentials =
       change.credentials ??
@@ -199,6 +202,8 @@ export async function promoteMirror(
   }
   await setMirror(options, { name, context, fingerprint: ["promote", isStandby, acceptLoss] }, async (found) => {
     const { backup, mirror } = found;
+    // Whoever has the key of the backup's store gets the recovery key by repeating `remote add`.
+    requireTokenIfProtected(options, context, "a promotion");
     requireOwnBackup(options);
     if (isStandby) requireStandbyFit(options, { ...mirror, isBackup: true });
     await (acceptLoss ? requireRestorable(options, found) : requireUncontested(backup));

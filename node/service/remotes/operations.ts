@@ -2,12 +2,11 @@
 
 import { DepositoError } from "../../base/errors.ts";
 import { readMirrorByName, readMirrors } from "../../catalog/remotes/mirrors.ts";
-import { readProtected } from "../../catalog/remotes/protection.ts";
 import { readRemotes } from "../../catalog/remotes/read-remotes.ts";
 import type { BackupOptions } from "../../maintenance/remote-backup/write-backup.ts";
 import type { ServiceOptions } from "../options.ts";
 import { findRemote, summaryOf } from "./find-remote.ts";
-import { requireUnprotected } from "./protection.ts";
+import { requireTokenIfProtected } from "./protection.ts";
 import type { RemoteOperations } from "./types.ts";
 
 export function remoteOperations(options: ServiceOptions & BackupOptions): RemoteOperations {
@@ -21,6 +20,10 @@ export function remoteOperations(options: ServiceOptions & BackupOptions): Remot
     async list() {
       await replication.barrier();
       return readRemotes(replication.catalog).map((record) => summaryOf(replication.catalog, record));
+    },
+    async allowInvitation(context) {
+      await replication.barrier();
+      requireTokenIfProtected(options, context, "inviting a machine");
     },
     mirrors: {
       async list() {
@@ -54,7 +57,7 @@ export function remoteOperations(options: ServiceOptions & BackupOptions): Remot
     },
     async prune(name, request) {
       await replication.barrier();
-      if (!request.isDryRun) requireUnprotected(readProtected(replication.catalog));
+      if (!request.isDryRun) requireTokenIfProtected(options, request, "pruning");
       const { inStep } = await import("./try-store.ts");
       const found = readMirrorByName(replication.catalog, name);
       if (found !== undefined) {

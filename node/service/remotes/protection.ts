@@ -4,9 +4,10 @@ import { DepositoError } from "../../base/errors.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import { hasFeature } from "../../catalog/model/level.ts";
 import type { RemoteRecord } from "../../catalog/model/remote-types.ts";
-import { refuseIfProtected } from "../../catalog/remotes/protection.ts";
+import { readProtected, refuseIfProtected } from "../../catalog/remotes/protection.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
 import type { ServiceOptions } from "../options.ts";
+import type { MembershipContext } from "../request/propose-once.ts";
 
 /** A command's fields, with the time from which a change waits. @throws {DepositoError} `node-mismatch` */
 export function protectionFields(
@@ -26,4 +27,23 @@ export function protectionFields(
 export function requireUnprotected(remote: RemoteRecord | undefined): void {
   const refusal = refuseIfProtected(remote);
   if (refusal !== undefined) throw refusalError(refusal);
+}
+
+/**
+ * For the requests that would lead round the protection: to a recovery key or the cluster's secret, which open the keys
+ * of all stores, or to the deletion of points that the log does not list. Programs have passwords, but not the token.
+ * Call it after a read barrier.
+ * @throws {DepositoError} `forbidden`
+ */
+export function requireTokenIfProtected(
+  { replication }: Pick<ServiceOptions, "replication">,
+  { isByPassword }: MembershipContext,
+  action: string,
+): void {
+  const name = readProtected(replication.catalog)?.name;
+  if (isByPassword && name !== undefined)
+    throw new DepositoError(
+      "forbidden",
+      `${name} is protected, so ${action} needs the admin token: use deposito on the server's machine, or set DEPOSITO_ADMIN_TOKEN to the value in the server's .deposito/secrets.env`,
+    );
 }

@@ -19,7 +19,7 @@ import type { ServiceOptions } from "../options.ts";
 import type { MembershipContext } from "../request/propose-once.ts";
 import { findRemote, summaryOf } from "./find-remote.ts";
 import { changeOnce } from "./operator-request.ts";
-import { protectionFields } from "./protection.ts";
+import { protectionFields, requireTokenIfProtected } from "./protection.ts";
 import type { RemoteSummary, Removal, RemovalRequest } from "./types.ts";
 
 const maxListedRules = 100;
@@ -29,6 +29,8 @@ export async function removeRemote(options: ServiceOptions, name: string, reques
   const { isDryRun = false, acceptLoss = false } = request;
   await replication.barrier();
   const record = isDryRun ? findRemote(replication.catalog, name) : readRemoteByName(replication.catalog, name);
+  // The protection goes with its remote.
+  if (record?.protection !== undefined) requireTokenIfProtected(options, request, "removing it");
   // Without a record, only the retry of a removal that has finished gets a response.
   const removal = record === undefined ? emptyRemoval(name) : await describeRemoval(options, record);
   if (record?.state === "active" && !acceptLoss && !needsProof(options))

@@ -176,6 +176,8 @@ export interface RemoteOperations {
   /** Returns the value of a folder's rule for a name, or for `none`. */
   resolve(name: string): RemoteId | "none";
   list(): Promise<readonly RemoteSummary[]>;
+  /** A machine that joins gets the cluster's secret. @throws `forbidden` for a password while a backup is protected */
+  allowInvitation(context: MembershipContext): Promise<void>;
   /** `verify`, `prune` and `backups` take a mirror's name too. */
   readonly mirrors: MirrorOperations;
   /** A retry with the same idempotency key returns the recovery key again. @throws `name-taken`, `node-mismatch` */
@@ -194,7 +196,7 @@ export interface RemoteOperations {
   /** Checks the replicas after the cursor `after`, for a few seconds. */
   verify(name: string, after: string | undefined, signal: AbortSignal): Promise<VerifiedPage>;
   /** Deletes a page of what the catalog does not know. */
-  prune(name: string, request: PruneRequest): Promise<PrunedPage>;
+  prune(name: string, request: PruneRequest & MembershipContext): Promise<PrunedPage>;
   backups(name: string, retention: Retention): Promise<BackupList>;
   /** @throws `remote-unusable` */
   unknownPoints(name: string, signal: AbortSignal): Promise<readonly UnknownPoint[]>;

@@ -35,6 +35,8 @@ export interface MembershipContext extends Pick<Requester, "isAborted"> {
   readonly key?: string | undefined;
   /** Set if the node to be added has asked for it, and no operator is watching it start. */
   readonly isOwnRequest?: boolean;
+  /** The operator is root or an administrator, and has not sent the admin token. */
+  readonly isByPassword?: boolean;
 }
 
 /**

@@ -37,7 +37,7 @@ async function startWithHistory(t: TestContext, isProtected = true) {
   return { ...setUp, ids, pass, problems, kept: () => ids.filter((id) => setUp.coverIds("usb").includes(id)) };
 }
 
-/** Sends random requests with root's rights for almost seven days, and then restores each store's points. */
+/** Sends random requests, also those that need the admin token, for almost seven days, and then restores each store's points. */
 async function withstand(t: TestContext, seed: number, isProtected: boolean): Promise<void> {
   const setUp = await startWithHistory(t, isProtected);
   const { cluster, replication, remotes, store, ids, settle, pass } = setUp;

@@ -24,6 +24,7 @@ import type { MembershipContext } from "../../../../service/request/propose-once
 import type { Exchange } from "../../../exchange.ts";
 import { idempotencyKeyOf } from "../../../headers/idempotency-key.ts";
 import type { ApiOptions } from "../../../options.ts";
+import { hasAdminToken } from "../../authenticator.ts";
 import { operatorRoute } from "../../declare-route.ts";
 import { nodeMembershipJson } from "../../json/membership-json.ts";
 import { pathSegment } from "../../path-parameters.ts";
@@ -179,7 +180,11 @@ export function membershipContextOf({ request, response }: Exchange): Membership
   const key = idempotencyKeyOf(request);
   // Only random keys count. Earlier releases ignored the header here, so a script may reuse a fixed key such as
   // `add-n4` for every repair.
-  return { key: isRandomKey(key) ? key : undefined, isAborted: () => response.destroyed };
+  return {
+    key: isRandomKey(key) ? key : undefined,
+    isAborted: () => response.destroyed,
+    isByPassword: !hasAdminToken(request),
+  };
 }
 
 /** Returns the OpenAPI path template of a route that addresses one node. */

@@ -206,7 +206,12 @@ export function remoteRoutes({ service, config }: ApiOptions): readonly Route[] 
         async ({ exchange, query, remoteName }) => {
           const { after, dryRun: isDryRun } = query;
           await sendSlowly(exchange, async (signal): Promise<PruningPage> => {
-            const page = await service.remotes.prune(remoteName, { after, isDryRun, signal });
+            const page = await service.remotes.prune(remoteName, {
+              ...membershipContextOf(exchange),
+              after,
+              isDryRun,
+              signal,
+            });
             if (!isDryRun && page.backups.length + page.objects > 0) audit(exchange, "prune-remote", remoteName);
             const backups = page.backups.map(({ id, at, sizeBytes }) => {
               return { id, at: at === undefined ? null : new Date(at).toISOString(), bytes: sizeBytes };
