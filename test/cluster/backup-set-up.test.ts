@@ -3,9 +3,11 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { rmSync } from "node:fs";
+import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { type DepositoClient, OperatorClient } from "../../client/index.ts";
 import { readServerDirectory } from "../../node/server/directory/server-directory.ts";
+import { temporaryFolder } from "../consensus/support/node-disk.ts";
 import { InProcessServer, root, rootVariables } from "../server/in-process-server.ts";
 import { environmentOf, runDeposito } from "../support/run-deposito.ts";
 import { until } from "../support/until.ts";
@@ -162,6 +164,20 @@ test("Protection: only the admin token leads to a recovery key, the cluster's se
   for (const request of requests) await assert.rejects(request(byPassword), /needs the admin token/, String(request));
   for (const request of requests)
     await request(operator).catch((error) => assert.doesNotMatch(String(error), /admin token|not a function/));
+});
+
+test("Protection: the refusal's advice helps an operator who has logged in as root", async (t) => {
+  const { server, adminToken, run, setUp } = await start(t);
+  await run([...setUp, "--protect", "--detach"]);
+  const shell = { DEPOSITO_PROFILES: join(temporaryFolder(t), "profiles.json"), LC_ALL: "C" };
+  await runDeposito(["login", server.apiUrl, "--user", root.id], { ...shell, DEPOSITO_CLIENT_SECRET: root.secret });
+
+  const { stderr } = await runDeposito(["remote", "prune", "offsite"], shell);
+  const advice = /needs the admin token: run deposito ([^,]+),/.exec(stderr)?.[1] ?? assert.fail(stderr);
+  await runDeposito(advice.split(" "), { ...shell, DEPOSITO_ADMIN_TOKEN: adminToken });
+
+  const retry = await runDeposito(["remote", "prune", "offsite"], shell);
+  assert.equal(retry.code, 0, retry.stderr);
 });
 
 test("remote backup: it says what a restore brings back, and --wait includes a file that was just stored", async (t) => {

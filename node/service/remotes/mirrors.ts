@@ -202,7 +202,7 @@ export async function promoteMirror(
   }
   await setMirror(options, { name, context, fingerprint: ["promote", isStandby, acceptLoss] }, async (found) => {
     const { backup, mirror } = found;
-    // Whoever has the key of the backup's store gets the recovery key by repeating `remote add`.
+    // A password can add a mirror in an intruder's store, which must not become the source of all other copies.
     requireTokenIfProtected(options, context, "a promotion");
     requireOwnBackup(options);
     if (isStandby) requireStandbyFit(options, { ...mirror, isBackup: true });

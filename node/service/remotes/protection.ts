@@ -44,6 +44,6 @@ export function requireTokenIfProtected(
   if (isByPassword && name !== undefined)
     throw new DepositoError(
       "forbidden",
-      `${name} is protected, so ${action} needs the admin token: use deposito on the server's machine, or set DEPOSITO_ADMIN_TOKEN to the value in the server's .deposito/secrets.env`,
+      `${name} is protected, so ${action} needs the admin token: run deposito login --operator, or sign in to the console with the token. It is DEPOSITO_ADMIN_TOKEN in the server's environment, or else in its .deposito/secrets.env`,
     );
 }
