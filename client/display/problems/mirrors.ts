@@ -19,10 +19,12 @@ const en = {
       `The mirror ${values.mirror} is ${stateOf("en", values)}.${values.error ? ` Last error: ${values.error}` : ""}`,
     "mirror-behind": (values: Mirror) =>
       `The mirror ${values.mirror} has lacked the newest recovery point for longer than its --warn-after. It is ${stateOf("en", values)}.`,
+    "mirror-damaged": ({ mirror, points }: Mirror & { readonly points: number }) =>
+      `The mirror ${mirror} has recovery points that may be damaged (${points}). The server repairs them once the backup and the mirror both work.`,
     "mirror-filling": ({ mirror, percent }: { readonly mirror: string; readonly percent: number }) =>
       `The disk of the mirror ${mirror} is ${percent} % full. The mirror gets no new points once it is full.`,
     "mirror-unknown-backups": ({ mirror, backups }: { readonly mirror: string; readonly backups: number }) =>
-      `The mirror ${mirror} has backups that this cluster does not know (${backups}). They may hold the only copy of files. The mirror frees no space until an operator prunes them.`,
+      `The mirror ${mirror} has backups that this cluster does not know (${backups}). They are from before a restore or from a clone of this server, and may hold the only copy of files. The mirror frees no space until an operator prunes them.`,
     "mirror-promotion-stalled": ({ mirror }: Mirror) => `The promotion of the mirror ${mirror} does not advance.`,
   },
   steps: {
@@ -44,10 +46,12 @@ const pt: typeof en = {
       `O espelho ${values.mirror} está ${stateOf("pt", values)}.${values.error ? ` Último erro: ${values.error}` : ""}`,
     "mirror-behind": (values) =>
       `O espelho ${values.mirror} está sem o último ponto de recuperação há mais tempo que seu --warn-after. Ele está ${stateOf("pt", values)}.`,
+    "mirror-damaged": ({ mirror, points }) =>
+      `O espelho ${mirror} tem pontos de recuperação que podem estar danificados (${points}). O servidor os repara quando o backup e o espelho funcionarem.`,
     "mirror-filling": ({ mirror, percent }) =>
       `O disco do espelho ${mirror} está ${percent} % cheio. Quando encher, o espelho não recebe novos pontos.`,
     "mirror-unknown-backups": ({ mirror, backups }) =>
-      `O espelho ${mirror} tem backups que este cluster não conhece (${backups}). Eles podem conter a única cópia de arquivos. O espelho não libera espaço até que um operador os apague.`,
+      `O espelho ${mirror} tem backups que este cluster não conhece (${backups}). Eles são de antes de uma restauração ou de um clone deste servidor, e podem conter a única cópia de arquivos. O espelho não libera espaço até que um operador os apague.`,
     "mirror-promotion-stalled": ({ mirror }) => `A promoção do espelho ${mirror} não avança.`,
   },
   steps: {

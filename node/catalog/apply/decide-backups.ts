@@ -27,14 +27,12 @@ import {
 import type { Outcome, WallMs } from "../model/types.ts";
 import { forgetBackupContents, putBackupContents } from "../remotes/backup-contents.ts";
 import { isRun, isUnreadable, mayRefer, overtakenBackups, runKeyNumber } from "../remotes/backups.ts";
+import { withDamage } from "../remotes/damage-marks.ts";
 import { afterWaits } from "../remotes/protection.ts";
 import { readObject, readRemotes } from "../remotes/read-remotes.ts";
 import { changeObject, putRemote } from "../remotes/write-remotes.ts";
 import type { Draft } from "../tables/draft.ts";
-import { mirrorsAfter } from "./decide-mirrors.ts";
-
-/** Every change of a remote writes all its backups, so their rows must stay small. */
-const maxDamagedObjects = 16;
+import { mirrorsAfter, noteHealed } from "./decide-mirrors.ts";
 
 type Note = CommandOf<"note-backup">;
 
@@ -92,6 +90,7 @@ export function decideNoteBackup(draft: Draft, index: LogIndex, remote: RemoteRe
   if (contents !== undefined) putBackupContents(draft, changed, contents);
   if (lostObject !== undefined) markDamage(draft, remote.id, lostObject);
   if (checked !== undefined) markChecked(draft, checked);
+  if (checked !== undefined && checked.intactIn.length > 0) noteHealed(draft, index, remote.id, checked.objectId);
   return { type: "done" };
 }
 
@@ -164,14 +163,6 @@ function markChecked(draft: Draft, { objectId, damagedIn, intactIn }: CheckedObj
       ? { ...backup, damagedObjects: left }
       : { ...backup, hasDamage: undefined, damagedObjects: undefined };
   });
-}
-
-function withDamage(draft: Draft, backup: RemoteBackup, objectId: ObjectId): RemoteBackup {
-  const known = backup.hasDamage ? backup.damagedObjects : [];
-  const all = known && [...new Set([...known, objectId])];
-  const isKept =
-    hasFeature(draft.cluster.level, "checkedHistory") && all !== undefined && all.length <= maxDamagedObjects;
-  return { ...backup, hasDamage: true, damagedObjects: isKept ? all : undefined };
 }
 
 function changeBackups(draft: Draft, change: (backup: RemoteBackup) => RemoteBackup): void {

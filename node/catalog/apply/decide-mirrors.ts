@@ -8,8 +8,11 @@ import {
   type MirrorId,
   type MirrorRecord,
   maxMirrors,
+  type ObjectId,
   type Promotion,
   placeOf,
+  type RemoteBackup,
+  type RemoteId,
   type RemoteRecord,
   type StorePlace,
 } from "../model/remote-types.ts";
@@ -20,10 +23,11 @@ import {
   refuseTakenRemotePrefix,
 } from "../model/stored-refusals.ts";
 import type { Outcome } from "../model/types.ts";
-import { isFinished, stateOf } from "../remotes/backups.ts";
+import { isFinished, mayRefer, stateOf } from "../remotes/backups.ts";
+import { withDamage } from "../remotes/damage-marks.ts";
 import { type FoundMirror, readMirror, readMirrorByName, withLag } from "../remotes/mirrors.ts";
 import { refuseIfProtected } from "../remotes/protection.ts";
-import { readBackupRemote, readRemoteByName, readRemotes } from "../remotes/read-remotes.ts";
+import { readBackupRemote, readObject, readRemote, readRemoteByName, readRemotes } from "../remotes/read-remotes.ts";
 import { putRemote } from "../remotes/write-remotes.ts";
 import type { Draft } from "../tables/draft.ts";
 
@@ -87,10 +91,14 @@ function setMirror(draft: Draft, index: LogIndex, found: FoundMirror, command: C
 }
 
 function noteMirror(draft: Draft, index: LogIndex, found: FoundMirror, note: CommandOf<"note-mirror">): Outcome {
-  const { backup, mirror: before } = found;
+  const { backup } = found;
+  const before = afterCheck(draft, index, found, note);
   const { begun = [], copied = [], deleted = [], step } = note;
   // One that has expired meanwhile may lack objects, and stays pending until it is deleted.
-  const added = backup.backups.filter((each) => copied.includes(each.id) && isFinished(each));
+  const added = backup.backups
+    .filter((each) => copied.includes(each.id) && isFinished(each))
+    // It may need a suspect that was noted during its round.
+    .map((each): RemoteBackup => (before.suspects === undefined ? each : { ...each, hasDamage: true }));
   const isReplaced = (id: string) => deleted.includes(id) || added.some((each) => each.id === id);
   const counted = note.hasLoss ? [] : before.backups.filter(({ id }) => !isReplaced(id));
   const backups = [...counted, ...added].sort((one, other) => one.index - other.index);
@@ -115,8 +123,45 @@ function noteMirror(draft: Draft, index: LogIndex, found: FoundMirror, note: Com
   }
   if (step !== "switch") return putMirror(draft, backup, mirror.id, mirror);
   const hasAll = backup.backups.filter(isFinished).every(({ id }) => backups.some((each) => each.id === id));
-  if (state !== "switching" || promotion === undefined || !hasAll) return refuseChangedRemote(mirror.name);
+  if (state !== "switching" || promotion === undefined || !hasAll || mirror.suspects !== undefined)
+    return refuseChangedRemote(mirror.name);
   return switchPlaces(draft, index, { backup, mirror }, promotion, { isInDoubt: false });
+}
+
+function afterCheck(
+  draft: Draft,
+  index: LogIndex,
+  { backup, mirror }: FoundMirror,
+  { damagedObject, damagedCover, rechecked }: CommandOf<"note-mirror">,
+): MirrorRecord {
+  const object = damagedObject && readObject(draft, backup.id, damagedObject);
+  if (object !== undefined) {
+    const { objectId } = object;
+    const backups = mirror.backups.map((each) => (mayRefer(each, object) ? withDamage(draft, each, objectId) : each));
+    return withSuspect({ ...mirror, backups }, objectId, index);
+  }
+  if (damagedCover !== undefined) {
+    const marked = (each: RemoteBackup): RemoteBackup =>
+      each.id === damagedCover ? { ...each, hasDamage: true } : each;
+    return { ...mirror, backups: mirror.backups.map(marked), suspects: { objects: mirror.suspects?.objects, index } };
+  }
+  if (rechecked === undefined || rechecked !== mirror.suspects?.index) return mirror;
+  // What damage is left, the backup has too, and its marks say which points that costs.
+  const original = ({ id }: RemoteBackup) => backup.backups.filter(isFinished).find((each) => each.id === id);
+  const backups = mirror.backups.map((each) => (each.hasDamage && original(each)) || each);
+  return { ...mirror, backups, suspects: undefined };
+}
+
+function withSuspect(mirror: MirrorRecord, id: ObjectId, index: LogIndex): MirrorRecord {
+  const { first = id, last = id } = mirror.suspects?.objects ?? {};
+  return { ...mirror, suspects: { objects: { first: id < first ? id : first, last: id > last ? id : last }, index } };
+}
+
+/** The backup returns blobs of this object again. Its mirrors may have got the object without them. */
+export function noteHealed(draft: Draft, index: LogIndex, remoteId: RemoteId, objectId: ObjectId): void {
+  const backup = readRemote(draft, remoteId);
+  if (backup?.mirrors === undefined) return;
+  putRemote(draft, remoteId, { ...backup, mirrors: backup.mirrors.map((each) => withSuspect(each, objectId, index)) });
 }
 
 /** The remote keeps its id, so no file record changes. */
@@ -144,7 +189,7 @@ function switchPlaces(
     standby: isStandby ? "following" : undefined,
     isOnOwnMachine: mirror.isOnOwnMachine,
     changedBy: index,
-    backups: backups.map((each) => ({ ...each, isAwaited: undefined })),
+    backups: backups.map((each) => ({ ...each, ...marksOn(mirror, each), isAwaited: undefined })),
     mirrors: [...(backup.mirrors ?? []).filter(({ id }) => id !== mirror.id), former],
     unknown: undefined,
     // Until an inventory has looked, as after a take-over.
@@ -152,6 +197,12 @@ function switchPlaces(
     ...(isInDoubt && { uncheckedSince: index }),
   });
   return done;
+}
+
+/** The marks of damage that only the mirror's copy of this backup has. */
+function marksOn({ backups }: MirrorRecord, backup: RemoteBackup): Partial<RemoteBackup> {
+  const { hasDamage, damagedObjects } = backups.find(({ id }) => id === backup.id) ?? {};
+  return hasDamage && !backup.hasDamage ? { hasDamage, damagedObjects } : {};
 }
 
 function putMirror(draft: Draft, backup: RemoteRecord, id: MirrorId, mirror: MirrorRecord | undefined): Outcome {

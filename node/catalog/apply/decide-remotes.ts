@@ -39,6 +39,7 @@ import type { Draft } from "../tables/draft.ts";
 import { webhooksKey } from "../tables/event-keys.ts";
 import { migrationKey } from "../tables/keys.ts";
 import { decideNoteBackup, markDamage } from "./decide-backups.ts";
+import { noteHealed } from "./decide-mirrors.ts";
 import {
   decideAssignRemote,
   decideBeginObject,
@@ -101,7 +102,7 @@ function noteCheck(
   draft: Draft,
   index: LogIndex,
   remote: RemoteRecord,
-  { lost, verified }: CommandOf<"report-remote">,
+  { lost, found = [], verified }: CommandOf<"report-remote">,
 ): void {
   const endsScrub = remote.scrub !== undefined && verified.includes(remote.scrub.objectId);
   // Also if the file has left the object by now, because a backup may still refer to it.
@@ -113,6 +114,7 @@ function noteCheck(
       ...(isDamaged && { damagedAt: index }),
     });
   for (const objectId of new Set(lost.map((blob) => blob.objectId))) markDamage(draft, remote.id, objectId);
+  for (const objectId of new Set(found.map((blob) => blob.objectId))) noteHealed(draft, index, remote.id, objectId);
 }
 
 function markRemote(

@@ -4,10 +4,11 @@ import type { LogIndex } from "../../base/ids.ts";
 import { flagOf } from "../codec/fields.ts";
 import { choice, type Field, integer, logIndex, repeated, rowOf, verbatim } from "../codec/layouts.ts";
 import { featureLevels } from "../model/level.ts";
-import type { MirrorId, MirrorSettings, Promotion, StorePlace } from "../model/remote-types.ts";
+import type { MirrorId, MirrorSettings, ObjectId, Promotion, StorePlace } from "../model/remote-types.ts";
 import type { WallMs } from "../model/types.ts";
 import {
   mirrorSettingsField,
+  objectIdField,
   placeLayout,
   promotionField,
   remoteIdField,
@@ -46,6 +47,12 @@ export type MirrorCommand =
       readonly isClaimed?: true | undefined;
       /** The mirror lacks an object of its backups, so none of them counts until it has been copied again. */
       readonly hasLoss?: true | undefined;
+      /** A check could not repair this object there. The backups that may need it are marked. */
+      readonly damagedObject?: ObjectId | undefined;
+      /** A check could not repair this backup's cover there. The backup is marked. */
+      readonly damagedCover?: string | undefined;
+      /** The `index` of the `suspects` that are now no worse there than in the backup. */
+      readonly rechecked?: LogIndex | undefined;
       readonly begun?: readonly string[] | undefined;
       readonly copied?: readonly string[] | undefined;
       readonly deleted?: readonly string[] | undefined;
@@ -89,6 +96,9 @@ export const mirrorCommandLayouts = {
       deleted: extra(5, ids),
       unknownBackups: extra(6, integer),
       step: extra(7, choice(steps)),
+      damagedObject: extra(8, objectIdField),
+      damagedCover: extra(9, remoteText),
+      rechecked: extra(10, logIndex),
     },
   },
 } as const;

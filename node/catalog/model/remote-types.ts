@@ -271,10 +271,19 @@ export interface MirrorRecord extends StorePlace {
   readonly pendingIds: readonly string[];
   /** How many covers there are in neither list. While there are any, nothing is deleted there. */
   readonly unknownBackups?: number | undefined;
+  readonly suspects?: Suspects | undefined;
   /** Since when the backup has had a newer point. */
   readonly behindSince?: number | undefined;
   readonly promotion?: Promotion | undefined;
   readonly isOnOwnMachine?: true | undefined;
+}
+
+/** The leader must read these objects on a mirror, and the covers of its marked backups, and copy the damaged ones again. */
+export interface Suspects {
+  /** A range of ids keeps the row small. */
+  readonly objects: { readonly first: ObjectId; readonly last: ObjectId } | undefined;
+  /** The log entry that added the latest one. */
+  readonly index: LogIndex;
 }
 
 export const objectStates = ["uploading", "stored", "deleting"] as const;

@@ -56,6 +56,7 @@ import {
   type SavedCopy,
   type ScrubPosition,
   type StorePlace,
+  type Suspects,
   standbyStates,
   type UnknownContent,
 } from "../model/remote-types.ts";
@@ -185,10 +186,14 @@ export const promotionField = rowOf<Promotion>({
   backupEveryMs: integer,
   formerSettings: mirrorSettingsField,
 });
+const suspectsField = rowOf<Suspects>({
+  objects: optional(rowOf({ first: objectIdField, last: objectIdField })),
+  index: logIndex,
+});
 
 type MirrorExtras = Pick<
   MirrorRecord,
-  "unclaimedAt" | "unknownBackups" | "behindSince" | "promotion" | "isOnOwnMachine"
+  "unclaimedAt" | "unknownBackups" | "suspects" | "behindSince" | "promotion" | "isOnOwnMachine"
 >;
 const mirrorField = rowWithExtras<Omit<MirrorRecord, keyof MirrorExtras>, MirrorExtras>(
   {
@@ -207,6 +212,7 @@ const mirrorField = rowWithExtras<Omit<MirrorRecord, keyof MirrorExtras>, Mirror
     behindSince: { number: 3, level: featureLevels.mirrors, ...integer },
     promotion: { number: 4, level: featureLevels.mirrors, ...promotionField },
     isOnOwnMachine: { number: 5, level: featureLevels.mirrors, ...verbatim(flagOf) },
+    suspects: { number: 6, level: featureLevels.mirrors, ...suspectsField },
   }),
 );
 

@@ -1,8 +1,8 @@
 /** Walks a mirror's listing and the backup's object rows together, which have the same order. */
 
 import type { ObjectId, RemoteObject } from "../../catalog/model/remote-types.ts";
-import { dataPrefix, listObjects } from "../../remote/layout.ts";
-import type { RemoteStore } from "../../remote/types.ts";
+import { dataKey, dataPrefix, listObjects } from "../../remote/layout.ts";
+import type { ObjectPage, RemoteStore } from "../../remote/types.ts";
 import type { RemoteContext } from "../remote/context.ts";
 import { idInKey } from "../remote/unknown.ts";
 
@@ -17,8 +17,8 @@ export async function* differences(context: RemoteContext, store: RemoteStore): 
   const rows = context.objectsFrom(undefined);
   let row = await rows.next();
   for await (const page of listObjects(store, dataPrefix, context.signal))
-    for (const { key, sizeBytes, isArchived } of page) {
-      const objectId = idInKey(dataPrefix, key);
+    for (const listed of page) {
+      const objectId = idInKey(dataPrefix, listed.key);
       if (objectId === undefined) continue;
       for (; !row.done && row.value.objectId < objectId; row = await rows.next())
         yield { type: "absent", object: row.value };
@@ -26,9 +26,19 @@ export async function* differences(context: RemoteContext, store: RemoteStore): 
         yield { type: "surplus", objectId };
         continue;
       }
-      // A restored catalog lacks the size of its own run.
-      if (isArchived || ![0, sizeBytes].includes(row.value.sizeBytes)) yield { type: "absent", object: row.value };
+      if (!matches(listed, row.value)) yield { type: "absent", object: row.value };
       row = await rows.next();
     }
   for (; !row.done; row = await rows.next()) yield { type: "absent", object: row.value };
+}
+
+/** Whether `differences` would find this one object. @throws the errors of `RemoteStore` */
+export async function hasObject(context: RemoteContext, store: RemoteStore, object: RemoteObject): Promise<boolean> {
+  const { objects } = await store.list(dataKey(object.objectId), undefined, context.signal);
+  return objects.some((listed) => matches(listed, object));
+}
+
+function matches({ sizeBytes, isArchived }: ObjectPage["objects"][number], object: RemoteObject): boolean {
+  // A restored catalog lacks the size of its own run.
+  return !isArchived && [0, sizeBytes].includes(object.sizeBytes);
 }

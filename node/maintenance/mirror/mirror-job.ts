@@ -9,11 +9,12 @@
 
 import { asExpectedError, hasCode } from "../../base/errors.ts";
 import { waitForAbort } from "../../base/flow/abort.ts";
-import type { MirrorId, ObjectId, RemoteBackup } from "../../catalog/model/remote-types.ts";
+import type { MirrorId, RemoteBackup } from "../../catalog/model/remote-types.ts";
 import { isFinished, isPoint } from "../../catalog/remotes/backups.ts";
 import { type FoundMirror, uncopiedBackups } from "../../catalog/remotes/mirrors.ts";
-import { isBackupDamage } from "../../remote/backups/backup-object.ts";
+import { isBackupDamage, isReadable } from "../../remote/backups/backup-object.ts";
 import { copyCover } from "../../remote/backups/copy-backup.ts";
+import { openRemoteBackup } from "../../remote/backups/open-backup.ts";
 import { ownerKey } from "../../remote/layout.ts";
 import type { OpenRemote } from "../../remote/open-remote.ts";
 import { maxSuspects } from "../confirm-unused.ts";
@@ -57,6 +58,8 @@ class MirrorJob {
   readonly #context: RemoteContext;
   readonly #id: MirrorId;
   readonly #copier: ObjectCopier;
+  /** No clone of this machine knows a backup that was begun after this log entry. */
+  readonly #startIndex: number;
   #roundMs = Number.NEGATIVE_INFINITY;
   #comparedMs = Number.NEGATIVE_INFINITY;
   #lastRoundTookMs = Number.POSITIVE_INFINITY;
@@ -68,6 +71,7 @@ class MirrorJob {
   constructor(context: RemoteContext, id: MirrorId) {
     this.#context = context;
     this.#id = id;
+    this.#startIndex = context.options.replication.applied;
     this.#copier = new ObjectCopier(context, id);
   }
 
@@ -114,6 +118,7 @@ class MirrorJob {
     const nowMs = clock.monotonicMs();
     if (nowMs - this.#comparedMs >= tuning.listEveryMs) this.#copier.forget();
     if (this.#hasFailed || this.#copier.needsComparison || this.#isPromoting) return true;
+    if (mirror.suspects !== undefined) return true;
     const { copyEveryMs } = mirror.settings;
     const hasPaused = nowMs - this.#roundMs >= copyEveryMs;
     const { backupEveryMs } = backup.settings;
@@ -145,7 +150,7 @@ class MirrorJob {
     // The former backup may be removed right after the switch, so the last listing is not enough.
     if (isPromoting) this.#copier.forget();
     const isWhole = await this.#round({ collects: isPromoting });
-    if (!isWhole || !isPromoting || this.#isCatchingUp()) return;
+    if (!isWhole || !isPromoting || this.#hasStaleCover || this.#isCatchingUp()) return;
     await noteMirror(context, this.#id, { step: "pause" });
     // From here on the backup stands still, so one more round leaves nothing out.
     if (this.#found.mirror.state !== "switching" || !(await this.#round({ collects: true }))) return;
@@ -215,17 +220,45 @@ class MirrorJob {
 
   async #copyBackups(target: OpenRemote): Promise<boolean> {
     const context = this.#context;
-    const { healed, objectIds } = healedBackups(this.#found);
     const wanted = uncopiedBackups(this.#found);
     if (wanted.length > 0) await noteMirror(context, this.#id, { begun: wanted.map(({ id }) => id) });
-    if (!(await this.#copier.catchUp(target, objectIds))) return false;
-    const copied = healed.map(({ id }) => id);
+    if (!(await this.#copier.catchUp(target))) return false;
+    await this.#recheck(target);
+    const copied: string[] = [];
     try {
       for (const backup of wanted.toReversed()) if (await this.#copyCover(target, backup)) copied.push(backup.id);
     } finally {
-      if (copied.length > 0 && !context.signal.aborted) await noteMirror(context, this.#id, { copied });
+      if (copied.length > 0 && !context.signal.aborted) await this.#count(target, copied);
     }
     return true;
+  }
+
+  async #recheck(target: OpenRemote): Promise<void> {
+    const context = this.#context;
+    const { suspects, backups } = this.#found.mirror;
+    if (suspects === undefined) return;
+    await this.#copier.recheck(target, suspects);
+    for (const backup of backups.filter(({ hasDamage }) => hasDamage)) {
+      const read = async () => {
+        const opened = await openRemoteBackup(
+          { store: target.store, keys: target.keys, id: backup.id },
+          context.signal,
+        );
+        if (opened.cover.runs === undefined) await opened.read(async () => undefined);
+      };
+      if ((await isReadable(read)) || (await this.#copyCover(target, backup))) continue;
+      if (!expiredIds(this.#found).includes(backup.id)) await noteMirror(context, this.#id, { hasLoss: true });
+    }
+    await noteMirror(context, this.#id, { rechecked: suspects.index });
+  }
+
+  /**
+   * A clone of this machine and of its backup's disk takes this job's new objects for surplus, until the mirror has a
+   * cover that the clone does not know. So up to the first such cover, the objects are listed again after the covers.
+   */
+  async #count(target: OpenRemote, copied: readonly string[]): Promise<void> {
+    if (this.#found.mirror.backups.every(({ index }) => index <= this.#startIndex)) await this.#copier.compare(target);
+    await noteMirror(this.#context, this.#id, { copied });
   }
 
   async #copyCover(target: OpenRemote, { id }: RemoteBackup): Promise<boolean> {
@@ -250,14 +283,4 @@ class MirrorJob {
       return false;
     }
   }
-}
-
-/** The backups that lacked objects when they were copied, and that the backup has whole again, or has expired. */
-function healedBackups({ backup, mirror }: FoundMirror): {
-  readonly healed: readonly RemoteBackup[];
-  readonly objectIds: readonly ObjectId[];
-} {
-  const damaged = new Set(backup.backups.flatMap(({ damagedObjects = [] }) => damagedObjects));
-  const healed = mirror.backups.filter(({ damagedObjects = [] }) => damagedObjects.some((id) => !damaged.has(id)));
-  return { healed, objectIds: healed.flatMap(({ damagedObjects = [] }) => damagedObjects) };
 }

@@ -4,22 +4,24 @@
  */
 
 import { asExpectedError, DepositoError } from "../../base/errors.ts";
-import type { MirrorId, ObjectId, RemoteObject } from "../../catalog/model/remote-types.ts";
+import type { MirrorId, ObjectId, RemoteObject, Suspects } from "../../catalog/model/remote-types.ts";
 import { isFinished, isNeededByBackup, isRun, mayRefer } from "../../catalog/remotes/backups.ts";
 import { isSwitching } from "../../catalog/remotes/mirrors.ts";
 import { table } from "../../catalog/tables/key-space.ts";
 import { parseObjectKey } from "../../catalog/tables/remote-keys.ts";
-import { isBackupDamage } from "../../remote/backups/backup-object.ts";
+import { isBackupDamage, isReadable } from "../../remote/backups/backup-object.ts";
 import { copyRun } from "../../remote/backups/copy-backup.ts";
+import { verifyCopy } from "../../remote/backups/runs.ts";
 import { dataKey } from "../../remote/layout.ts";
 import type { OpenRemote } from "../../remote/open-remote.ts";
 import { checkRun, isKeptRun } from "../remote/check-backup.ts";
-import { neededBlobsOf, recordCheck } from "../remote/check-object.ts";
+import { neededBlobsOf, recordCheck, slicesOf } from "../remote/check-object.ts";
 import type { RemoteContext } from "../remote/context.ts";
-import { copyBlobs } from "../remote/copy-object.ts";
+import { copyBlobs, readerOf } from "../remote/copy-object.ts";
 import { HistoryReader } from "../remote/history-reader.ts";
+import { confirmDamage, type ObjectReader } from "../remote/read-object.ts";
 import { mirrorReaders, repairBlobs } from "../remote/repair-from-mirrors.ts";
-import { differences } from "./compare.ts";
+import { differences, hasObject } from "./compare.ts";
 import { noteMirror, requireMirror } from "./open-mirror.ts";
 
 /** Bounds the memory while the mirror is away. With more, the next round compares instead. */
@@ -33,6 +35,8 @@ export class ObjectCopier {
   #waiting: Set<ObjectId> | undefined;
   /** An object that was sent, and not read back. A listing would take it for good. */
   readonly #unverified = new Set<ObjectId>();
+  /** Where a check of the suspects with this index goes on after a failure. */
+  #recheck: { readonly index: number; readonly next: ObjectId } | undefined;
 
   constructor(context: RemoteContext, id: MirrorId) {
     this.#context = context;
@@ -65,11 +69,7 @@ export class ObjectCopier {
     try {
       for await (const difference of differences(context, target.store)) {
         if (difference.type !== "absent") continue;
-        const { backups } = requireMirror(context, this.#id).mirror;
-        const { object } = difference;
-        const isLoss = backups.some((each) => mayRefer(each, object) && !each.hasDamage) && object.sizeBytes > 0;
-        if (isLoss) await noteMirror(context, this.#id, { hasLoss: true });
-        await this.#copyOrWait(target, history, object.objectId);
+        await this.#copyAbsent(target, history, difference.object);
       }
     } catch (error) {
       this.forget();
@@ -78,15 +78,58 @@ export class ObjectCopier {
   }
 
   /**
-   * Copies the objects that were waiting at the call, and `alsoIds`. If it returns true, the mirror has every object of
+   * Copies the objects that were waiting at the call. If it returns true, the mirror has every object of
    * the backups that were finished at the call, except what they are marked as lacking.
    * @throws the errors of both stores and of `propose`
    */
-  async catchUp(target: OpenRemote, alsoIds: readonly ObjectId[]): Promise<boolean> {
+  async catchUp(target: OpenRemote): Promise<boolean> {
     if (this.#waiting === undefined) return false;
     const history = new HistoryReader(this.#context);
-    for (const objectId of new Set([...this.#waiting, ...alsoIds])) await this.#copyOrWait(target, history, objectId);
+    for (const objectId of new Set(this.#waiting)) await this.#copyOrWait(target, history, objectId);
     return true;
+  }
+
+  /** Reads the suspected objects, and copies the damaged ones again. @throws like `catchUp` */
+  async recheck(target: OpenRemote, { objects, index }: Suspects): Promise<void> {
+    if (objects === undefined) return;
+    const context = this.#context;
+    const { first, last } = objects;
+    const history = new HistoryReader(context);
+    for await (const object of context.objectsFrom(this.#recheck?.index === index ? this.#recheck.next : first)) {
+      const { objectId, state, sizeBytes } = object;
+      if (objectId > last) break;
+      this.#recheck = { index, next: objectId };
+      const need = this.#needOf(object);
+      if (need === "never" || state !== "stored" || (isRun(object) && sizeBytes === 0)) continue;
+      if (await this.#isIntact(target, history, object)) continue;
+      // Even one that could wait, because the backups that count already may need it.
+      if (!(await this.#copy(target, history, object)) || need === "later") this.#wait(objectId);
+    }
+  }
+
+  async #isIntact(target: OpenRemote, history: HistoryReader, object: RemoteObject): Promise<boolean> {
+    const context = this.#context;
+    if (isRun(object)) return await isReadable(() => verifyCopy(target, object.objectId, context.signal));
+    const reader = readerOf(context, async () => target);
+    for (const slice of slicesOf(context, object, (await neededBlobsOf(context, history, object)).all))
+      if ((await confirmDamage(reader, slice)).length > 0) return false;
+    return true;
+  }
+
+  /** An object that no store has was never there, or is a loss of the backup, whose marks say which points it costs. */
+  async #copyAbsent(target: OpenRemote, history: HistoryReader, object: RemoteObject): Promise<void> {
+    const context = this.#context;
+    const { backups } = requireMirror(context, this.#id).mirror;
+    const ids = backups.flatMap((each) => (mayRefer(each, object) && !each.hasDamage ? each.id : []));
+    let isLoss = ids.length > 0 && object.sizeBytes > 0;
+    const isWanted = this.#needOf(object) === "now";
+    try {
+      await this.#copyOrWait(target, history, object.objectId);
+      if (isLoss && isWanted && !(await hasObject(context, target.store, object)))
+        isLoss = context.record().backups.some(({ id, hasDamage }) => hasDamage && ids.includes(id));
+    } finally {
+      if (isLoss && !context.signal.aborted) await noteMirror(context, this.#id, { hasLoss: true });
+    }
   }
 
   #wait(objectId: ObjectId): void {
@@ -122,28 +165,26 @@ export class ObjectCopier {
     const { objectId } = object;
     if (isRun(object)) return await this.#copyRun(target, object);
     const blobs = await neededBlobsOf(context, history, object);
-    // This mirror is a source too, so that a second copy never replaces one of its intact blobs.
-    const transfer = { context, sources: [context, ...mirrorReaders(context)], target };
-    const copy = (takesPart: (damaged: typeof blobs.all) => boolean) =>
-      copyBlobs(transfer, object, blobs.all, takesPart).catch(async (error: unknown) => {
+    const others = [context, ...mirrorReaders(context, this.#id)];
+    const copy = (sources: readonly ObjectReader[], takesPart: (damaged: typeof blobs.all) => boolean) =>
+      copyBlobs({ context, sources, target }, object, blobs.all, takesPart).catch(async (error: unknown) => {
         if (isBackupDamage(error))
           await target.store.delete([dataKey(objectId)], context.signal).catch(asExpectedError);
         throw error;
       });
-    const found = await copy(() => false);
+    const found = await copy(others, () => false);
     if (found.length === 0) return true;
     const damaged = await repairBlobs(context, object, blobs.all, found);
     await recordCheck(context, history, object, blobs, damaged);
     // The next cover may need every blob that is not recorded as damaged.
     const isRecorded = (left: typeof blobs.all) => left.every((blob) => damaged.includes(blob));
-    const left = damaged.length === blobs.all.length ? damaged : await copy(isRecorded);
+    // The first source must answer. That is this mirror, so that a part never replaces one of its intact blobs.
+    const sources = [readerOf(context, async () => target), ...others];
+    const left = damaged.length === blobs.all.length ? damaged : await copy(sources, isRecorded);
     if (!isRecorded(left))
       throw new DepositoError("remote-damaged", `the backup returns object ${objectId} differently each time`);
-    // Through a backup's mark, a later round learns that the object has been repaired.
-    return (
-      left.length === 0 ||
-      context.record().backups.some((each) => isFinished(each) && each.hasDamage && mayRefer(each, object))
-    );
+    // If the backup returns the rest some day, the log makes the object a suspect.
+    return true;
   }
 
   async #copyRun(target: OpenRemote, run: RemoteObject): Promise<boolean> {

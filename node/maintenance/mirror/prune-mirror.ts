@@ -34,19 +34,22 @@ export function expiredIds(found: FoundMirror): readonly string[] {
   return knownIds(found).filter((id) => !listed.has(id));
 }
 
-/** The mirror keeps its newest whole backup until it has one that stays. */
+/** The mirror keeps its whole backups until it has one that stays, and its undamaged ones likewise. */
 export function mayPrune(context: RemoteContext, id: MirrorId): boolean {
   const found = requireMirror(context, id);
   const whole = found.mirror.backups.filter(isWhole);
   const expired = expiredIds(found);
+  const keepsOne = (backups: typeof whole) => backups.length === 0 || backups.some(({ id }) => !expired.includes(id));
   return (
     sharedUpTo(context.options, context.id) === undefined &&
     found.mirror.unknownBackups === undefined &&
-    (whole.length === 0 || whole.some((each) => !expired.includes(each.id)))
+    keepsOne(whole) &&
+    keepsOne(whole.filter(({ hasDamage }) => !hasDamage))
   );
 }
 
 interface Survey {
+  readonly stored: readonly StoredBackup[];
   readonly unknown: readonly StoredBackup[];
   /** The backups that count as copied, and are not there. Objects may have gone with them. */
   readonly absentIds: readonly string[];
@@ -72,7 +75,7 @@ export async function surveyCovers(context: RemoteContext, id: MirrorId, store: 
   const absent = expected.filter((each) => !stored.some((cover) => cover.id === each.id && !cover.isArchived));
   if (begun.length > 0 || unknown.length !== (found.mirror.unknownBackups ?? 0))
     await noteMirror(context, id, { begun, unknownBackups: unknown.length });
-  return { unknown, absentIds: absent.map((each) => each.id) };
+  return { stored, unknown, absentIds: absent.map((each) => each.id) };
 }
 
 /** Lists the first objects that have no row, and confirms that. No backup that is listed from now on needs them. */
@@ -96,8 +99,12 @@ export async function deleteFreed(
   if (!mayPrune(context, id)) return false;
   if (ids.length + surplus.length === 0) return true;
   const { store } = (await openOwnedMirror(context, id)).remote;
-  if (surplus.length > 0) await surveyCovers(context, id, store);
+  const { stored } = await surveyCovers(context, id, store);
   if (!mayPrune(context, id)) return false;
+  // After a loss no backup counts, but those that are there are still the best that the mirror has.
+  const { backup, mirror } = requireMirror(context, id);
+  const awaitsPoint = backup.backups.some(isWhole) && !mirror.backups.some(isWhole);
+  if (awaitsPoint && stored.some((cover) => ids.includes(cover.id))) return false;
   if (ids.length > 0) {
     await store.delete(ids.map(backupKey), signal);
     await noteMirror(context, id, { deleted: ids });

@@ -8,10 +8,10 @@ import { Pacer } from "../../base/flow/pacer.ts";
 import type { MirrorId, RemoteObject } from "../../catalog/model/remote-types.ts";
 import { defaultBackup, isRun, mayRefer } from "../../catalog/remotes/backups.ts";
 import { type FoundMirror, mirrorAsRemote } from "../../catalog/remotes/mirrors.ts";
-import { isBackupDamage, readTwice } from "../../remote/backups/backup-object.ts";
+import { isReadable } from "../../remote/backups/backup-object.ts";
 import { copyBackup, copyRun } from "../../remote/backups/copy-backup.ts";
 import { openRemoteBackup } from "../../remote/backups/open-backup.ts";
-import { verifyCopy } from "../../remote/backups/runs.ts";
+import { copiesOf, verifyCopy } from "../../remote/backups/runs.ts";
 import type { PackedBlob } from "../../remote/format/sealed-blob.ts";
 import { ownerKey } from "../../remote/layout.ts";
 import type { OpenRemote } from "../../remote/open-remote.ts";
@@ -23,7 +23,7 @@ import { HistoryReader } from "../remote/history-reader.ts";
 import { confirmDamage } from "../remote/read-object.ts";
 import { mirrorReaders } from "../remote/repair-from-mirrors.ts";
 import { bytesOf, emptyPage, parseCursor, takeHistoryCache, type VerifiedPage } from "../remote/verify-remote.ts";
-import { openMirror, openOwnedMirror, requireMirror } from "./open-mirror.ts";
+import { noteMirror, openMirror, openOwnedMirror, requireMirror } from "./open-mirror.ts";
 
 /** @throws {DepositoError} `invalid-request` for a wrong cursor; the errors of the mirror's `RemoteStore` */
 export async function verifyMirror(
@@ -56,11 +56,15 @@ export async function verifyMirror(
     hasRead = true;
     if (isRun(object)) {
       const mirror = await reader.open();
-      if ((await isIntact(() => verifyCopy(mirror, objectId, signal))) || !isNeeded(object)) continue;
+      if ((await isReadable(() => verifyCopy(mirror, objectId, signal))) || !isNeeded(object)) continue;
       page.damagedBackups += 1;
       await repair(context, id, async (target) =>
         copyRun({ source: await context.open(), target }, objectId, object.sizeBytes, signal),
       );
+      // Either copy is enough for a restore.
+      let hasCopy = false;
+      for (const copy of copiesOf(objectId)) hasCopy ||= await isReadable(() => verifyCopy(mirror, copy, signal));
+      if (!hasCopy) await noteMirror(context, id, { damagedObject: objectId });
       continue;
     }
     const { all, live } = await neededBlobsOf(context, history, object);
@@ -79,7 +83,8 @@ export async function verifyMirror(
     page.damagedFiles += damaged.length;
     const sources = [reader, context, ...mirrorReaders(context, id)];
     const isBetter = (left: readonly PackedBlob[]) => left.every((blob) => damaged.includes(blob));
-    await repair(context, id, (target) => copyBlobs({ context, sources, target }, object, all, isBetter));
+    const left = await repair(context, id, (target) => copyBlobs({ context, sources, target }, object, all, isBetter));
+    if (left?.length !== 0) await noteMirror(context, id, { damagedObject: objectId });
   }
   return pageUpTo(undefined);
 }
@@ -101,38 +106,31 @@ async function verifyCovers(
       const opened = await openRemoteBackup({ store: mirror.store, keys: mirror.keys, id: backup.id }, signal);
       if (opened.cover.runs === undefined || backup === defaultBackup(backups)) await opened.read(() => pacer.next());
     };
-    if (await isIntact(read)) continue;
+    if (await isReadable(read)) continue;
     await context.barrier();
     // The leader deletes the cover of an expired backup before it says so.
-    if (context.record().backups.every((each) => each.id !== backup.id)) continue;
-    damagedBackups += 1;
-    await repair(context, id, async (target) =>
-      copyBackup({ source: await context.open(), target, id: backup.id }, signal),
-    );
+    if (context.record().backups.some((each) => each.id === backup.id)) {
+      damagedBackups += 1;
+      await repair(context, id, async (target) =>
+        copyBackup({ source: await context.open(), target, id: backup.id }, signal),
+      );
+    }
+    if (!(await isReadable(read))) await noteMirror(context, id, { damagedCover: backup.id });
   }
   return { backups: backups.length, damagedBackups };
 }
 
-async function isIntact(read: () => Promise<unknown>): Promise<boolean> {
-  try {
-    await readTwice(read);
-    return true;
-  } catch (error) {
-    if (!isBackupDamage(error)) throw error;
-    return false;
-  }
-}
-
-/** The damage is reported whether or not this succeeds. */
-async function repair(
+/** The damage is reported whether or not this succeeds. Returns undefined if it fails. */
+async function repair<Result>(
   context: RemoteContext,
   id: MirrorId,
-  write: (target: OpenRemote) => Promise<unknown>,
-): Promise<void> {
+  write: (target: OpenRemote) => Promise<Result>,
+): Promise<Result | undefined> {
   try {
-    await write((await openOwnedMirror(context, id)).remote);
+    return await write((await openOwnedMirror(context, id)).remote);
   } catch (error) {
     context.signal.throwIfAborted();
     context.logger.warn({ err: asExpectedError(error) }, "could not repair a damaged object of a mirror");
+    return undefined;
   }
 }

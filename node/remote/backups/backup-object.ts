@@ -151,3 +151,14 @@ export async function readCover(reader: ByteReader): Promise<BackupCover> {
   if (cover === undefined) throw damagedBackupError("its cover has an unknown format");
   return cover;
 }
+
+/** False if `read` finds damage twice. @throws its other errors */
+export async function isReadable(read: () => Promise<unknown>): Promise<boolean> {
+  try {
+    await readTwice(read);
+    return true;
+  } catch (error) {
+    if (!isBackupDamage(error)) throw error;
+    return false;
+  }
+}

@@ -37,6 +37,9 @@ test("Mirror: whatever it holds restores, before each of its writes and deletion
 
 test("Mirror: a round lists no objects, and reads only what is new", async (t) => {
   const { store, save, untilMirrored, dataKeys } = await start(t);
+  // A job's first new point takes a listing.
+  await save({ one: 9 });
+  await untilMirrored("cloud");
   const before = dataKeys("cloud");
   store("cloud").calls.length = 0;
 

@@ -120,8 +120,8 @@ test("Mirror: a file that the backup had lost before a point does not keep its p
   assert.deepEqual(store("cloud").objects.get(`data/${objectId}`), store("usb").objects.get(`data/${objectId}`));
 });
 
-test("Mirror: a cover that stays behind in the backup is not fetched again and again", async (t) => {
-  const { replication, backup, settle, write, store, cluster, addMirror, remotes } = await startWithBackup(t);
+test("Mirror: a cover that stays behind in the backup is not fetched again and again, and pauses nothing", async (t) => {
+  const { replication, backup, settle, write, store, cluster, addMirror, remotes, mirror } = await startWithBackup(t);
   store("usb").beforeCall = ({ method }) => {
     if (method === "putPart") throw new DepositoError("remote-unreachable", "the line has broken");
   };
@@ -141,6 +141,44 @@ test("Mirror: a cover that stays behind in the backup is not fetched again and a
   await cluster.pass(5000);
   assert.ok(copies > 0 && copies < 5, `${copies} copies`);
   assert.deepEqual(backup().mirrors?.[0]?.backups, []);
+  const states = new Set<string | undefined>();
+  await settle(remotes.mirrors.promote("cloud"));
+  store("cloud").beforeCall = () => void states.add(mirror("cloud")?.state);
+  await cluster.pass(10_000);
+  assert.deepEqual([...states], ["promoting"]);
+});
+
+test("Mirror: objects that a clone deletes as surplus before their cover arrives are copied again", async (t) => {
+  const { store, save, dataKeys, untilMirrored, assertRestores } = await start(t);
+  const [cloud, shared] = [store("cloud"), dataKeys("cloud")];
+  cloud.beforeCall = ({ method, key }) => {
+    if (method !== "put" || !key.startsWith("backups/")) return;
+    for (const each of dataKeys("cloud")) if (!shared.includes(each)) cloud.objects.delete(each);
+    cloud.beforeCall = undefined;
+  };
+
+  await save({ second: 10 });
+
+  await untilMirrored("cloud");
+  await assertRestores("cloud");
+});
+
+test("Mirror: a clone's cover that arrives during a round keeps that round from deleting", async (t) => {
+  const { store, save, cluster, mirror, coverIds, untilMirrored } = await start(t);
+  const shared = await save({ second: 10 });
+  await untilMirrored("cloud");
+  const cloud = store("cloud");
+  cloud.faults.set("down", 1);
+  await save({ third: 10 });
+  await cluster.until(() => !coverIds("usb").includes(shared), "the backup has expired the point");
+  cloud.beforeCall = ({ method, key }) => {
+    if (method === "put" && key.startsWith("backups/")) cloud.objects.set(`backups/${randomUUID()}`, Buffer.alloc(1));
+  };
+  cloud.faults.clear();
+
+  await cluster.until(() => mirror("cloud")?.unknownBackups !== undefined, "the cover is found");
+
+  assert.ok(coverIds("cloud").includes(shared));
 });
 
 test("Mirror: a new recovery key opens it, or the rotation says to keep the old one", async (t) => {

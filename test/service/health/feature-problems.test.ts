@@ -222,6 +222,9 @@ test("Problems: a mirror that is away has none until it lags or holds up its pro
   for (const state of ["up", "unknown", "unreachable"])
     assert.equal(problemsWith(state, { behindSince: nowMs - 11 * minuteMs }), "warning mirror-behind");
   for (const state of ["full", "refused", "foreign"]) assert.equal(problemsWith(state), "warning mirror-failing");
+  const marked = { backups: [{ hasDamage: true }] };
+  assert.equal(problemsWith("up", { ...marked, suspects: {} }), "warning mirror-damaged");
+  assert.equal(problemsWith("up", marked) + problemsWith("up", { suspects: {} }), "");
   assert.equal(problemsWith("up", { unknownBackups: 2 }), "info mirror-unknown-backups");
   assert.equal(problemsWith("up", {}, "up", { freeBytes: 15, totalBytes: 100 }), "info mirror-filling");
   assert.equal(problemsWith("up", { promotion }), "");

@@ -5,7 +5,13 @@ import type { MirrorStatus } from "../../cluster/mirror-status.ts";
 import type { RemoteStatus } from "../../cluster/remote-status.ts";
 import { type Finding, problemSource, type Step } from "./types.ts";
 
-const codes = ["mirror-failing", "mirror-behind", "mirror-unknown-backups", "mirror-promotion-stalled"] as const;
+const codes = [
+  "mirror-failing",
+  "mirror-behind",
+  "mirror-damaged",
+  "mirror-unknown-backups",
+  "mirror-promotion-stalled",
+] as const;
 
 /** A mirror that has caught up switches within minutes. */
 const maxPromotionMs = 3_600_000;
@@ -69,6 +75,10 @@ function* problemsOf(
       forClients: { values },
     };
   if (status.isOverdue) yield { ...warning, code: "mirror-behind", sinceMs: behindSince };
+  // Marks that outlast the suspects are the backup's too, and `remote-history-damaged` tells of them.
+  const points = record.backups.filter(({ hasDamage }) => hasDamage).length;
+  if (record.suspects !== undefined && points > 0)
+    yield { ...warning, code: "mirror-damaged", values: { ...values, points } };
   if (unknownBackups !== undefined)
     yield {
       code: "mirror-unknown-backups",
