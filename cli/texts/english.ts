@@ -504,7 +504,7 @@ export const english = {
     unauthenticated:
       "run deposito login again, with --user or --client-id; an operator can issue a new password or secret",
     forbidden:
-      "ask an administrator if the key lacks permission; operator commands require DEPOSITO_ADMIN_TOKEN, the root key or an administrator",
+      "ask an administrator if the key lacks permission; operator commands require DEPOSITO_ADMIN_TOKEN or, for most of them, the root key or an administrator",
     "file-not-found": "deposito ls lists your files",
     "invalid-name": "deposito ls lists the existing names; deposito put --name stores a file under a different name",
     "no-such-route": "the node is older than this program, or the server is not a deposito node",

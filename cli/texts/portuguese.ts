@@ -501,7 +501,7 @@ export const portuguese: Texts = {
     unauthenticated:
       "execute deposito login novamente, com --user ou --client-id; um operador pode gerar uma nova senha ou um novo segredo",
     forbidden:
-      "peça a um administrador se a chave não tiver permissão; comandos de operador exigem DEPOSITO_ADMIN_TOKEN, a chave root ou um administrador",
+      "peça a um administrador se a chave não tiver permissão; comandos de operador exigem DEPOSITO_ADMIN_TOKEN ou, na maioria, a chave root ou um administrador",
     "file-not-found": "deposito ls lista seus arquivos",
     "invalid-name": "deposito ls lista os nomes existentes; deposito put --name salva o arquivo com outro nome",
     "no-such-route": "o nó é mais antigo que este programa, ou o servidor não é um nó do deposito",

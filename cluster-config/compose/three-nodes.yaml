@@ -2,6 +2,7 @@
 # all three share this machine, and its disk unless you move their volumes. There is no default password, so first
 # create secrets.env next to this file:
 #   (umask 077; printf 'DEPOSITO_ROOT_USER=admin\nDEPOSITO_ROOT_PASSWORD=%s\n' "$(openssl rand -hex 24)" > secrets.env)
+#   echo "DEPOSITO_JOIN_SECRET=$(openssl rand -hex 32)" >> secrets.env   # or the root password can add machines
 #   docker compose --file three-nodes.yaml up --wait
 # Before the first start, build the image in the root of the checkout, with the tag that `image:` names below:
 #   docker build --tag deposito:VERSION .
