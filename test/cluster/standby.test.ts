@@ -177,6 +177,25 @@ test("Standby: a hand-over does not leave behind a file that is too large for th
   assert.ok(!(await codesOf(first)).includes("handing-over"));
 });
 
+test("Standby: no promotion ends a hand-over, or shortens the history in silence", async (t) => {
+  const { first } = await startPair(t);
+  const { remotes, mirrors } = first.operator;
+  const disk = join(first.folder, "usb");
+  assert.equal((await first.run(["remote", "add", "usb", disk, "--mirror", "--limit-rate", "1"])).code, 0);
+  await mirrors.promote("usb");
+
+  const refused = await first.run(["remote", "hand-over", "second"]);
+  assert.equal(refused.code, 5, refused.stderr);
+  assert.match(refused.stderr, /promote usb --cancel/);
+
+  await mirrors.remove("usb");
+  await remotes.set("second", { standby: false, historySeconds: 0, keepBackups: 3, backupEverySeconds: 86_400 });
+  await first.client.put("later", "later");
+  await remotes.completeBackup("second");
+  const promoted = await first.run(["remote", "promote", "second", "--standby"]);
+  assert.match(promoted.stderr, /will delete/);
+});
+
 test("Standby: a move there and back under load loses no acknowledged write and no history, and can be cancelled", async (t) => {
   const { first, second, key } = await startPair(t);
   const acknowledged: string[] = [];

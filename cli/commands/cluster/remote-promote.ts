@@ -45,7 +45,7 @@ async function promote(session: Session, name: string, options: PromoteOptions):
   const former = mirror && (await remotes.list({ signal })).find((each) => each.name === mirror.mirrorOf);
   if (former?.standby !== undefined && !standby) output.note(texts.endsStandby(former.name, name));
   if (mirror !== undefined && acceptDataLoss && !(await acceptsLoss(session, mirror))) return;
-  const cutOff = mirror === undefined ? [] : await confirmCutOff(session, mirror.mirrorOf, { standby });
+  const cutOff = await confirmCutOff(session, mirror?.mirrorOf ?? name, { standby });
   if (cutOff === undefined) return;
   const { done } = await mirrors.promote(name, { standby, acceptDataLoss, signal });
   if (mirror !== undefined && !done) await follow(session, mirror);

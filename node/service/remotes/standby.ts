@@ -40,6 +40,10 @@ export async function standbyFields(
   const refusal = (cause: string) => new DepositoError("precondition-failed", cause);
   if (isHandingOver !== undefined && !isStandby(before))
     throw refusal(`${before.name} is no standby: first run deposito remote set ${before.name} --standby`);
+  // The switch would end the hand-over, and the server would take changes that its successor lacks.
+  const promoted = before.mirrors?.find(({ promotion }) => promotion !== undefined)?.name;
+  if (isHandingOver === true && promoted !== undefined)
+    throw refusal(`${promoted} is being promoted: wait for that, or run deposito remote promote ${promoted} --cancel`);
   if ((isHandingOver ?? wanted) === false && (await hasSuccessor(options, successorTimeoutMs)))
     throw refusal(`${before.name} has taken over already, so this server must take no more changes`);
   if (isHandingOver !== undefined) return { standby: isHandingOver ? "handing-over" : "following", settings };
