@@ -24,6 +24,8 @@ export const englishMirrors = {
   verifyHint: (name: string) => `deposito remote verify ${name} names them`,
   damagedHint: (name: string) =>
     `the server has repaired what the backup has intact; run deposito remote verify ${name} again to see what is left`,
+  nothingToVerify: (name: string) => `${name} has no backup to restore from, so nothing was checked`,
+  waitHint: (name: string) => `to wait for one: deposito remote backup ${name} --wait`,
   failing: (name: string, state: string, error: string) => `${name} is ${state}: ${error}`,
   goesOn: "the server goes on by itself when that ends",
   gone: (name: string) => `${name} is no longer a mirror`,
@@ -83,6 +85,8 @@ export const portugueseMirrors: typeof englishMirrors = {
   verifyHint: (name) => `deposito remote verify ${name} mostra quais`,
   damagedHint: (name) =>
     `o servidor reparou o que o backup tem intacto; execute deposito remote verify ${name} de novo para ver o que resta`,
+  nothingToVerify: (name) => `${name} não tem backup para restaurar, então nada foi verificado`,
+  waitHint: (name) => `para aguardar um: deposito remote backup ${name} --wait`,
   failing: (name, state, error) => `${name} está ${state}: ${error}`,
   goesOn: "o servidor continua sozinho quando isso passar",
   gone: (name) => `${name} não é mais um espelho`,

@@ -79,6 +79,31 @@ test("Mirrors: two disks take turns at one path, and either restores alone", asy
   assert.equal((await operatorOf(other).remotes.completeBackup("odd")).kind, "point");
 });
 
+test("Mirrors: one without a point passes no check, and a new rate limit holds for the round under way", async (t) => {
+  const { operator, run } = await start(t);
+  const status = async () => (await operator.cluster()).mirrors?.[0];
+  await run("remote add slow @slow --mirror --limit-rate 1");
+  await until("the round has begun", async () => (await status())?.state === "up");
+
+  assert.match(await run("remote verify slow", 6), /slow has no backup/);
+
+  await run("remote set slow --limit-rate 0");
+  await until("it has the point", async () => (await status())?.until !== undefined);
+  await run("remote verify slow");
+});
+
+test("Mirrors: a new address must have the mirror's objects, for which the status vouches", async (t) => {
+  const { run, move } = await start(t);
+  await run("remote add spare @spare --mirror");
+  await run("remote backup spare --wait");
+  move("spare", "moved");
+
+  assert.match(await run("remote set spare --address @typo", 1), /holds no copy/);
+
+  await run("remote set spare --address @moved");
+  await run("remote verify spare");
+});
+
 test("Mirrors: the dry run of a removal says what the mirrors and a protection mean for it", async (t) => {
   const { run } = await start(t);
   await run("remote add spare @spare --mirror");

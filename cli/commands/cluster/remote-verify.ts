@@ -29,8 +29,12 @@ export async function verify(session: Session, name: string): Promise<void> {
     ...(await lossLines(session, result)),
   ]);
   for (const other of result.skippedRemotes ?? []) output.note(texts.skippedRemote(name, other));
+  const { mirrors: mirrorTexts } = output.texts;
   // A name that has passed the check, and is no remote's, is a mirror's.
-  const mirrorHint = remote === undefined ? output.texts.mirrors.damagedHint(name) : undefined;
+  const mirrorHint = remote === undefined ? mirrorTexts.damagedHint(name) : undefined;
+  // A mirror counts none during its first round, and again after it has lost an object.
+  if (remote === undefined && backups === 0)
+    throw new CommandError("unavailable", mirrorTexts.nothingToVerify(name), mirrorTexts.waitHint(name));
   if (damagedFiles > 0)
     throw new CommandError("different", texts.damaged(name, damagedFiles), mirrorHint ?? texts.damagedHint);
   if (damagedBackups === 0) return;

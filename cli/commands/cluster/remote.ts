@@ -153,7 +153,8 @@ export function addRemote(program: Command): void {
       .command("verify <name>")
       .summary("read and check everything on a remote")
       .description(
-        "Reads every backup and replica on the remote, whatever the scrub's budget. Exits with 7 if any is damaged.",
+        "Reads every backup and replica on the remote, whatever the scrub's budget. Exits with 7 if any is damaged, " +
+          "and with 6 for a mirror that has no backup.",
       ),
   ).run(verify);
   addRemoteBackup(remote);

@@ -53,11 +53,13 @@ export class RemoteJobs {
         wanted.set(`${record.id} ${record.name}`, async (signal) =>
           (await import("./run-jobs.ts")).runJobs(this.#options, record, signal),
         );
-      for (const found of mirrors)
-        wanted.set(
-          JSON.stringify([found.mirror.id, found.mirror.url, found.mirror.bucket, found.mirror.prefix]),
-          async (signal) => (await import("../mirror/mirror-job.ts")).runMirror(this.#options, found, signal),
+      for (const found of mirrors) {
+        // A round opens its mirror once, which sets the rate limit, and may then take days.
+        const { id, url, bucket, prefix, settings } = found.mirror;
+        wanted.set(JSON.stringify([id, url, bucket, prefix, settings.maxBytesPerSecond]), async (signal) =>
+          (await import("../mirror/mirror-job.ts")).runMirror(this.#options, found, signal),
         );
+      }
     }
     this.#stopAllBut([...wanted.keys()]);
     for (const id of this.#known.filter((known) => !ids.includes(known))) {

@@ -63,16 +63,24 @@ interface Place {
   readonly address: RemoteAddress;
   readonly credentials: RemoteCredentials;
   readonly request: ConnectionChange;
+  /** Set if the catalog counts backups there, which an empty store would make untrue. */
+  readonly mustHaveCopy?: boolean;
 }
 
 /** The store must be empty, or have objects of this backup, which are then not copied again. */
-async function tryPlace(options: ServiceOptions, backup: RemoteRecord, { address, credentials, request }: Place) {
+async function tryPlace(options: ServiceOptions, backup: RemoteRecord, place: Place) {
+  const { address, credentials, request, mustHaveCopy } = place;
   const sharesDisk = await checkFolder(options, address, credentials, { ...request, isBackup: true });
   const { keys } = await inStep("open the backup", () => options.remotes.open(backup));
   const trial = { address, credentials, isThorough: true };
   const { keepsVersions } = await tryStore(options, trial, async (store, signal, seen) => {
     const owner = await inStep("read the store's owner", () => relatedOwner(store, keys, signal));
     const isOwn = readLineage(options.replication.catalog).some(({ clusterId }) => clusterId === owner?.clusterId);
+    if (!isOwn && mustHaveCopy)
+      throw new DepositoError(
+        "remote-unusable",
+        "this address holds no copy of the backup: check it, or remove the mirror and add this store with --mirror",
+      );
     if (!isOwn) await requireEmpty(store, signal);
     await refuseEnclosingRemote(options, trial, signal);
     return seen;
@@ -158,7 +166,8 @@ export async function changeMirror(
     };
     if (change.address !== undefined) refuseOverlap(options, address, mirror);
     if (isFolder(address)) await refuseKnownFolder(options, backup, credentials, mirror);
-    await tryPlace(options, backup, { address, credentials, request: change });
+    const mustHaveCopy = change.address !== undefined && mirror.backups.length > 0;
+    await tryPlace(options, backup, { address, credentials, request: change, mustHaveCopy });
     return { ...fields, place: { ...address, sealedCredentials: secrets.sealCredentials(credentials) } };
   });
   return findMirror(options.replication.catalog, name);
