@@ -47,12 +47,12 @@ export const englishMirrors = {
   wouldLose: (name: string, count: number) =>
     `${name} lacks ${counted(count, "recovery point", "recovery points")} of the backup${count > 0 ? ":" : "."}`,
   lossRisk:
-    "Deleted and replaced files that the mirror has not copied are given up. The server uploads its current files again.",
+    "The files that are neither on the mirror nor on a node are given up, such as deleted and replaced ones. The server uploads the others again.",
   confirmLoss: (name: string) => `Make ${name} the backup now?`,
   removalLosesNothing: "removing a mirror loses no file: leave out --accept-data-loss",
   wouldForget: (name: string) => `would forget the mirror ${name}, and delete nothing`,
   forgotten: (name: string, address: string) =>
-    `${name}  removed. Nothing was deleted: ${address} keeps what it has copied, and the recovery key opens it`,
+    `${name}  removed. Nothing was deleted: ${address} keeps what it has copied. The present recovery key opens it, and a later one will not`,
   wouldEmpty: (name: string, count: number, backup: string) =>
     `This deletes all objects of the mirror ${name}, with ${counted(count, "backup", "backups")}. ${backup} keeps its own.`,
   confirmEmpty: "Delete them for good?",
@@ -108,12 +108,12 @@ export const portugueseMirrors: typeof englishMirrors = {
   wouldLose: (name, count) =>
     `${name} está sem ${counted(count, "ponto", "pontos")} de recuperação do backup${count > 0 ? ":" : "."}`,
   lossRisk:
-    "Os arquivos apagados e substituídos que o espelho não copiou são abandonados. O servidor envia de novo seus arquivos atuais.",
+    "Os arquivos que não estão no espelho nem em um nó são abandonados, como os apagados e substituídos. O servidor envia de novo os outros.",
   confirmLoss: (name) => `Fazer de ${name} o backup agora?`,
   removalLosesNothing: "remover um espelho não perde nenhum arquivo: omita --accept-data-loss",
   wouldForget: (name) => `esqueceria o espelho ${name}, sem apagar nada`,
   forgotten: (name, address) =>
-    `${name}  removido. Nada foi apagado: ${address} mantém o que copiou, e a chave de recuperação o abre`,
+    `${name}  removido. Nada foi apagado: ${address} mantém o que copiou. A chave de recuperação atual o abre, e uma futura não`,
   wouldEmpty: (name, count, backup) =>
     `Isso apaga todos os objetos do espelho ${name}, com ${counted(count, "backup", "backups")}. ${backup} mantém os seus.`,
   confirmEmpty: "Apagá-los definitivamente?",

@@ -28,5 +28,5 @@ export const mirrorsEn = {
   command: "Command",
   remove: (name: string) => `Remove the mirror ${name}?`,
   removeDetail:
-    "The mirror gets no more changes. Nothing is deleted: what was copied stays there, and the backup's recovery key still opens it.",
+    "The mirror gets no more changes. Nothing is deleted: what was copied stays there. The present recovery key opens it, and a later one will not.",
 };

@@ -29,5 +29,5 @@ export const mirrorsPt: typeof mirrorsEn = {
   command: "Comando",
   remove: (name) => `Remover o espelho ${name}?`,
   removeDetail:
-    "O espelho deixa de receber alterações. Nada é apagado: o que foi copiado fica lá, e a chave de recuperação do backup continua a abri-lo.",
+    "O espelho deixa de receber alterações. Nada é apagado: o que foi copiado fica lá. A chave de recuperação atual o abre, e uma futura não.",
 };
