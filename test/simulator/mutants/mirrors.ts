@@ -12,9 +12,9 @@ export const mirrorMutants: readonly Mutant[] = [
     edits: [
       {
         file: "maintenance/mirror/mirror-job.ts",
-        from: "if (!(await this.#copier.catchUp(target, objectIds))) return false;",
+        from: "if (!(await this.#copier.catchUp(target))) return false;",
         to: `for (const backup of wanted) await this.#copyCover(target, backup);
-          if (!(await this.#copier.catchUp(target, objectIds))) return false;`,
+          if (!(await this.#copier.catchUp(target))) return false;`,
       },
     ],
   },
