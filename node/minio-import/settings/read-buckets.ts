@@ -17,7 +17,7 @@ import { parseXml } from "../../s3-format/xml/reader.ts";
 import type { PolicyChange } from "../../service/folders/bucket-policies.ts";
 import type { LifecycleConfiguration } from "../../service/folders/lifecycle/configuration.ts";
 import { withConfiguration } from "../../service/folders/lifecycle/folder-rules.ts";
-import { checkRulesSize, folderLimits } from "../../service/folders/limits.ts";
+import { checkRulesSize } from "../../service/folders/limits.ts";
 import { prefixOf } from "../../service/folders/object-names.ts";
 import type { Volume } from "../format/types.ts";
 import type { ProblemKind, ReportProblem } from "../problems.ts";
@@ -153,40 +153,12 @@ async function parseLifecycle(xml: string, bucket: string, report: ReportProblem
   return lifecycle;
 }
 
-/** Versioning, encryption and lifecycle rules share one limit. Versioning comes first, because a bucket cannot do without it. */
 function withinLimits(buckets: readonly Bucket[], report: ReportProblem): readonly Bucket[] {
-  const policy = {
-    max: maxBucketPolicies,
-    refusal: "buckets have a policy that does more than let everyone read and list",
-  };
-  const used = { rules: 0, publication: 0, policy: 0 };
-  const fits = (limit: keyof typeof used, count: number, kind: ProblemKind, subject: string): boolean => {
-    const { max, refusal } = { ...folderLimits, policy }[limit];
-    const hasRoom = used[limit] + count <= max;
-    if (hasRoom) used[limit] += count;
-    else report({ kind, subject, reason: `${max} ${refusal}` });
-    return hasRoom;
-  };
-  return buckets
-    .filter(({ name, s3Versions }) => s3Versions === undefined || fits("rules", 1, "bucket", `bucket ${name}`))
-    .map((bucket) => {
-      const { name, s3Versions, lifecycle, publication } = bucket;
-      const encryption =
-        bucket.encryption && (s3Versions || fits("rules", 1, "bucket-encryption", `encryption of bucket ${name}`))
-          ? bucket.encryption
-          : undefined;
-      const shared = (s3Versions ?? encryption) ? 1 : 0;
-      const rows = lifecycle ? withConfiguration([], prefixOf(name), lifecycle).length - shared : 0;
-      const hasRules = fits("rules", rows, "lifecycle", `lifecycle of bucket ${name}`);
-      const subject = `policy of bucket ${name}`;
-      const hasPolicy =
-        fits("publication", publication?.reads ? 1 : 0, "bucket-policy", subject) &&
-        fits("policy", publication?.bucketPolicy ? 1 : 0, "bucket-policy", subject);
-      return {
-        ...bucket,
-        encryption,
-        lifecycle: hasRules ? lifecycle : undefined,
-        publication: hasPolicy ? publication : undefined,
-      };
-    });
+  let policies = 0;
+  return buckets.map((bucket) => {
+    if (!bucket.publication?.bucketPolicy || ++policies <= maxBucketPolicies) return bucket;
+    const reason = `${maxBucketPolicies} buckets have a policy that does more than let everyone read and list`;
+    report({ kind: "bucket-policy", subject: `policy of bucket ${bucket.name}`, reason });
+    return { ...bucket, publication: undefined };
+  });
 }

@@ -228,8 +228,13 @@ async function createBucket(
   const { replication, clock } = options;
   const { clientId } = grant;
   requireBucketCreate(grant, bucket, wanted);
-  await checkFolderLimit(replication.catalog, clientId, "rules", wanted.hasLocks === undefined ? 0 : 1);
-  await checkFolderLimit(replication.catalog, clientId, "publication", wanted.listedAs === undefined ? 0 : 1);
+  checkFolderLimit(replication.catalog, { clientId, folder: bucket }, "rules", wanted.hasLocks === undefined ? 0 : 1);
+  checkFolderLimit(
+    replication.catalog,
+    { clientId, folder: bucket },
+    "publication",
+    wanted.listedAs === undefined ? 0 : 1,
+  );
   const { createdAt: at = clock.wallMs(), ...fields } = wanted;
   const command = { type: "create-bucket", clientId, folder: bucket, at, ...fields } as const;
   try {

@@ -102,7 +102,7 @@ export function publicationOperations(options: FolderOptions, barrier: SharedBar
       if (typeof change.name === "string" && change.name !== current()?.name)
         await requireOwnName(options, grant, folder, change.name);
       const isNew = typeof change.name === "string" && current() === undefined;
-      await checkFolderLimit(catalog, clientId, "publication", isNew ? 1 : 0);
+      checkFolderLimit(catalog, { clientId, folder }, "publication", isNew ? 1 : 0);
       if (change.name === null) requireNoPublicWrites(options, grant, folder);
       const isScanned = change.name === null && needsAclScan(options, grant, folder, context);
       if (isScanned) await requireNoPublicAcl(options, grant, folder, context);

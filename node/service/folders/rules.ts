@@ -335,7 +335,7 @@ async function buildRulesCommand(
         rules,
       } as const);
   checkRulesSize(rules, before, "the bucket");
-  await checkFolderLimit(catalog, clientId, "rules", rules.length - before.length);
+  checkFolderLimit(catalog, { clientId, folder: bucket }, "rules", rules.length - before.length);
   return { command, kept: canKeep ? kept : [], isGuarded: canKeep };
 }
 

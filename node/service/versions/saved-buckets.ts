@@ -19,7 +19,6 @@ import {
 } from "../../catalog/tables/rules.ts";
 import { checkPolicyLimit } from "../folders/bucket-policies.ts";
 import { losesDenial } from "../folders/lasting-denials.ts";
-import { checkFolderLimit } from "../folders/limits.ts";
 import type { ServiceOptions } from "../options.ts";
 import type { Grant } from "../request/grant.ts";
 import { checkNewBucket } from "../request/implied-actions.ts";
@@ -117,7 +116,6 @@ export class SavedBuckets {
     }
     const protections = protectionsOf(bucket, folders);
     await checkNewBucket(this.#options, grant, bucket);
-    await checkFolderLimit(replication.catalog, clientId, "rules", protections.rules.length);
     if (protections.policy !== undefined) checkPolicyLimit(replication.catalog, clientId, bucket);
     this.returned.push({ name: bucket, restored: kept, omitted: left });
     if (isDryRun) return protections.policy;

@@ -225,16 +225,15 @@ test("Buckets: the dry run of a rule does not count a locked version as losing r
   assert.deepEqual([recounted.files, kept], [1, 1]);
 });
 
-test("Buckets: the limits on folders with rules and on public folders apply across all buckets", async () => {
+test("Buckets: the limit on folders with rules applies to each bucket, and public buckets have none", async () => {
   const { service, cluster, status } = await openBuckets();
   const { grant } = cluster;
-  const many = Array.from({ length: 1000 }, (_, at) => ({ folder: `many/${1000 + at}/`, removeAfterMs: 1000 }));
+  const many = Array.from({ length: 2500 }, (_, at) => ({ folder: `many/${1000 + at}/`, removeAfterMs: 1000 }));
   await service.rules.replace(grant, "many/", () => many, { acceptsEarlierExpiry: true });
-  await assert.rejects(service.rules.set(grant, "more/", { removeAfterMs: 1000 }), { code: "limit-reached" });
+  await assert.rejects(service.rules.set(grant, "many/more/", { removeAfterMs: 1000 }), { code: "limit-reached" });
   await service.rules.set(grant, "many/1000/", { removeAfterMs: 2000 });
-  for (let at = 0; at < 100; at++) assert.equal(await status("PUT", `/public-${at}`, { headers: publicRead }), 200);
-  assert.equal(await status("PUT", "/more", { headers: publicRead }), 400);
-  assert.equal(await status("PUT", "/more"), 200);
+  await service.rules.set(grant, "more/", { removeAfterMs: 1000 });
+  for (let at = 0; at <= 100; at++) assert.equal(await status("PUT", `/public-${at}`, { headers: publicRead }), 200);
 });
 
 test("Buckets: changes are reported to the audit log", async () => {
