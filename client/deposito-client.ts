@@ -23,7 +23,7 @@ import type { Many } from "./batch/in-batches.ts";
 import type { FileToPut } from "./batch/upload-archive.ts";
 import { ClusterView } from "./cluster-view.ts";
 import { type Abortable, Connection, type ConnectionOptions } from "./connection/connection.ts";
-import { collect, markOf, type PartialListener, pagesOf, queryOf } from "./connection/paging.ts";
+import { collect, markOf, type PartialListener, pagePath, pagesOf, queryOf } from "./connection/paging.ts";
 import * as checks from "./connection/response-checks.ts";
 import { type ArchiveOptions, openArchive } from "./download/archive.ts";
 import { filePath, type GetOptions, Retrieval } from "./download/retrieval.ts";
@@ -47,11 +47,23 @@ import { ResumableUpload } from "./upload/resumable-upload.ts";
 import { UploadSource } from "./upload/upload-source.ts";
 import type { AccessAnswer, AccessQuestion } from "./wire/access-check.ts";
 import type { Bucket, BucketDetails, BucketEdit, BucketEditPlan, NewBucket } from "./wire/bucket.ts";
+import type { PageRequest } from "./wire/list-page.ts";
 import type { PublicFolderJson, Publishing } from "./wire/publish.ts";
-import type { Group, GroupEdit, NewGroup, NewUser, PasswordChange, User, UserEdit } from "./wire/user.ts";
+import type {
+  Group,
+  GroupEdit,
+  GroupList,
+  NewGroup,
+  NewUser,
+  PasswordChange,
+  User,
+  UserEdit,
+  UserList,
+} from "./wire/user.ts";
 import type {
   ClientAccount,
   ClientKey,
+  ClientKeys,
   DepositAnswerJson,
   EditPlanJson,
   EditRequest,
@@ -156,6 +168,11 @@ export class DepositoClient extends ClusterView {
     return (await this.connection.requestJson({ method: "GET", path: "/v1/keys", ...options }, checks.clientKeys)).keys;
   }
 
+  /** One page of `keys`, or of the service accounts of `user`. An older node refuses it with `invalid-query`. */
+  keysPage({ signal, ...page }: AccessPageOptions<"user"> = {}): Promise<ClientKeys> {
+    return this.connection.requestJson({ method: "GET", path: pagePath("/v1/keys", page), signal }, checks.clientKeys);
+  }
+
   /**
    * Creates a key that is limited by folder, rights or time: `{ can: "read", folder: "photos/" }`. Its secret is not
    * shown again. A `write` key without limits also administers, unless `admin` is false. A user gets a service account.
@@ -171,6 +188,15 @@ export class DepositoClient extends ClusterView {
   async users({ signal }: Abortable = {}): Promise<readonly User[]> {
     const pages = this.connection.pages({ method: "GET", path: "/v1/users", signal }, {}, checks.userList);
     return (await onNewerNode(abilities.users, collect(pages))).flatMap(({ users }) => users);
+  }
+
+  /**
+   * One page of `users`, of the members of `group`, or of those who have `policy`. An older node refuses it with
+   * `invalid-query`.
+   */
+  async usersPage({ signal, ...page }: AccessPageOptions<"group" | "policy"> = {}): Promise<UserList> {
+    const request = { method: "GET", path: pagePath("/v1/users", page), signal };
+    return await onNewerNode(abilities.users, this.connection.requestJson(request, checks.userList));
   }
 
   /** One user. A user may ask only for itself. @throws {DepositoProblem} `key-not-found` */
@@ -209,6 +235,18 @@ export class DepositoClient extends ClusterView {
   async groups({ signal }: Abortable = {}): Promise<readonly Group[]> {
     const request = { method: "GET", path: "/v1/groups", signal };
     return (await onNewerNode(abilities.groups, this.connection.requestJson(request, checks.groupList))).groups;
+  }
+
+  /** One page of `groups`, each with its first 100 members. An older node refuses it with `invalid-query`. */
+  async groupsPage({ signal, ...page }: AccessPageOptions = {}): Promise<GroupList> {
+    const request = { method: "GET", path: pagePath("/v1/groups", page), signal };
+    return await onNewerNode(abilities.groups, this.connection.requestJson(request, checks.groupList));
+  }
+
+  /** One group, with all its members. @throws {DepositoProblem} `key-not-found` */
+  async group(name: string, { signal }: Abortable = {}): Promise<Group> {
+    const request = { method: "GET", path: groupPath(name), signal };
+    return await onNewerNode("read one group", this.connection.requestJson(request, checks.group));
   }
 
   /** Adds a group, whose members get its policies. */
@@ -546,6 +584,9 @@ export class DepositoClient extends ClusterView {
     }
   }
 }
+
+type AccessPageOptions<Filter extends string = never> = PageRequest &
+  Abortable & { readonly [Name in Filter]?: string | undefined };
 
 function groupPath(name: string): string {
   return `/v1/groups/${encodeName(name)}`;

@@ -103,6 +103,7 @@ export type {
 } from "./wire/health.ts";
 export type { InvitationJson, InvitationRequest } from "./wire/invitation.ts";
 export type { ClusterJobsJson, JobJson } from "./wire/jobs.ts";
+export type { PageRequest } from "./wire/list-page.ts";
 export type {
   AddedMirror,
   AddMirrorRequest,
@@ -112,7 +113,15 @@ export type {
   PromotionRequest,
 } from "./wire/mirrors.ts";
 export type { PlainCountJson, PlainFilesJson } from "./wire/plain-files.ts";
-export type { BucketPolicy, Policy, PolicyContent, PolicyDraft, PolicyFolders, PolicyPreview } from "./wire/policy.ts";
+export type {
+  BucketPolicy,
+  Policy,
+  PolicyContent,
+  PolicyDraft,
+  PolicyFolders,
+  PolicyList,
+  PolicyPreview,
+} from "./wire/policy.ts";
 export type { PublicFolderJson } from "./wire/publish.ts";
 export type { BackupStatusJson, MirrorStatusJson, RemoteStatusJson } from "./wire/remote-status.ts";
 export type {
@@ -137,7 +146,17 @@ export type { RightExceptions } from "./wire/right.ts";
 export type { FolderRulesJson, OptOutJson, RulesEdit, RulesPlanJson, RulesSummary } from "./wire/rules.ts";
 export type { SessionJson, SessionRequest } from "./wire/session.ts";
 export type { StoreSettingsEdit, StoreSettingsJson } from "./wire/store-settings.ts";
-export type { Group, GroupEdit, NewGroup, NewUser, PasswordChange, User, UserEdit } from "./wire/user.ts";
+export type {
+  Group,
+  GroupEdit,
+  GroupList,
+  NewGroup,
+  NewUser,
+  PasswordChange,
+  User,
+  UserEdit,
+  UserList,
+} from "./wire/user.ts";
 export type {
   FileVersion,
   HistoryEvent,
@@ -155,6 +174,7 @@ export type {
   ClientEdit,
   ClientEntry,
   ClientKey,
+  ClientKeys,
   ClientRemoval,
   ClusterNodeJson,
   ClusterStatusJson,

@@ -6,6 +6,7 @@
 
 import { z } from "zod";
 import { failureCost, healthProblem, writes } from "./wire/health.ts";
+import { nextPage, pageQuery, pageSize } from "./wire/list-page.ts";
 import { backupStatus, mirrorStatus, remoteStatus } from "./wire/remote-status.ts";
 import { right, rightExceptions, rights } from "./wire/right.ts";
 import { storeSettings } from "./wire/store-settings.ts";
@@ -312,12 +313,7 @@ export const editPlan = z
   .meta({ id: "EditPlan" });
 export type EditPlanJson = z.infer<typeof editPlan>;
 
-export const pageLimit = z
-  .string()
-  .regex(/^(?:[1-9]\d{0,2}|1000)$/, "must be an integer from 1 to 1000")
-  .transform(Number)
-  .default(100)
-  .meta({ type: "integer", minimum: 1, maximum: 1000, default: 100 });
+export const pageLimit = pageSize.default(100).meta({ type: "integer", minimum: 1, maximum: 1000, default: 100 });
 
 export const lastUsedAt = time.nullable().meta({
   description:
@@ -477,8 +473,13 @@ export const clientKey = z
 export type ClientKey = z.infer<typeof clientKey>;
 
 /** The response to `GET /v1/keys`. */
-export const clientKeys = z.object({ keys: z.array(clientKey) }).meta({ id: "ClientKeys" });
+export const clientKeys = z.object({ keys: z.array(clientKey), next: nextPage }).meta({ id: "ClientKeys" });
 export type ClientKeys = z.infer<typeof clientKeys>;
+
+/** The query of `GET /v1/keys`. */
+export const keysQuery = pageQuery.extend({
+  user: z.string().optional().meta({ description: "Only the service accounts of this user" }),
+});
 
 /** The response to `POST /v1/keys`. */
 export const createdKey = clientKey

@@ -11,6 +11,11 @@ export function queryOf(query: Query): string {
   return text === "" ? "" : `?${text}`;
 }
 
+/** The path of one page of the users, keys, groups or policies. Without a limit, the node would send the whole list. */
+export function pagePath(path: string, { limit = 100, ...query }: Query): string {
+  return `${path}${queryOf({ ...query, limit })}`;
+}
+
 export interface Paged {
   readonly next?: string | null | undefined;
 }

@@ -1,6 +1,8 @@
 /** Implements `client.policies`: the policies of users, groups and buckets. */
 
 import type { Abortable, Connection, RequestOptions } from "../connection/connection.ts";
+import { pagePath } from "../connection/paging.ts";
+import type { PageRequest } from "../wire/list-page.ts";
 import type {
   BucketPolicy,
   BucketPolicyList,
@@ -30,6 +32,12 @@ export class Policies {
     const request = { method: "GET", path: "/v1/policies", signal };
     const call = this.#connection.requestJson<PolicyList>(request, { policies: "list" });
     return (await onNewerNode(ability, call)).policies;
+  }
+
+  /** One page of `list`. An older node refuses it with `invalid-query`. */
+  page({ signal, ...page }: PageRequest & Abortable = {}): Promise<PolicyList> {
+    const request = { method: "GET", path: pagePath("/v1/policies", page), signal };
+    return onNewerNode(ability, this.#connection.requestJson<PolicyList>(request, { policies: "list" }));
   }
 
   /** @throws {DepositoProblem} `key-not-found` */

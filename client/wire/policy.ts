@@ -1,6 +1,7 @@
 /** The requests and responses of `/v1/policies`, `/v1/bucket-policies` and `/v1/policy-preview`. */
 
 import { z } from "zod";
+import { maxNamesInPage, nextPage } from "./list-page.ts";
 import { right, rightExceptions, rights } from "./right.ts";
 
 const maxFolders = 100;
@@ -36,12 +37,18 @@ export const policy = z
     translated: z.boolean().meta({ description: "If true, `rights` decide access in place of the document" }),
     users: names.meta({ description: "The users to whom the policy is attached directly" }),
     groups: names.meta({ description: "The groups to which the policy is attached" }),
+    hasMoreHolders: z
+      .boolean()
+      .optional()
+      .meta({
+        description: `True if \`users\` or \`groups\` has only the first ${maxNamesInPage} names. Set only with \`limit\``,
+      }),
   })
   .meta({ id: "Policy" });
 export type Policy = z.infer<typeof policy>;
 
 /** The response to `GET /v1/policies`. */
-export const policyList = z.object({ policies: z.array(policy) }).meta({ id: "Policies" });
+export const policyList = z.object({ policies: z.array(policy), next: nextPage }).meta({ id: "Policies" });
 export type PolicyList = z.infer<typeof policyList>;
 
 /** The body of `PUT /v1/policies/{name}`. */

@@ -2,6 +2,7 @@
 
 import { z } from "zod";
 import { lastUsedAt, time } from "../wire.ts";
+import { maxNamesInPage, nextPage, pageQuery } from "./list-page.ts";
 import { right, rightExceptions, rights } from "./right.ts";
 
 const maxRights = 100;
@@ -63,8 +64,9 @@ export const user = z
 export type User = z.infer<typeof user>;
 
 /** The query of `GET /v1/users`. */
-export const usersQuery = z.strictObject({
-  after: z.string().optional().meta({ description: "The `next` value of the previous page" }),
+export const usersQuery = pageQuery.extend({
+  group: z.string().optional().meta({ description: "Only the members of this group" }),
+  policy: z.string().optional().meta({ description: "Only the users to whom this policy is attached directly" }),
 });
 
 /** The response to `GET /v1/users`. */
@@ -131,7 +133,13 @@ const disabled = z.boolean().meta({ description: "If true, the members have no r
 export const group = z
   .object({
     name: groupName,
-    members: z.array(z.string()).readonly().meta({ description: "The names of the users in the group" }),
+    members: z
+      .array(z.string())
+      .readonly()
+      .meta({
+        description: `The names of the users in the group. With \`limit\`, only the first ${maxNamesInPage}`,
+      }),
+    memberCount: z.int().optional().meta({ description: "How many members the group has. Set only with `limit`" }),
     policies: z.array(z.string()).readonly().meta({ description: "The names of the policies that each member gets" }),
     disabled,
   })
@@ -139,7 +147,7 @@ export const group = z
 export type Group = z.infer<typeof group>;
 
 /** The response to `GET /v1/groups`. */
-export const groupList = z.object({ groups: z.array(group) }).meta({ id: "Groups" });
+export const groupList = z.object({ groups: z.array(group), next: nextPage }).meta({ id: "Groups" });
 export type GroupList = z.infer<typeof groupList>;
 
 /** The body of `POST /v1/groups`. */

@@ -4,8 +4,9 @@ import { z } from "zod";
 import { currentLevel } from "../../catalog/model/level.ts";
 import { maxGroupsOfUser } from "../../catalog/tables/groups.ts";
 import { builtInRights, isPolicyName, maxAttachedPolicies } from "../../catalog/tables/policies.ts";
-import { checkGroupName, maxGroups } from "../../service/access/groups.ts";
-import { checkPolicyName, maxPolicies, type Policy } from "../../service/access/policies.ts";
+import { checkGroupName } from "../../service/access/groups.ts";
+import { accessLimits } from "../../service/access/limits.ts";
+import { checkPolicyName, type Policy } from "../../service/access/policies.ts";
 import type { Volume } from "../format/types.ts";
 import type { ReportProblem } from "../problems.ts";
 import { importedPolicy, onlyAllows } from "./narrow-policy.ts";
@@ -140,7 +141,7 @@ async function checkGroups(
 ): Promise<ReadonlyMap<string, Group>> {
   const groups = new Map<string, Group>();
   const reserved: readonly string[] = Object.values(holdingGroups);
-  const room = maxGroups - reserved.length;
+  const room = accessLimits.groups - reserved.length;
   for (const [name, file] of files) {
     if (file === undefined) continue;
     await attempt(report, "group", `group ${name}`, () => {
@@ -164,12 +165,12 @@ async function compileAll(
   // A sign-in skips a name that no policy has. Leaving out a Deny would give more to people from a provider.
   const redefined = [...builtInRights.keys()].filter((name) => documents.has(name));
   const byNeed = [...new Set([...redefined, ...denying, ...documents.keys()])].filter(isPolicyName);
-  const surplus = new Set(byNeed.slice(maxPolicies));
+  const surplus = new Set(byNeed.slice(accessLimits.policies));
   for (const [name, json] of documents) {
     const [kind, subject] = ["user-policy", `policy ${name}`] as const;
     await attempt(report, surplus.has(name) && denying.has(name) ? "lost-denial" : kind, subject, async () => {
       checkPolicyName(name, currentLevel);
-      if (surplus.has(name)) throw new Refusal(`deposito can have at most ${maxPolicies} policies`);
+      if (surplus.has(name)) throw new Refusal(`deposito can have at most ${accessLimits.policies} policies`);
       // A file that could not be read has been reported.
       const document = await importedPolicy(json, { kind, subject }, json === undefined ? () => undefined : report);
       policies.push({ name, document });

@@ -2,7 +2,7 @@
 
 import { z } from "zod";
 import { isBlankPolicy } from "../../s3-format/admin/policy.ts";
-import { maxKeys } from "../../service/access/access-keys.ts";
+import { accessLimits } from "../../service/access/limits.ts";
 import { checkChosen } from "../../service/access/new-key.ts";
 import { checkAccountTexts, type NewServiceAccount } from "../../service/access/service-accounts.ts";
 import { isPublishedPassword } from "../../service/access/user-input.ts";
@@ -85,8 +85,10 @@ export async function readIdentities(
   const checkKey = (id: string, secret: string): void => {
     checkChosen({ id, secret });
     if (id === rootUser || users.has(id)) throw new Refusal("the root user or another user has this name");
-    if (1 + users.size + serviceAccounts.length >= maxKeys)
-      throw new Refusal(`deposito can have at most ${maxKeys} users and service accounts, with the root user`);
+    if (1 + users.size + serviceAccounts.length >= accessLimits.keys)
+      throw new Refusal(
+        `deposito can have at most ${accessLimits.keys} users and service accounts, with the root user`,
+      );
   };
   const parentOf = (name: string): string | undefined => {
     if (users.has(name)) return name;

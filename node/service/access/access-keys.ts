@@ -42,6 +42,7 @@ import type { RequestContext } from "../types.ts";
 import { clientOfId, newSecret, type RegisterClientContext, whyInactive } from "./authentication.ts";
 import { clientNotFound } from "./client-admin.ts";
 import { KeyUseRecorder } from "./key-use-recorder.ts";
+import { accessLimits, limitOf } from "./limits.ts";
 import {
   type ChosenCredentials,
   checkChosen,
@@ -49,13 +50,10 @@ import {
   normalizeFolders,
   secretFields,
 } from "./new-key.ts";
-import { expiryOfKey, maxExternalKeys, requireRoomForExternal } from "./people.ts";
+import { expiryOfKey, requireRoomForExternal } from "./people.ts";
 import { type RemoveClientContext, removeClient } from "./remove-client.ts";
 import { ensureRootKey, type RootCredentials } from "./root-key.ts";
 import { checkFolders, checkRights, requireAccountsLevel } from "./user-input.ts";
-
-/** The most keys a client can have; small enough to list without paging. */
-export const maxKeys = 1000;
 
 /** Users cannot take the last places, so that the owner can still add users and keys. */
 const keysKeptForOwner = 100;
@@ -274,9 +272,9 @@ export async function readKeys(
 ): Promise<readonly AccessKey[]> {
   const { catalog } = replication;
   const keys: AccessKey[] = [];
-  const local = await catalog.range({ ...keyBySecretRange(clientId), limit: 2 * maxKeys });
+  const local = await catalog.range({ ...keyBySecretRange(clientId), limit: 2 * accessLimits.keys });
   const external = withExternal
-    ? await catalog.range({ ...externalKeyRange(clientId), limit: 2 * maxExternalKeys })
+    ? await catalog.range({ ...externalKeyRange(clientId), limit: 2 * accessLimits.external })
     : [];
   for (const [at, { value }] of [...local, ...external].entries()) {
     if (at > 0 && at % keysPerTick === 0) await ticks.acquire();
@@ -301,6 +299,7 @@ async function removeOneExpired(options: RoomOptions, grant: Grant, keys: readon
 
 /** @throws {DepositoError} `limit-reached` */
 export async function requireRoomForKey(options: RoomOptions, grant: Grant): Promise<void> {
+  const { limit: maxKeys, orRaise } = limitOf(options.replication.catalog, "keys");
   const limit = grant.hasFullAccess ? maxKeys : maxKeys - keysKeptForOwner;
   const hasRoom = async () =>
     (await options.replication.catalog.range({ ...keyBySecretRange(grant.clientId), limit })).length < limit;
@@ -314,7 +313,7 @@ export async function requireRoomForKey(options: RoomOptions, grant: Grant): Pro
   throw new DepositoError(
     "limit-reached",
     grant.hasFullAccess
-      ? `the client has reached the limit of ${maxKeys} keys: remove some first`
+      ? `the client has reached the limit of ${maxKeys} keys: remove some first${orRaise}`
       : "the remaining keys are kept for the owner: remove one of yours, or ask the owner for a key",
   );
 }

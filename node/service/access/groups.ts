@@ -16,6 +16,7 @@ import { proposeOnce, proposeSetting, type SettingContext } from "../request/pro
 import { type ListingOptions, readKeys } from "./access-keys.ts";
 import { requireManagesAdministrators } from "./administrators.ts";
 import { logLastingKeys } from "./lasting-keys.ts";
+import { accessLimits, limitOf } from "./limits.ts";
 import { checkPolicyName } from "./policies.ts";
 import { requireAccountsLevel } from "./user-input.ts";
 import { requireDone, requireUser, wasDone } from "./users.ts";
@@ -35,9 +36,6 @@ export interface GroupChange
 
 /** All need a key with full access. @throws {DepositoError} `forbidden`; `key-not-found`: no such group or user */
 export type GroupOperations = ReturnType<typeof groupOperations>;
-
-/** Small enough to list without paging. */
-export const maxGroups = 1000;
 
 type Options = ServiceOptions & ListingOptions;
 
@@ -99,8 +97,9 @@ async function setGroup(
   const exists = readGroup(catalog, clientId, checkGroupName(name)) !== undefined;
   if (exists && ifExists === false)
     throw new DepositoError("name-taken", `the group ${name} exists: change it, or choose another name`);
-  if (!exists && (await storedNames(options, clientId)).length >= maxGroups)
-    throw new DepositoError("limit-reached", `the client has ${maxGroups} groups, the limit: remove some first`);
+  const { limit, orRaise } = limitOf(catalog, "groups");
+  if (!exists && (await storedNames(options, clientId)).length >= limit)
+    throw new DepositoError("limit-reached", `the client has ${limit} groups, the limit: remove some first${orRaise}`);
   refuseBoth(change.addMembers, change.removeMembers, "added and removed");
   refuseBoth(change.attach, change.detach, "attached and detached");
   const idsOf = (users: readonly string[] | undefined) =>
@@ -176,7 +175,7 @@ function requireGroup({ replication }: Options, { clientId }: Grant, name: strin
 }
 
 async function storedNames({ replication }: Options, clientId: ClientId): Promise<readonly string[]> {
-  const rows = await replication.catalog.range({ ...groupRange(clientId), limit: 2 * maxGroups });
+  const rows = await replication.catalog.range({ ...groupRange(clientId), limit: 2 * accessLimits.groups });
   return rows.map(({ key }) => textAfterClient(key));
 }
 

@@ -28,6 +28,7 @@ import type { SessionLimits } from "../policy/session-limits.ts";
 import { Grant, hashSecret, readSecretRow } from "../request/grant.ts";
 import { requireLatestPolicies } from "../request/permissions.ts";
 import { newSecret } from "./authentication.ts";
+import { limitOf } from "./limits.ts";
 import { requireAccountsLevel } from "./user-input.ts";
 
 /** What a provider has vouched for. */
@@ -43,9 +44,6 @@ export interface ExternalSignIn {
 
 export type Vouched = Omit<ExternalSignIn, "untilMs">;
 export type SignInLimits = SessionLimits & { readonly policyNames: readonly string[] };
-
-/** The limit for people and their service accounts, counted together. They do not count toward `maxKeys`. */
-export const maxExternalKeys = 5000;
 
 /** The most that a `Person` may take as JSON. */
 const maxPersonBytes = 32 * 1024;
@@ -194,10 +192,11 @@ export function expiryOfKey(grant: Grant, wanted: WallMs | undefined, nowMs: Wal
 
 /** Concurrent requests may pass the limit by a few. @throws {DepositoError} `limit-reached` */
 export async function requireRoomForExternal(catalog: CatalogReader, clientId: ClientId): Promise<void> {
-  if ((await catalog.range({ ...externalKeyRange(clientId), limit: maxExternalKeys })).length < maxExternalKeys) return;
+  const { limit, orRaise } = limitOf(catalog, "external");
+  if ((await catalog.range({ ...externalKeyRange(clientId), limit })).length < limit) return;
   throw new DepositoError(
     "limit-reached",
-    `there are ${maxExternalKeys} people from the provider and keys of theirs: ask the operator to remove some with \`deposito user remove\``,
+    `there are ${limit} people from the provider and keys of theirs: ask the operator to remove some with \`deposito user remove\`${orRaise}`,
   );
 }
 

@@ -30,6 +30,7 @@ import type { Grant } from "../request/grant.ts";
 import { requireFullAccess } from "../request/permissions.ts";
 import { proposeSetting, type SettingContext } from "../request/propose-once.ts";
 import type { ListingOptions } from "./access-keys.ts";
+import { accessLimits, limitOf } from "./limits.ts";
 import { requireAccountsLevel, requireUserLevel } from "./user-input.ts";
 
 export interface Policy {
@@ -52,9 +53,6 @@ export interface Policy {
  */
 export type PolicyOperations = ReturnType<typeof policyOperations>;
 
-/** Small enough to list without paging. */
-export const maxPolicies = 1000;
-
 const builtInActions: Readonly<Record<string, readonly string[]>> = {
   consoleAdmin: ["s3:*"],
   readonly: ["s3:GetBucketLocation", "s3:GetObject"],
@@ -65,7 +63,9 @@ const builtInActions: Readonly<Record<string, readonly string[]>> = {
 export function policyOperations({ replication, clock, ticks, openid }: ServiceOptions & ListingOptions) {
   const { catalog } = replication;
   const storedNames = async (clientId: ClientId): Promise<readonly string[]> =>
-    (await catalog.range({ ...policyRange(clientId), limit: 2 * maxPolicies })).map(({ key }) => textAfterClient(key));
+    (await catalog.range({ ...policyRange(clientId), limit: 2 * accessLimits.policies })).map(({ key }) =>
+      textAfterClient(key),
+    );
   /** Returns the fields of the command, or undefined if the policy stays as it is. */
   const checkSet = async (grant: Grant, name: string, document: string) => {
     requireFullAccess(grant, "manage policies");
@@ -81,8 +81,12 @@ export function policyOperations({ replication, clock, ticks, openid }: ServiceO
       ...storedPolicy(document, readLevel(catalog)),
       at: clock.wallMs(),
     };
-    if (existing === undefined && (await storedNames(clientId)).length >= maxPolicies)
-      throw new DepositoError("limit-reached", `the client has ${maxPolicies} policies, the limit: remove some first`);
+    const { limit, orRaise } = limitOf(catalog, "policies");
+    if (existing === undefined && (await storedNames(clientId)).length >= limit)
+      throw new DepositoError(
+        "limit-reached",
+        `the client has ${limit} policies, the limit: remove some first${orRaise}`,
+      );
     return fields;
   };
   /** Returns whether the policy exists. */

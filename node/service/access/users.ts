@@ -3,6 +3,7 @@
  * Users share the client's names and quota.
  */
 
+import type { PageRequest } from "../../../client/wire/list-page.ts";
 import { DepositoError } from "../../base/errors.ts";
 import { newClientId } from "../../base/ids.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
@@ -36,6 +37,7 @@ import { type AccessQuestion, checkAccess } from "./check-access.ts";
 import type { GuessLimit, Sender } from "./guess-limit.ts";
 import { logLastingKeys, readLastingKeys, removeLastingKeys, requireMayRemoveLastingKeys } from "./lasting-keys.ts";
 import { type KeySecretOptions, passwordFields } from "./new-key.ts";
+import { searchFor } from "./pages.ts";
 import { type ExternalSignIn, limitsOfSignIn, signInExternal, type Vouched } from "./people.ts";
 import { checkPolicyName } from "./policies.ts";
 import { serviceAccountOperations } from "./service-accounts.ts";
@@ -63,6 +65,13 @@ export interface User {
 
 /** The fields that the user's own row holds. `effectiveRights` would also need the user's groups and policies. */
 export type StoredUser = Omit<User, "effectiveRights" | "exceptions">;
+
+export interface UserSelection extends PageRequest {
+  /** Only the members of this group. */
+  readonly group?: string | undefined;
+  /** Only the users to whom this policy is attached directly. */
+  readonly policy?: string | undefined;
+}
 
 export interface UserPage {
   readonly users: readonly User[];
@@ -106,13 +115,18 @@ export function userOperations(options: Options) {
      * Lists the users whose names sort after `after`, including people from an identity provider. A page ends once it
      * holds about `maxListedRightsBytes`.
      */
-    async page(grant: Grant, after = ""): Promise<UserPage> {
+    async page(grant: Grant, { after = "", limit, search, group, policy }: UserSelection = {}): Promise<UserPage> {
+      const isFound = searchFor(search);
       const users: User[] = [];
       let bytes = 0;
       for (const key of (await readUsers(options, grant, { withExternal: true })).filter(
-        (each) => publicIdOf(each) > after,
+        (each) =>
+          publicIdOf(each) > after &&
+          isFound(publicIdOf(each), each.person?.displayName) &&
+          (group === undefined || each.groups?.includes(group)) &&
+          (policy === undefined || each.policies?.includes(policy)),
       )) {
-        if (bytes >= maxListedRightsBytes) return { users, next: users.at(-1)?.name };
+        if (bytes >= maxListedRightsBytes || users.length === limit) return { users, next: users.at(-1)?.name };
         await options.ticks.acquire();
         const user = describeUser(options, grant, key);
         bytes +=

@@ -15,7 +15,7 @@ import { fileRange, policyRange } from "../../catalog/tables/keys.ts";
 import { decodePolicy } from "../../catalog/tables/policies.ts";
 import { eventRange } from "../../catalog/tables/version-keys.ts";
 import { type ListingOptions, readKeys } from "../access/access-keys.ts";
-import { maxPolicies } from "../access/policies.ts";
+import { accessLimits } from "../access/limits.ts";
 import { readBucketPolicy } from "../policy/bucket-policy.ts";
 import type { Condition } from "../policy/conditions.ts";
 import { anyVariable, type PolicyStatement, parsePolicy } from "../policy/parse-policy.ts";
@@ -99,7 +99,7 @@ function forAnyCaller(denial: PolicyStatement): PolicyStatement {
 
 /** Leaves out the documents from before level 6, which are never evaluated. */
 async function* userDocuments(options: ListingOptions, { clientId }: Grant): AsyncGenerator<string> {
-  const rows = await options.replication.catalog.range({ ...policyRange(clientId), limit: 2 * maxPolicies });
+  const rows = await options.replication.catalog.range({ ...policyRange(clientId), limit: 2 * accessLimits.policies });
   for (const { value } of rows) {
     const { document, isExact } = decodePolicy(value);
     if (isExact) yield document;

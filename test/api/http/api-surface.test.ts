@@ -44,6 +44,7 @@ const contract: readonly (readonly [string, string, Route["auth"]])[] = [
   ["delete", "/v1/users/{name}", "client"],
   ["get", "/v1/groups", "client"],
   ["post", "/v1/groups", "client"],
+  ["get", "/v1/groups/{name}", "client"],
   ["patch", "/v1/groups/{name}", "client"],
   ["delete", "/v1/groups/{name}", "client"],
   ["get", "/v1/policies", "client"],

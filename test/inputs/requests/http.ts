@@ -565,6 +565,7 @@ const clients = [
   route("POST /v1/groups", async (account) =>
     withJson({ name: "staff", members: [(await userParams(account)).params.name], policies: ["readonly"] }),
   ),
+  route("GET /v1/groups/{name}", groupParams),
   route("PATCH /v1/groups/{name}", async (account) => {
     const members = { addMembers: [(await userParams(account)).params.name], removeMembers: [`old-${account.bucket}`] };
     await account.setUpJson("POST /v1/users", { name: `old-${account.bucket}`, password });

@@ -5,7 +5,8 @@ import { noExpiry } from "../../../node/catalog/commands/user-commands.ts";
 import { presetActions } from "../../../node/catalog/model/rights.ts";
 import { publicIdOf } from "../../../node/catalog/tables/access-keys.ts";
 import { keyBySecretRange } from "../../../node/catalog/tables/keys.ts";
-import { maxKeys, type NewKey } from "../../../node/service/access/access-keys.ts";
+import type { NewKey } from "../../../node/service/access/access-keys.ts";
+import { accessLimits } from "../../../node/service/access/limits.ts";
 import type { ServiceAccountEdit } from "../../../node/service/access/service-accounts.ts";
 import type { Grant } from "../../../node/service/request/grant.ts";
 import { proposeAs } from "../../../node/service/request/propose.ts";
@@ -157,7 +158,7 @@ test("Keys: the last places are kept for the owner", async (t) => {
   const emil = await newUser("emil");
   const { catalog } = replication;
   const [row] = await catalog.range({ ...keyBySecretRange(owner.clientId), limit: 1 });
-  t.mock.method(catalog, "range", async () => Array.from({ length: maxKeys - 100 }, () => row));
+  t.mock.method(catalog, "range", async () => Array.from({ length: accessLimits.keys - 100 }, () => row));
   await assert.rejects(service.addKey(emil, writer), { code: "limit-reached", message: /kept for the owner/ });
   await service.addKey(owner, writer);
 });

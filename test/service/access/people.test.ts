@@ -1,15 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { newClientId } from "../../../node/base/ids.ts";
-import { systemRandom } from "../../../node/base/random-source.ts";
 import { noExpiry } from "../../../node/catalog/commands/user-commands.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
 import { decodeAccessKey, encodeAccessKey, readAccessKey } from "../../../node/catalog/tables/access-keys.ts";
-import { clientTombstoneKey } from "../../../node/catalog/tables/keys.ts";
+import { clientTombstoneKey, externalKeyRange } from "../../../node/catalog/tables/keys.ts";
 import { lapsedPeople } from "../../../node/maintenance/leader/lapsed-people.ts";
-import { type ExternalSignIn, maxExternalKeys } from "../../../node/service/access/people.ts";
+import { accessLimits } from "../../../node/service/access/limits.ts";
+import { type ExternalSignIn } from "../../../node/service/access/people.ts";
 import type { SessionLimits } from "../../../node/service/policy/session-limits.ts";
-import { type Grant, hashSecret } from "../../../node/service/request/grant.ts";
+import { type Grant } from "../../../node/service/request/grant.ts";
 import { InProcessCluster, someBytes } from "../../support/in-process-cluster.ts";
 
 const cluster = await InProcessCluster.start({ nodes: 1, clusterSecret: "the secret of the cluster" });
@@ -279,16 +278,13 @@ test("People: lapsed rows go without a trace, except while a key lasts or the pe
   assert.equal(catalog.get(clientTombstoneKey(idle.keyId)), undefined);
 });
 
-test("People: ever new subjects meet a limit of their own, which shuts out neither known people nor users", async () => {
-  const { key } = await signIn("known");
-  assert.ok(key?.person);
-  const row = { type: "set-person", clientId: root.clientId, person: key.person, policies: [], at: 1 } as const;
-  for (let count = 0; count < maxExternalKeys; count += 250)
-    await Promise.all(
-      Array.from({ length: 250 }, () => newClientId(systemRandom)).map((keyId) =>
-        replication.propose({ ...row, keyId, secretHash: hashSecret(keyId), endsAt: cluster.clock.wallMs() + dayMs }),
-      ),
-    );
+test("People: ever new subjects meet a limit of their own, which shuts out neither known people nor users", async (t) => {
+  await signIn("known");
+  const range = catalog.range.bind(catalog);
+  const { from } = externalKeyRange(root.clientId);
+  t.mock.method(catalog, "range", async (bounds: Parameters<typeof range>[0]) =>
+    Buffer.compare(bounds.from, from) === 0 ? Array.from({ length: accessLimits.external }) : range(bounds),
+  );
   await assert.rejects(signIn("new"), { code: "limit-reached" });
   await signIn("known");
   await service.addKey(root, { label: undefined, can: "read", folder: "", endsAt: undefined });

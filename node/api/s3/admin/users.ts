@@ -28,7 +28,7 @@ export const userCalls: AdminCalls = {
   "GET deposito-user-rights": adminCall(
     { query: { after: z.string().optional() } },
     async ({ options, grant }, { after }) => {
-      const { users, next = null } = await options.service.users.page(grant, after);
+      const { users, next = null } = await options.service.users.page(grant, { after });
       return { users: users.map(({ name, effectiveRights }) => ({ name, effectiveRights })), next };
     },
   ),

@@ -1,8 +1,10 @@
 /** HTTP routes to manage a client's groups of users. */
 
+import { maxNamesInPage, pageQuery } from "../../../../../client/wire/list-page.ts";
 import { type Group as GroupJson, group, groupEdit, groupList, newGroup } from "../../../../../client/wire/user.ts";
 import type { FileName } from "../../../../catalog/model/names.ts";
 import type { Group, GroupChange } from "../../../../service/access/groups.ts";
+import { pageOf, searchFor } from "../../../../service/access/pages.ts";
 import type { Grant } from "../../../../service/request/grant.ts";
 import type { RequestContext } from "../../../../service/types.ts";
 import type { Exchange } from "../../../exchange.ts";
@@ -25,9 +27,23 @@ export function groupRoutes({ service, config }: ApiOptions): readonly Route[] {
     clientRoute("listGroups", "get", path, [])
       .describe("List the client's groups by name, with their members and policies")
       .problems("forbidden")
-      .largeJson("The groups", groupList, async ({ grant }) => ({
-        groups: (await service.groups.list(grant)).map(groupJson),
-      })),
+      .query(pageQuery)
+      .largeJson("The groups", groupList, async ({ grant, query }) => {
+        const isFound = searchFor(query.search);
+        const found = (await service.groups.list(grant)).filter(({ name }) => isFound(name)).map(groupJson);
+        const { items, next } = pageOf(found, query, ({ name }) => name);
+        const shorten = (each: GroupJson) => ({
+          ...each,
+          members: each.members.slice(0, maxNamesInPage),
+          memberCount: each.members.length,
+        });
+        return { groups: query.limit === undefined ? [...items] : items.map(shorten), next };
+      }),
+    clientRoute("readGroup", "get", `${path}/{name}`, [])
+      .describe("Get a group, with all its members")
+      .problems("invalid-name", "key-not-found")
+      .parameter(groupParameter)
+      .largeJson("The group", group, async ({ grant, name }) => groupJson(await service.groups.get(grant, name))),
     clientRoute("addGroup", "post", path, [])
       .describe("Add a group, whose members get its policies")
       .problems("invalid-header", "name-taken", "limit-reached", "key-not-found", "precondition-failed")

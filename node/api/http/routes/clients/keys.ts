@@ -4,13 +4,21 @@
  */
 
 import type { z } from "zod";
-import { type ClientKey, clientKey, clientKeys, createdKey, keyRequest } from "../../../../../client/wire.ts";
+import {
+  type ClientKey,
+  clientKey,
+  clientKeys,
+  createdKey,
+  keyRequest,
+  keysQuery,
+} from "../../../../../client/wire.ts";
 import { DepositoError } from "../../../../base/errors.ts";
 import { type FileName, parseFileName, prefixOfFolder } from "../../../../catalog/model/names.ts";
 import { prefixesOf } from "../../../../catalog/model/rights.ts";
 import { type AccessKey, foldersOf, isFullAccess, publicIdOf } from "../../../../catalog/tables/access-keys.ts";
 import { type ListedKey, type NewKey, usesRightsOnly } from "../../../../service/access/access-keys.ts";
 import { deriveKeyCredentials } from "../../../../service/access/derived-credentials.ts";
+import { pageOf, searchFor } from "../../../../service/access/pages.ts";
 import { idempotencyKeyOf } from "../../../headers/idempotency-key.ts";
 import { isoTime } from "../../../iso-time.ts";
 import type { ApiOptions } from "../../../options.ts";
@@ -30,9 +38,16 @@ export function keyRoutes({ service, config, clock }: ApiOptions): readonly Rout
       .describe(
         "List the client's access keys and service accounts, oldest first. A user sees its own service accounts, and another key without full access only itself",
       )
-      .largeJson("The keys, without their secrets", clientKeys, async ({ grant }) => ({
-        keys: (await service.keys(grant)).map(listedKeyJson),
-      })),
+      .query(keysQuery)
+      .largeJson("The keys, without their secrets", clientKeys, async ({ grant, query }) => {
+        const isFound = searchFor(query.search);
+        const positionOf = (key: ListedKey) => `${key.createdAt}${publicIdOf(key)}`;
+        const found = (await service.keys(grant))
+          .filter((key) => isFound(publicIdOf(key), key.label) && key.user === (query.user ?? key.user))
+          .sort((one, other) => (positionOf(one) < positionOf(other) ? -1 : 1));
+        const { items, next } = pageOf(found, query, positionOf);
+        return { keys: items.map(listedKeyJson), next };
+      }),
     clientRoute("makeKey", "post", path, [])
       .describe(
         "Create an access key, optionally with a chosen id and secret, and limited by folders, permissions or expiry time. Its secret is returned only once. A user gets a service account, which never has more rights than the user. That of a person from the identity provider expires after 30 days at the latest",

@@ -39,7 +39,7 @@ export function userRoutes({ service, config }: ApiOptions): readonly Route[] {
       .describe("List the client's users by name. A user sees only itself, and a restricted key sees nobody")
       .query(usersQuery)
       .largeJson("One page of users", userList, async ({ grant, query }) => {
-        const { users, next } = await service.users.page(grant, query.after);
+        const { users, next } = await service.users.page(grant, query);
         return { users: users.map(withLastUse), next };
       }),
     clientRoute("addUser", "post", path, [])

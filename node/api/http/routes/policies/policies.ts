@@ -1,8 +1,11 @@
 /** HTTP routes to manage the policies of users and groups. */
 
+import { pageQuery } from "../../../../../client/wire/list-page.ts";
 import { type Policy as PolicyJson, policy, policyContent, policyList } from "../../../../../client/wire/policy.ts";
 import { DepositoError } from "../../../../base/errors.ts";
 import type { FileName } from "../../../../catalog/model/names.ts";
+import { builtInRights } from "../../../../catalog/tables/policies.ts";
+import { pageOf, searchFor } from "../../../../service/access/pages.ts";
 import type { Policy } from "../../../../service/access/policies.ts";
 import type { Grant } from "../../../../service/request/grant.ts";
 import { requireFullAccess } from "../../../../service/request/permissions.ts";
@@ -27,9 +30,13 @@ export function policyRoutes({ service, config }: ApiOptions): readonly Route[] 
     clientRoute("listPolicies", "get", path, [])
       .describe("List the built-in policies, and then the client's own by name")
       .problems("forbidden")
-      .largeJson("The policies", policyList, async ({ grant }) => {
+      .query(pageQuery)
+      .largeJson("The policies", policyList, async ({ grant, query }) => {
         const jsonOf = await describer(service, grant);
-        return { policies: await Array.fromAsync(await service.policies.list(grant), jsonOf) };
+        const isFound = searchFor(query.search);
+        const found = (await service.policies.list(grant)).filter(({ name }) => isFound(name));
+        const { items, next } = pageOf(found, query, ({ name }) => `${builtInRights.has(name) ? 0 : 1}${name}`);
+        return { policies: await Array.fromAsync(items, jsonOf), next };
       }),
     clientRoute("readPolicy", "get", `${path}/{name}`, [])
       .describe("Get a policy, with the users and groups that have it")

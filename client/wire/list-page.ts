@@ -1,0 +1,36 @@
+/** What the lists of users, keys, groups and policies share: pages and a search. */
+
+import { z } from "zod";
+
+/** In a page, a group names at most so many members, and a policy so many users and groups. */
+export const maxNamesInPage = 100;
+
+export const pageSize = z
+  .string()
+  .regex(/^(?:[1-9]\d{0,2}|1000)$/, "must be an integer from 1 to 1000")
+  .transform(Number);
+
+export const pageQuery = z.strictObject({
+  after: z.string().optional().meta({ description: "The `next` value of the previous page" }),
+  limit: pageSize.optional().meta({
+    type: "integer",
+    minimum: 1,
+    maximum: 1000,
+    description: "The most entries in a page. A page of large entries ends earlier",
+  }),
+  search: z.string().optional().meta({
+    description: "Only the entries whose name, id or label contains this text, in upper or lower case",
+  }),
+});
+
+/** Selects one page of a list. */
+export interface PageRequest {
+  /** The `next` of the previous page. */
+  readonly after?: string | undefined;
+  /** From 1 to 1,000; 100 by default. */
+  readonly limit?: number | undefined;
+  /** Only the entries whose name, id or label contains this text, in upper or lower case. */
+  readonly search?: string | undefined;
+}
+
+export const nextPage = z.string().optional().meta({ description: "Set if more entries follow" });
