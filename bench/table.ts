@@ -71,6 +71,6 @@ function median(rounds: readonly Round[], metric: Metric): number {
 }
 
 /** Rounds to three significant digits below 100, and to an integer otherwise. */
-function digits(value: number): string {
+export function digits(value: number): string {
   return value < 100 ? `${Number(value.toPrecision(3))}` : Math.round(value).toLocaleString("en-US");
 }

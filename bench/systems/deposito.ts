@@ -69,9 +69,24 @@ export async function startServer(
   processes: Processes,
   settings: ServerSettings = {},
 ): Promise<System> {
-  const { certsDir, memoryLimit } = settings;
+  const { api, ...root } = await startServerProcess(checkout, processes, settings);
+  return {
+    name,
+    pids: processes.pids,
+    ...(await s3Requests(root, settings)),
+    retrieveAsUser: (key) => retrieveAsUser(root, api, key),
+  };
+}
+
+/** Like `startServer`, but creates no bucket. Returns the root key, and the URL of the HTTP API. */
+export async function startServerProcess(
+  checkout: string,
+  processes: Processes,
+  settings: ServerSettings,
+): Promise<S3Access & { readonly api: string }> {
+  const { certsDir, memoryLimit, nodeFlags = [] } = settings;
   const [s3, api, peer] = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
-  const [clientId, secret] = ["bench", randomUUID()];
+  const [clientId, secret] = ["bench", settings.rootPassword ?? randomUUID()];
   const command = [join(checkout, "dist", "node", "main.js"), "server", join(processes.folder, "data")];
   const flags = [`--address=${s3}`, `--console-address=${api}`, `--peer-address=${peer}`];
   if (certsDir !== undefined) flags.push(`--certs-dir=${certsDir}`);
@@ -82,15 +97,9 @@ export async function startServer(
     ...keyEnvironment(settings),
     ...(memoryLimit !== undefined && { DEPOSITO_MEMORY_LIMIT: memoryLimit }),
   };
-  processes.start(process.execPath, [...command, ...flags], {}, environment);
+  processes.start(process.execPath, [...nodeFlags, ...command, ...flags], {}, environment);
   await fetchWhenReady(`${url}/minio/health/cluster`);
-  const root = { s3: [url], clientId, secret };
-  return {
-    name,
-    pids: processes.pids,
-    ...(await s3Requests(root, settings)),
-    retrieveAsUser: (key) => retrieveAsUser(root, `${new URL(url).protocol}//${api}`, key),
-  };
+  return { s3: [url], clientId, secret, api: `${new URL(url).protocol}//${api}` };
 }
 
 export async function startDeposito(

@@ -46,7 +46,7 @@ export async function startMinioNodes(
   const addresses = (await freePorts(nodeCount)).map((port) => `${host}:${port}`);
   const s3 = addresses.map((address) => `${certsDir === undefined ? "http" : "https"}://${address}`);
   const drives = s3.map((url, at) => `${nodeCount > 1 ? url : ""}${join(processes.folder, `drive-${at}`)}`);
-  const [clientId, secret] = ["bench", randomUUID()];
+  const [clientId, secret] = ["bench", settings.rootPassword ?? randomUUID()];
   const environment = {
     ...keyEnvironment(settings),
     ...(memoryLimit !== undefined && { MINIO_MEMLIMIT: memoryLimit }),

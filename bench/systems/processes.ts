@@ -1,6 +1,7 @@
 /** Starts and kills the child processes of a benchmarked system. */
 
 import { type ChildProcess, spawn } from "node:child_process";
+import { once } from "node:events";
 import { mkdirSync, openSync } from "node:fs";
 import { join } from "node:path";
 
@@ -11,7 +12,7 @@ export class Processes {
 
   constructor(folder: string) {
     this.folder = folder;
-    mkdirSync(folder);
+    mkdirSync(folder, { recursive: true });
   }
 
   get pids(): readonly number[] {
@@ -30,6 +31,12 @@ export class Processes {
     this.#children.push(
       spawn(command, [...args, ...flagArgs], { stdio: ["ignore", log, log], env: { ...process.env, ...environment } }),
     );
+  }
+
+  /** Lets the programs shut down, so that they write their profiles. */
+  async stop(): Promise<void> {
+    const running = this.#children.filter((child) => child.kill("SIGTERM"));
+    await Promise.all(running.map((child) => once(child, "exit")));
   }
 
   kill(): void {

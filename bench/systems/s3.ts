@@ -17,6 +17,7 @@ import {
   type Part,
   type PartSchedule,
   pageLimit,
+  type Request,
   requestOf,
   type ServerSettings,
   type System,
@@ -86,7 +87,11 @@ export async function retrieveAsUser(
     body: JSON.stringify({ name: user.clientId, password: user.secret, rights: [{ prefix: "", actions: ["get"] }] }),
   });
   const access = key === "own" ? user : await assumeRole(user);
-  return (file) => requestOf("GET", `/${file}`, sign(access, "GET", `/${file}`, Buffer.alloc(0), {}));
+  return (file) => signedGet(access, `/${file}`);
+}
+
+export function signedGet(access: S3Access, url: string): Request {
+  return requestOf("GET", url, sign(access, "GET", url, Buffer.alloc(0), {}));
 }
 
 async function assumeRole(user: S3Access): Promise<S3Access> {
@@ -140,7 +145,7 @@ async function uploadParts(
 }
 
 /** @throws if the request fails. CompleteMultipartUpload may report an error with status 200. */
-async function send(
+export async function send(
   access: S3Access,
   nodeIndex: number,
   method: string,
@@ -162,7 +167,7 @@ async function send(
   const [response] = (await once(sent, "response")) as [IncomingMessage];
   sent.on("error", () => undefined); // a refusal may close the connection while the body is being sent
   const body = await text(response);
-  if (response.statusCode !== 200 || body.includes("<Error>"))
+  if ((response.statusCode ?? 500) >= 300 || body.includes("<Error>"))
     throw new Error(`status ${response.statusCode} ${/<Code>(\w*)</.exec(body)?.[1] ?? ""}`);
   return { body, headers: response.headers };
 }

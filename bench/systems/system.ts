@@ -59,6 +59,10 @@ export interface ServerSettings {
   readonly hasKey?: boolean;
   /** Such as `256MiB`. The server is told of this limit, but nothing enforces it. */
   readonly memoryLimit?: string;
+  /** Random by default. */
+  readonly rootPassword?: string;
+  /** For the Node that runs deposito, such as `--cpu-prof`. */
+  readonly nodeFlags?: readonly string[];
 }
 
 export const encryptedBucket = "encrypted";
