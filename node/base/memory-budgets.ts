@@ -61,6 +61,10 @@ export function budgetsFor({ sizeBytes, isChosen }: MemoryLimit = { sizeBytes: a
     blobCacheBytes: mebibytes(32),
     entryCacheBytes: mebibytes(16),
     cachedRows: count(32_768),
+    /** For each of four caches: compiled policies of users and of buckets, keys' principals, and their summaries. */
+    policyCacheBytes: mebibytes(32, 4),
+    /** For each of the caches that spare a request the work of opening, hashing or deriving a secret. */
+    cachedSecrets: count(100_000, 16_000),
     /** The changed keys that a node remembers for its next backup to a remote. Beyond that, it sends all rows. */
     changedKeys: count(262_144, 65_536),
     /** The most uploads that a recovery point waits for. A longer backlog must shrink first. */

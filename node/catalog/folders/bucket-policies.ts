@@ -1,45 +1,155 @@
-/** A client's one row of the buckets that have a `Folder.policy`, so that a request finds them without a scan. */
+/**
+ * Indexes the buckets that have a `Folder.policy`. A request for one bucket reads that bucket's row. But a key's
+ * folders, and a listing across buckets, depend on other buckets' policies, and must not take a scan.
+ *
+ * A client's first 100 such buckets are *listed* in one row. From level 10, further ones are only counted there, and
+ * enter these rows, whose sizes the service limits:
+ *
+ *   subject            entries
+ *   a user             the buckets whose policy names that user
+ *   public writes      the buckets whose policy lets everyone write
+ *   denials            the statements that deny something to everyone, without their resources
+ */
 
 import type { ClientId, LogIndex } from "../../base/ids.ts";
 import { DecodeCache } from "../codec/decode-cache.ts";
-import { decodeFields, encodeFields, listOf, textOf } from "../codec/fields.ts";
+import { decodeFields, encodeFields, fieldsOf, integerOf, listOf, textOf } from "../codec/fields.ts";
+import { hasFeature } from "../model/level.ts";
+import { maxPolicyBytes } from "../model/limits.ts";
 import { maxNameBytes } from "../model/names.ts";
 import type { CatalogView, ClientRecord } from "../model/types.ts";
 import type { Draft } from "../tables/draft.ts";
-import { bucketPoliciesKey } from "../tables/keys.ts";
+import { bucketPoliciesKey, policySubjectKey } from "../tables/keys.ts";
+import type { Folder } from "./folder.ts";
 
-/** Every request of the client is held against all of them. */
-export const maxBucketPolicies = 100;
+export const maxListedPolicies = 100;
 
-const none: readonly string[] = [];
-const decodeCache = new DecodeCache<readonly string[]>();
+/** It is a new object whenever one of the client's bucket policies has changed. */
+export interface PolicyBuckets {
+  readonly changedBy: number;
+  /** The buckets' folders. */
+  readonly listed: readonly string[];
+  readonly unlistedCount: number;
+}
 
-/** The buckets' folders. The list is a new object whenever one of their policies has changed. */
-export function readBucketsWithPolicy(
+export type PolicySubject = `user ${string}` | "public writes" | "denials";
+
+/** Each text with the number of buckets that have entered it. */
+export type SubjectEntries = ReadonlyMap<string, number>;
+
+const noEntries: SubjectEntries = new Map();
+const bucketsCache = new DecodeCache<PolicyBuckets>();
+const entriesCache = new DecodeCache<SubjectEntries>();
+
+/** Undefined if no bucket has a policy. */
+export function readPolicyBuckets(
   view: CatalogView,
   client: Pick<ClientRecord, "clientId" | "folders">,
-): readonly string[] {
+): PolicyBuckets | undefined {
   const value = client.folders && view.get(bucketPoliciesKey(client.clientId));
-  return value === undefined ? none : decodeCache.getOrDecode(value, () => decode(value));
+  return value && bucketsCache.getOrDecode(value, decodeBuckets);
 }
 
-function decode(value: Uint8Array): readonly string[] {
-  return decodeFields(value, "catalog-damaged", "the buckets with a policy", ([, buckets]) =>
-    listOf(buckets).map((bucket) => textOf(bucket, maxNameBytes)),
-  );
+/** What the unlisted buckets have entered. */
+export function readSubject(view: CatalogView, clientId: ClientId, subject: PolicySubject): SubjectEntries {
+  const value = view.get(policySubjectKey(clientId, subject));
+  return value === undefined ? noEntries : entriesCache.getOrDecode(value, decodeEntries);
 }
 
-/** Call it when the bucket's policy is set, replaced or removed. The log index makes the row change each time. */
+function decodeBuckets(value: Uint8Array): PolicyBuckets {
+  return decodeFields(value, "catalog-damaged", "the buckets with a policy", ([changedBy, listed, unlisted = 0]) => ({
+    changedBy: integerOf(changedBy),
+    listed: listOf(listed).map((bucket) => textOf(bucket, maxNameBytes)),
+    unlistedCount: integerOf(unlisted),
+  }));
+}
+
+function decodeEntries(value: Uint8Array): SubjectEntries {
+  const entryOf = (entry: unknown) => {
+    const [text, count] = fieldsOf(entry, 2);
+    // JSON may write a number or a character longer than its author did.
+    return [textOf(text, 8 * maxPolicyBytes), integerOf(count)] as const;
+  };
+  return decodeFields(value, "catalog-damaged", "an index of bucket policies", (all) => new Map(all.map(entryOf)));
+}
+
+/** Call it for each change of a folder's row. The log index makes the client's row change with each policy. */
 export function noteBucketPolicy(
   draft: Draft,
   index: LogIndex,
   clientId: ClientId,
-  bucket: string,
-  hasPolicy: boolean,
+  before: Folder | undefined,
+  after: Folder,
 ): void {
+  const isSamePolicy = before?.policy === after.policy;
+  if (isSamePolicy && (after.policy === undefined || allowsWrites(before) === allowsWrites(after))) return;
   const key = bucketPoliciesKey(clientId);
   const value = draft.get(key);
-  const others = (value === undefined ? none : decode(value)).filter((each) => each !== bucket);
-  const buckets = hasPolicy ? [...others, bucket] : others;
-  draft.write(key, buckets.length === 0 ? undefined : encodeFields([index, buckets]));
+  let { listed = [], unlistedCount = 0 } = (value && decodeBuckets(value)) ?? {};
+  if (listed.includes(after.prefix)) {
+    if (isSamePolicy) return;
+    listed = listed.filter((each) => each !== after.prefix);
+  } else if (before?.policy !== undefined && unlistedCount > 0) {
+    unlistedCount -= 1;
+    enter(draft, clientId, before, -1);
+  }
+  if (after.policy !== undefined) {
+    if (listed.length < maxListedPolicies || !hasFeature(draft.cluster.level, "manyBucketPolicies"))
+      listed = [...listed, after.prefix];
+    else {
+      unlistedCount += 1;
+      enter(draft, clientId, after, 1);
+    }
+  }
+  const fields = unlistedCount === 0 ? [index, listed] : [index, listed, unlistedCount];
+  draft.write(key, listed.length + unlistedCount === 0 ? undefined : encodeFields(fields));
+}
+
+function allowsWrites(folder: Pick<Folder, "publication"> | undefined): boolean {
+  return folder?.publication?.byPolicy === "writes";
+}
+
+function enter(draft: Draft, clientId: ClientId, folder: Folder, change: 1 | -1): void {
+  for (const [subject, texts] of entriesOf(folder.prefix, folder.policy, allowsWrites(folder))) {
+    const entries = new Map(readSubject(draft, clientId, subject));
+    for (const text of texts) entries.set(text, (entries.get(text) ?? 0) + change);
+    const left = [...entries].filter(([, count]) => count > 0);
+    draft.write(policySubjectKey(clientId, subject), left.length === 0 ? undefined : encodeFields(left));
+  }
+}
+
+/** A statement that `parsePolicy` has accepted. */
+interface WrittenStatement {
+  readonly Effect: string;
+  readonly Principal: string | { readonly AWS: string | readonly string[] };
+  readonly [element: string]: unknown;
+}
+
+/** What a bucket with this policy enters if it is not listed. The log stores the result, so it must never change. */
+export function entriesOf(
+  bucket: string,
+  policy: string | undefined,
+  hasPublicWrites: boolean,
+): ReadonlyMap<PolicySubject, ReadonlySet<string>> {
+  const entries = new Map<PolicySubject, Set<string>>();
+  const add = (subject: PolicySubject, text: string) =>
+    entries.set(subject, (entries.get(subject) ?? new Set<string>()).add(text));
+  const statements: readonly WrittenStatement[] = policy === undefined ? [] : [JSON.parse(policy).Statement].flat();
+  for (const { Effect, Principal, Action, NotAction, Resource, NotResource, Condition } of statements) {
+    const principals = typeof Principal === "string" ? [Principal] : [Principal.AWS].flat();
+    if (Effect === "Deny" && principals.includes("*")) {
+      // A variable without a value makes a `Deny` apply whatever its conditions say, so the variables stay.
+      const ofS3 = [Resource ?? NotResource].flat().filter((arn) => String(arn).startsWith("arn:aws:s3:"));
+      const variables = new Set(ofS3.join().match(/\$\{[^}]*\}/g));
+      const anywhere = ["*", ...variables].map((pattern) => `arn:aws:s3:::${pattern}`);
+      add("denials", JSON.stringify({ Effect, Principal: "*", Action, NotAction, Resource: anywhere, Condition }));
+    } else for (const each of principals) if (each !== "*") add(`user ${userNamedBy(each)}`, bucket);
+  }
+  if (hasPublicWrites) add("public writes", bucket);
+  return entries;
+}
+
+/** Takes a user's name, or the ARN of a user. */
+export function userNamedBy(principal: string): string {
+  return /^arn:aws:iam::[^:]*:user\/(.+)$/s.exec(principal)?.[1] ?? principal;
 }

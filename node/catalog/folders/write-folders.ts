@@ -58,7 +58,7 @@ function putRow(draft: Draft, index: LogIndex, clientId: ClientId, folder: Folde
     draft.write(unconfirmedOptOutKey(clientId, prefix), optOut?.isConfirmed === false ? encodeFields([]) : undefined);
     if (readBackupRemote(draft) !== undefined) putRemoteScanDue(draft, index);
   }
-  if (before?.policy !== folder.policy) noteBucketPolicy(draft, index, clientId, prefix, folder.policy !== undefined);
+  noteBucketPolicy(draft, index, clientId, before, folder);
   if (before?.publication !== undefined) draft.write(publicNameKey(before.publication.name), undefined);
   if (publication !== undefined) draft.write(publicNameKey(publication.name), encodePublicName(clientId, prefix));
   return Number(value !== undefined) - Number(before !== undefined);

@@ -239,6 +239,8 @@ export const featureLevels = {
   mirrors: 10,
   /** The backup can be protected (`remotes/protection.ts`). */
   protection: 10,
+  /** More than 100 buckets can have a policy (`folders/bucket-policies.ts`). */
+  manyBucketPolicies: 10,
   /** A client can have more keys, people, groups and policies, which have indexes and counts. */
   manyKeys: 10,
 } as const satisfies Readonly<Record<string, number>>;

@@ -154,7 +154,15 @@ export type PublicName = Brand<string, "PublicName">;
 
 /** Orders names by their UTF-8 bytes, as the catalog and S3 do. */
 export function compareNames(one: string, other: string): number {
-  return Buffer.compare(Buffer.from(one), Buffer.from(other));
+  const length = Math.min(one.length, other.length);
+  for (let at = 0; at < length; at++) {
+    const difference = one.charCodeAt(at) - other.charCodeAt(at);
+    if (difference === 0) continue;
+    // UTF-16 and UTF-8 differ in their order only from the surrogates on.
+    if (Math.max(one.charCodeAt(at), other.charCodeAt(at)) < 0xd800) return Math.sign(difference);
+    return Buffer.compare(Buffer.from(one), Buffer.from(other));
+  }
+  return Math.sign(one.length - other.length);
 }
 
 /** Whether a current file only keeps its folder in existence. */

@@ -2,7 +2,7 @@
  * What a key may do: a list of prefixes, each with its actions. Rights only add up; none takes another away. The log
  * applies these rules, so they are not shared with the library, which may change freely.
  */
-import { partitionPoint } from "../../base/partition-point.ts";
+import { enclosingIn, outermost } from "../../base/sorted-prefixes.ts";
 import { compareNames } from "./names.ts";
 
 /**
@@ -53,10 +53,7 @@ export function allows(rights: Rights, action: Action, name: string): boolean {
 
 /** The one of `prefixesOf` that the name begins with. Takes logarithmic time, except in the first call for a list. */
 export function enclosingPrefix(rights: Rights, action: Action | undefined, name: string): string | undefined {
-  const { searchable } = indexOf(rights, action);
-  // Whatever sorts between a name and its prefix begins with that prefix too, and the index has no such entry.
-  const nearest = searchable[partitionPoint(searchable, (prefix) => prefix <= name) - 1];
-  return nearest !== undefined && name.startsWith(nearest) ? nearest : undefined;
+  return enclosingIn(indexOf(rights, action).searchable, name);
 }
 
 /**
@@ -96,7 +93,7 @@ export function prefixesOf(rights: Rights, action?: Action): readonly string[] {
 
 interface PrefixIndex {
   readonly prefixes: readonly string[];
-  /** The same in the order of `<`, which compares UTF-16 and is much faster than `compareNames`. */
+  /** The same in the order of `<`, which `enclosingIn` needs. */
   readonly searchable: readonly string[];
 }
 
@@ -112,13 +109,4 @@ function indexOf(rights: Rights, action: Action | undefined): PrefixIndex {
   const index = { prefixes: outermost(all), searchable: outermost(all.toSorted()) };
   indexes.set(rights, byAction.set(action, index));
   return index;
-}
-
-function outermost(sorted: readonly string[]): readonly string[] {
-  const prefixes: string[] = [];
-  for (const prefix of sorted) {
-    const last = prefixes.at(-1);
-    if (last === undefined || !prefix.startsWith(last)) prefixes.push(prefix);
-  }
-  return prefixes;
 }

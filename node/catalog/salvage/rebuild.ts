@@ -85,6 +85,7 @@ const steps: Readonly<Record<TableName, AddRow | undefined>> = {
   keyBySecret: undefined,
   rules: undefined,
   bucketPolicies: undefined,
+  policySubject: undefined,
   publications: undefined,
   externalKey: undefined,
   publicName: undefined,

@@ -35,6 +35,7 @@
  *   2E clientId:16 bucket:UTF-8         prefixes                       a bucket with configured folders
  *   2F clientId:16                      prefixes, periods, indexes     a client whose versions outlive their rules
  *   30 clientId:16 name:UTF-8           blob, count, version, holders  a file
+ *   31 clientId:16 subject:UTF-8        texts with counts              a subject of bucket policies, from level 10
  *   32 clientId:16 name:UTF-8           version                        a name with a noncurrent S3 `null` version
  *   33 clientId:16 name:UTF-8           two positions                  a name with S3 delete markers
  *   34 clientId:16 endedAt:6 id:16      nothing, or name and position  a noncurrent history entry (the expiry index)
@@ -104,6 +105,7 @@ export const table = {
   folderIndex: 0x2e,
   keptPeriods: 0x2f,
   file: 0x30,
+  policySubject: 0x31,
   nullVersion: 0x32,
   markers: 0x33,
   expiry: 0x34,

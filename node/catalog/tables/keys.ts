@@ -180,6 +180,10 @@ export function bucketPoliciesKey(clientId: ClientId): Uint8Array {
   return uuidKey(table.bucketPolicies, clientId);
 }
 
+export function policySubjectKey(clientId: ClientId, subject: string): Uint8Array {
+  return textKey(table.policySubject, clientId, subject);
+}
+
 export const bucketPoliciesRange: KeyRange = prefixRange(Buffer.of(table.bucketPolicies));
 
 /** @throws {DepositoError} `catalog-damaged` */

@@ -2,7 +2,7 @@
 
 import { bucketNameRule, isBucketName } from "../../../client/base/bucket-names.ts";
 import type { Subscription } from "../../catalog/events/subscriptions.ts";
-import { maxBucketPolicies } from "../../catalog/folders/bucket-policies.ts";
+import { entriesOf, maxListedPolicies, type PolicySubject } from "../../catalog/folders/bucket-policies.ts";
 import type { ServerSealKind } from "../../catalog/model/types.ts";
 import type { DefaultRetention, S3Versions } from "../../catalog/tables/rules.ts";
 import { quotaDocument } from "../../s3-format/admin/quota.ts";
@@ -14,7 +14,7 @@ import { parseLifecycleRules } from "../../s3-format/lifecycle/parse-rules.ts";
 import { parseStrictJson } from "../../s3-format/strict-json.ts";
 import { parseTagSet, type Tags, taggingDocument } from "../../s3-format/tagging.ts";
 import { parseXml } from "../../s3-format/xml/reader.ts";
-import type { PolicyChange } from "../../service/folders/bucket-policies.ts";
+import { indexRefusal, type PolicyChange } from "../../service/folders/bucket-policies.ts";
 import type { LifecycleConfiguration } from "../../service/folders/lifecycle/configuration.ts";
 import { withConfiguration } from "../../service/folders/lifecycle/folder-rules.ts";
 import { checkRulesSize } from "../../service/folders/limits.ts";
@@ -155,9 +155,16 @@ async function parseLifecycle(xml: string, bucket: string, report: ReportProblem
 
 function withinLimits(buckets: readonly Bucket[], report: ReportProblem): readonly Bucket[] {
   let policies = 0;
+  const index = new Map<PolicySubject, ReadonlySet<string>>();
   return buckets.map((bucket) => {
-    if (!bucket.publication?.bucketPolicy || ++policies <= maxBucketPolicies) return bucket;
-    const reason = `${maxBucketPolicies} buckets have a policy that does more than let everyone read and list`;
+    const { name, publication: change } = bucket;
+    if (!change?.bucketPolicy || ++policies <= maxListedPolicies) return bucket;
+    const reason = indexRefusal(`${name}/`, change, (subject) => index.get(subject) ?? []);
+    if (reason === undefined) {
+      for (const [subject, texts] of entriesOf(`${name}/`, change.bucketPolicy, change.byPolicy === "writes"))
+        index.set(subject, new Set([...(index.get(subject) ?? []), ...texts]));
+      return bucket;
+    }
     report({ kind: "bucket-policy", subject: `policy of bucket ${bucket.name}`, reason });
     return { ...bucket, publication: undefined };
   });

@@ -30,8 +30,8 @@ import type { ServiceOptions } from "../options.ts";
 import { createKeyAction } from "../policy/actions.ts";
 import { documentOfFolders, foldersOfDocument, type PolicyFolders } from "../policy/folder-policy.ts";
 import { readPrincipal } from "../policy/read-principal.ts";
-import { exceptionsOf, type RightExceptions } from "../policy/right-exceptions.ts";
 import { storedPolicy } from "../policy/stored-policy.ts";
+import { type RightExceptions, summaryOf } from "../policy/summary.ts";
 import { usage } from "../read/usage.ts";
 import type { ChangeListener } from "../request/audit-changes.ts";
 import type { Grant } from "../request/grant.ts";
@@ -208,9 +208,8 @@ function describeKey(
   const principal = ofLog && readPrincipal(catalog, client, row, ofLog, openid);
   // The maker's name is half of an administrator's credentials.
   const key = hasFullAccess || row.madeBy === undefined ? row : { ...row, madeBy: undefined };
-  const exceptions = principal && exceptionsOf(principal);
+  const { rights = [], exceptions } = (principal && summaryOf(principal, ofLog)) ?? {};
   if (key.parent === undefined) return exceptions === undefined ? key : { ...key, exceptions };
-  const rights = principal?.shownRights(ofLog ?? []) ?? [];
   const parent = readAccessKey(catalog, key.parent);
   return {
     ...key,

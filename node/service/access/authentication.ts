@@ -10,7 +10,7 @@ import { invariant } from "../../base/invariant.ts";
 import type { RandomSource } from "../../base/random-source.ts";
 import { uuidFrom } from "../../catalog/codec/uuid-bytes.ts";
 import { levelOfCommand } from "../../catalog/commands/command-layouts.ts";
-import { readBucketsWithPolicy } from "../../catalog/folders/bucket-policies.ts";
+import { readPolicyBuckets } from "../../catalog/folders/bucket-policies.ts";
 import { isRecentCommand } from "../../catalog/journal/recent-commands.ts";
 import type { ClientRecord } from "../../catalog/model/types.ts";
 import { readKeyByPublicId } from "../../catalog/tables/access-keys.ts";
@@ -101,7 +101,7 @@ export async function authenticateOptimistically(
   const row = readRow(options, credentials);
   // The catalog refuses a command whose secret was replaced, but it does not check the rights on files again. This node
   // may not know yet that the key's rights or a bucket policy have changed, so such a request passes the barrier first.
-  if (row !== undefined && (row.principal.parts.canChange || readBucketsWithPolicy(row.catalog, row.client).length > 0))
+  if (row !== undefined && (row.principal.parts.canChange || readPolicyBuckets(row.catalog, row.client) !== undefined))
     return { grant: await authenticate(options, credentials, sender), confirm: async () => undefined };
   const grant = row && (await verify(options, row, credentials, sender));
   if (grant !== undefined) {

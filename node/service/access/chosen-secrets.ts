@@ -7,9 +7,11 @@
 
 import { hash, scrypt, timingSafeEqual } from "node:crypto";
 import { promisify } from "node:util";
+import { BoundedCache } from "../../base/bounded-cache.ts";
 import type { Clock } from "../../base/clock.ts";
 import { Semaphore } from "../../base/flow/semaphore.ts";
 import type { Sha256 } from "../../base/ids.ts";
+import { memoryBudgets } from "../../base/memory-budgets.ts";
 import { unlessKeyMissing } from "../../base/sealing.ts";
 import type { AccessKey, KeyId } from "../../catalog/tables/access-keys.ts";
 import type { SealedSecrets } from "./sealed-secrets.ts";
@@ -20,7 +22,6 @@ const hashBytes = 32;
 const minSecretBytes = 8;
 /** The sealed secret must fit into `maxSealedSecretBytes`. */
 const maxSecretBytes = 200;
-const maxCachedSecrets = 10_000;
 
 /** What `isValidSecret` accepts, for error messages. */
 export const secretRule = `must have ${minSecretBytes} to ${maxSecretBytes} bytes, no control characters, and no space at either end`;
@@ -50,7 +51,7 @@ export class ChosenSecrets {
   /** One hash at a time: each takes 32 MiB, and one of the threads that also serve the disk. */
   readonly #hashing: Semaphore;
   /** Maps the stored hash of each recently verified secret to its SHA-256, which never leaves this process. */
-  readonly #verified = new Map<Sha256, Buffer>();
+  readonly #verified = new BoundedCache<Sha256, Buffer>(() => memoryBudgets().cachedSecrets);
 
   readonly #sealedSecrets: SealedSecrets | undefined;
 
@@ -69,7 +70,7 @@ export class ChosenSecrets {
 
   /** Whether `secret` is the key's secret. @throws what `gate` throws */
   async matches(key: StoredKey, secret: string, gate = openGate): Promise<boolean> {
-    if (!this.#verified.has(key.secretHash) && key.sealedSecret !== undefined) {
+    if (this.#verified.get(key.secretHash) === undefined && key.sealedSecret !== undefined) {
       const known = await this.#sealedSecrets
         ?.open({ ...key, clientId: key.keyId, isSecretChosen: true })
         .catch(unlessKeyMissing);
@@ -104,8 +105,6 @@ export class ChosenSecrets {
   }
 
   #remember(secretHash: Sha256, secret: string): void {
-    const [oldest] = this.#verified.keys();
-    if (oldest !== undefined && this.#verified.size >= maxCachedSecrets) this.#verified.delete(oldest);
     this.#verified.set(secretHash, hash("sha256", secret, "buffer"));
   }
 }

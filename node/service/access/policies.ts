@@ -23,9 +23,9 @@ import { bindStatement } from "../policy/bind-statement.ts";
 import { foldersOfDocument } from "../policy/folder-policy.ts";
 import { anyVariable, type PolicyStatement, parsePolicy } from "../policy/parse-policy.ts";
 import { Principal } from "../policy/principal.ts";
-import { findExceptions } from "../policy/right-exceptions.ts";
 import { isSameDocument } from "../policy/same-document.ts";
 import { requireHarmless, requireKnownActions, storedPolicy, withoutPrincipals } from "../policy/stored-policy.ts";
+import { summaryOfPolicy } from "../policy/summary.ts";
 import type { Grant } from "../request/grant.ts";
 import { requireFullAccess } from "../request/permissions.ts";
 import { proposeSetting, type SettingContext } from "../request/propose-once.ts";
@@ -151,12 +151,7 @@ export function policyOperations({ replication, clock, ticks, openid }: ServiceO
       if (isTranslated) return { rights };
       await ticks.acquire();
       const sets = [parsePolicy(JSON.parse(document), "user").map(bindForAnybody)];
-      const principal = new Principal({ sets, hasDocuments: true });
-      return {
-        rights: principal.rights,
-        exceptions: findExceptions(principal, allRights),
-        folders: foldersOfDocument(document),
-      };
+      return { ...summaryOfPolicy(new Principal({ sets, hasDocuments: true })), folders: foldersOfDocument(document) };
     },
     /** The rows of the buckets that have settings, such as a policy. */
     async bucketRows(grant: Grant): Promise<readonly Folder[]> {

@@ -4,7 +4,9 @@
  */
 
 import { hash } from "node:crypto";
+import { BoundedCache } from "../../base/bounded-cache.ts";
 import type { Sha256 } from "../../base/ids.ts";
+import { memoryBudgets } from "../../base/memory-budgets.ts";
 import type { RandomSource } from "../../base/random-source.ts";
 import { type ClusterSecrets, deriveKeys, type EncryptionKeys, Sealer, seal } from "../../base/sealing.ts";
 import type { ClientRecord } from "../../catalog/model/types.ts";
@@ -19,7 +21,6 @@ export interface SealedSecretsOptions extends ClusterSecrets {
 export type SealedRow = Pick<ClientRecord, "clientId" | "secretHash" | "sealedSecret"> &
   Pick<AccessKey, "isSecretChosen">;
 
-const maxCachedSecrets = 1000;
 /** An input to key derivation; it must never change. */
 const purpose = "deposito: clients' secrets";
 
@@ -27,7 +28,7 @@ export class SealedSecrets {
   readonly #options: SealedSecretsOptions;
   #keys: Promise<readonly Buffer[]> | undefined;
   /** Recently decrypted secrets by hash, because every signed request needs one. */
-  readonly #cache = new Map<Sha256, string>();
+  readonly #cache = new BoundedCache<Sha256, string>(() => memoryBudgets().cachedSecrets);
 
   constructor(options: SealedSecretsOptions) {
     this.#options = options;
@@ -51,9 +52,7 @@ export class SealedSecrets {
     // A chosen secret is not compared with its hash, which would be slow. That is safe because the catalog replaces the
     // hash and the sealed secret together, and a sealed secret opens only under its own key's id.
     if (secret === undefined || !(isSecretChosen || hash("sha256", secret) === secretHash)) return undefined;
-    if (this.#cache.size >= maxCachedSecrets) this.#cache.clear();
-    this.#cache.set(secretHash, secret);
-    return secret;
+    return this.#cache.set(secretHash, secret);
   }
 
   /**

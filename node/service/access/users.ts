@@ -18,7 +18,7 @@ import { maxAttachedPolicies } from "../../catalog/tables/policies.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
 import type { ServiceOptions } from "../options.ts";
 import { readPrincipal } from "../policy/read-principal.ts";
-import { exceptionsOf, type RightExceptions } from "../policy/right-exceptions.ts";
+import { type RightExceptions, summaryOf } from "../policy/summary.ts";
 import type { Grant } from "../request/grant.ts";
 import { forbidden, requireFullAccess } from "../request/permissions.ts";
 import { proposeOnce, proposeSetting, type SettingContext } from "../request/propose-once.ts";
@@ -389,8 +389,7 @@ function storedUser(key: AccessKey): StoredUser {
 function describeUser({ replication: { catalog }, openid }: Options, { client }: Grant, key: AccessKey): User {
   const ofLog = readUserRights(catalog, key);
   const principal = readPrincipal(catalog, client, key, ofLog, openid);
-  const effectiveRights = principal.shownRights(ofLog);
-  const exceptions = exceptionsOf(principal);
+  const { rights: effectiveRights, exceptions } = summaryOf(principal, ofLog);
   return { ...storedUser(key), effectiveRights, ...(exceptions && { exceptions }) };
 }
 

@@ -2,7 +2,13 @@
 
 import { DepositoError } from "../../base/errors.ts";
 import type { ClientId } from "../../base/ids.ts";
-import { maxBucketPolicies, readBucketsWithPolicy } from "../../catalog/folders/bucket-policies.ts";
+import {
+  entriesOf,
+  maxListedPolicies,
+  type PolicySubject,
+  readPolicyBuckets,
+  readSubject,
+} from "../../catalog/folders/bucket-policies.ts";
 import type { Folder } from "../../catalog/folders/folder.ts";
 import { hasFeature } from "../../catalog/model/level.ts";
 import type { CatalogView } from "../../catalog/model/types.ts";
@@ -51,19 +57,42 @@ export function policyChange(
     if (user?.clientId !== clientId || user.isUser !== true)
       throw new DepositoError("invalid-body", `the Principal ${name} is not a user of this client: add the user first`);
   }
-  checkPolicyLimit(view, clientId, `${bucket}/`);
+  checkPolicyLimit(view, clientId, `${bucket}/`, change);
   return change;
 }
 
 /** Checks that the bucket with this folder may get a `Folder.policy`. @throws {DepositoError} `limit-reached` */
-export function checkPolicyLimit(view: CatalogView, clientId: ClientId, folder: string): void {
+export function checkPolicyLimit(view: CatalogView, clientId: ClientId, folder: string, change: PolicyChange): void {
   const client = readClient(view, clientId);
-  const others = (client === undefined ? [] : readBucketsWithPolicy(view, client)).filter((each) => each !== folder);
-  if (others.length >= maxBucketPolicies)
-    throw new DepositoError(
-      "limit-reached",
-      `${maxBucketPolicies} buckets have a policy that does more than let everyone read and list, the limit: attach policies to users instead`,
-    );
+  const others = (client && readPolicyBuckets(view, client))?.listed.filter((each) => each !== folder) ?? [];
+  if (others.length < maxListedPolicies) return;
+  const refusal = hasFeature(readLevel(view), "manyBucketPolicies")
+    ? indexRefusal(folder, change, (subject) => readSubject(view, clientId, subject).keys())
+    : `${maxListedPolicies} buckets have a policy that does more than let everyone read and list, the limit below cluster level 10: attach policies to users instead, or run deposito node raise-level`;
+  if (refusal !== undefined) throw new DepositoError("limit-reached", refusal);
+}
+
+/** A request may compile all entries of one subject at once. */
+const maxSubjectEntries = 500;
+const maxSubjectLength = 100_000;
+
+/** Why the index of unlisted policies has no room for this one; undefined if it has. */
+export function indexRefusal(
+  folder: string,
+  { bucketPolicy, byPolicy }: PolicyChange,
+  entriesIn: (subject: PolicySubject) => Iterable<string>,
+): string | undefined {
+  for (const [subject, texts] of entriesOf(folder, bucketPolicy ?? undefined, byPolicy === "writes")) {
+    const before = new Set(entriesIn(subject));
+    const after = [...before.union(texts)];
+    const fits = after.length <= maxSubjectEntries && after.join("").length <= maxSubjectLength;
+    if (fits || after.length === before.size) continue;
+    if (subject === "denials")
+      return `bucket policies can have ${maxSubjectEntries} denials for everyone that differ in their actions or conditions, with ${maxSubjectLength} characters together: use one that another bucket has, or attach policies to users instead`;
+    const what = subject === "public writes" ? "let everyone write" : `name the ${subject}`;
+    return `${before.size} bucket policies ${what}, the limit: attach policies to users instead`;
+  }
+  return undefined;
 }
 
 /** The fields that store a policy in a bucket that has none. */

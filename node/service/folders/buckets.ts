@@ -24,7 +24,7 @@ import { encryptionFor } from "../deposit/choose-encryption.ts";
 import { uploadsTo } from "../multipart/find-uploads.ts";
 import type { S3Action } from "../policy/actions.ts";
 import { isConfined } from "../policy/bucket-policy.ts";
-import { readPolicyOver } from "../policy/read-principal.ts";
+import { readPolicyOver } from "../policy/bucket-statements.ts";
 import type { Grant } from "../request/grant.ts";
 import { checkNewBucket } from "../request/implied-actions.ts";
 import { missingRight } from "../request/missing-right.ts";
@@ -117,8 +117,8 @@ export function bucketOperations(options: FolderOptions, barrier: SharedBarrier)
     publications: ({ clientId }: Grant, bucket: string) =>
       foldersIn(catalog, clientId, bucket).flatMap(({ publication }) => publication ?? []),
     /** Whether the bucket has a policy that admits anonymous callers only from narrow address ranges. */
-    hasConfinedPolicy({ client }: Grant, bucket: string): boolean {
-      const policy = readPolicyOver(catalog, client, bucket);
+    hasConfinedPolicy({ clientId }: Grant, bucket: string): boolean {
+      const policy = readPolicyOver(catalog, clientId, bucket);
       return policy !== undefined && isConfined(policy);
     },
     /** Whether the key covers the bucket, and the bucket exists even without files. */

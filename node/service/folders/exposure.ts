@@ -5,10 +5,9 @@ import { bucketOf, type Folder } from "../../catalog/folders/folder.ts";
 import { accessTo, mayRead, type PublicAccess } from "../../catalog/folders/public-access.ts";
 import { allFolders, foldersIn } from "../../catalog/folders/read-folders.ts";
 import type { CatalogView } from "../../catalog/model/types.ts";
-import { readClient } from "../../catalog/tables/read-rows.ts";
 import { deniesReads, narrowsReads, publicPartOf } from "../policy/bucket-policy.ts";
+import { readPolicyOver } from "../policy/bucket-statements.ts";
 import { literalStart, Patterns } from "../policy/patterns.ts";
-import { readPolicyOver } from "../policy/read-principal.ts";
 import type { Grant } from "../request/grant.ts";
 import { missingRight } from "../request/missing-right.ts";
 import type { FolderOptions } from "./options.ts";
@@ -34,8 +33,8 @@ export interface PublicReport extends PublicAccess {
 
 /** Undefined if the folder is not published. */
 export function reportOf(view: CatalogView, clientId: ClientId, folder: Folder): PublicReport | undefined {
-  const [access, client] = [accessTo(view, clientId, folder), readClient(view, clientId)];
-  const policy = access && client && readPolicyOver(view, client, folder.prefix);
+  const access = accessTo(view, clientId, folder);
+  const policy = access && readPolicyOver(view, clientId, folder.prefix);
   if (access === undefined || policy === undefined) return access && { ...access, writes: [], hasExceptions: false };
   const isFollowed = access.followsPolicy !== undefined;
   const hasExceptions = deniesReads(policy) || (isFollowed && narrowsReads(policy));

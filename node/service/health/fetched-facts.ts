@@ -5,7 +5,6 @@
 
 import { asExpectedError } from "../../base/errors.ts";
 import type { ClientId } from "../../base/ids.ts";
-import { readBucketsWithPolicy } from "../../catalog/folders/bucket-policies.ts";
 import { accessTo } from "../../catalog/folders/public-access.ts";
 import { readFolder } from "../../catalog/folders/read-folders.ts";
 import { readUnconfirmedOptOuts } from "../../catalog/remotes/opt-outs.ts";
@@ -17,6 +16,7 @@ import type { NodeJobs } from "../cluster/cluster-jobs.ts";
 import { webhookFigures } from "../events/webhook-metrics.ts";
 import { describeWebhooks, fetchDeliveryJobs } from "../events/webhooks.ts";
 import type { ServiceOptions } from "../options.ts";
+import { readClientPolicies } from "../policy/bucket-statements.ts";
 import { noAllowances, readAllowances } from "./allowances.ts";
 import type { Facts } from "./facts.ts";
 
@@ -108,7 +108,7 @@ export class FetchedFacts {
   #readBucketsOf(clientId: ClientId): void {
     const { catalog } = this.#options.replication;
     const client = readClient(catalog, clientId);
-    const writable = (client === undefined ? [] : readBucketsWithPolicy(catalog, client)).filter((bucket) => {
+    const writable = ((client && readClientPolicies(catalog, client)?.maybeWritable()) ?? []).filter((bucket) => {
       const folder = readFolder(catalog, clientId, bucket);
       return folder !== undefined && accessTo(catalog, clientId, folder)?.followsPolicy?.allowsWrites === true;
     });

@@ -34,6 +34,35 @@ export interface Binding extends Variables {
   readonly bucket?: string;
 }
 
+/** About how much memory a document takes once it is parsed and bound. */
+export function compiledBytes(document: string): number {
+  return 1500 + 6 * document.length;
+}
+
+/** Returns a function that binds the statement. Unless it has variables or tests claims, all callers share the result. */
+export function sharingBinder(
+  written: PolicyStatement,
+  place: Omit<Binding, keyof Variables>,
+): (variables: Variables) => Statement {
+  const hasVariable = (text: string) => text.includes("${");
+  const isPersonal =
+    written.resources.some(hasVariable) ||
+    written.conditions.some(({ key, values }) => key.startsWith("jwt:") || values.some(hasVariable));
+  if (isPersonal) return (variables) => bindStatement(written, { ...place, ...variables });
+  let shared: Statement | undefined;
+  return () => (shared ??= bindStatement(written, { ...place, userName: undefined }));
+}
+
+const subjectsOfActions = new WeakMap<ReadonlySet<S3Action>, readonly Subject[]>();
+
+function subjectsOf(actions: ReadonlySet<S3Action>): readonly Subject[] {
+  const subjects = subjectsOfActions.get(actions) ?? [
+    ...new Set([...actions].flatMap((action) => (isAdminAction(action) ? [] : factsOf(action).on))),
+  ];
+  subjectsOfActions.set(actions, subjects);
+  return subjects;
+}
+
 export function bindStatement(written: PolicyStatement, binding: Binding): Statement {
   const { origin, userName, claims, unknownClaims = [], bucket = "" } = binding;
   const { effect, actions, isNotResource } = written;
@@ -70,7 +99,8 @@ export function bindStatement(written: PolicyStatement, binding: Binding): State
     };
   const tests = conditions.filter((each) => !onClaims.includes(each)).map((condition) => testOf(condition, effect));
   const patterns = new Patterns(resources);
-  const subjects = [...new Set([...actions].flatMap((action) => (isAdminAction(action) ? [] : factsOf(action).on)))];
+  const subjects = subjectsOf(actions);
+  let known: Partial<Record<Subject | "listing" | "any", readonly string[]>> | undefined;
   const coverageOn = (subject: Subject, question: Question): Coverage => {
     const coverage = subject === "object" ? objectsIn(patterns, question) : bucketsIn(patterns, question);
     return isNotResource ? opposite(coverage) : coverage;
@@ -99,12 +129,16 @@ export function bindStatement(written: PolicyStatement, binding: Binding): State
       return coverage;
     },
     prefixes(action) {
+      const kind = action === undefined ? "any" : isListing(action) ? "listing" : factsOf(action).on;
+      known ??= {};
+      const found = known[kind];
+      if (found !== undefined) return found;
       const on = action === undefined ? subjects : [factsOf(action).on];
       const all = isNotResource ? [""] : on.flatMap((subject) => resources.flatMap((each) => startOf(each, subject)));
-      const inside = all.flatMap((prefix) =>
-        bucket.startsWith(prefix) ? bucket : prefix.startsWith(bucket) ? prefix : [],
+      const inside = new Set(
+        all.flatMap((prefix) => (bucket.startsWith(prefix) ? bucket : prefix.startsWith(bucket) ? prefix : [])),
       );
-      return inside.flatMap((prefix) => listedIn(prefix, action, conditions));
+      return (known[kind] = kind === "listing" ? listedIn([...inside], conditions) : [...inside]);
     },
   };
 }
@@ -156,10 +190,14 @@ function startOf(pattern: string, subject: Subject): readonly string[] {
   return /\/./s.test(start) ? [] : [start];
 }
 
-function listedIn(prefix: string, action: S3Action | undefined, conditions: readonly Condition[]): readonly string[] {
+/** Beyond this, a statement's buckets stand for their listed folders. A publication has one bucket, so it stays exact. */
+const maxListedPrefixes = 2048;
+
+function listedIn(prefixes: readonly string[], conditions: readonly Condition[]): readonly string[] {
   const byPrefix = conditions.find(
     ({ operator, key }) => key === "s3:prefix" && /^String(?:Equals|Like)$/.test(operator),
   );
-  if (!isListing(action) || byPrefix === undefined || !prefix.endsWith("/")) return [prefix];
-  return byPrefix.values.map((value) => prefix + (byPrefix.operator === "StringLike" ? literalStart(value) : value));
+  if (byPrefix === undefined || (prefixes.length - 1) * byPrefix.values.length > maxListedPrefixes) return prefixes;
+  const folders = byPrefix.values.map((value) => (byPrefix.operator === "StringLike" ? literalStart(value) : value));
+  return prefixes.flatMap((prefix) => (prefix.endsWith("/") ? folders.map((folder) => prefix + folder) : prefix));
 }

@@ -5,7 +5,7 @@ import { PatternSet } from "../../base/pattern-set.ts";
 import { maxPolicyBytes } from "../../catalog/model/limits.ts";
 import { maxNameBytes } from "../../catalog/model/names.ts";
 import { factsOf, publicReads, publicWrites, type S3Action, storeActions } from "./actions.ts";
-import { bindStatement, type Variables } from "./bind-statement.ts";
+import { bindStatement } from "./bind-statement.ts";
 import { confinesAddress } from "./conditions.ts";
 import type { Statement } from "./decide.ts";
 import { anyVariable, type PolicyStatement, parsePolicy, policyRefusal } from "./parse-policy.ts";
@@ -184,21 +184,17 @@ export function isPlain(statement: PolicyStatement): boolean {
   );
 }
 
-/** The statements for a signed request. As in MinIO, what is allowed to everyone adds nothing to a key's rights. */
-export function signedStatements(policy: BucketPolicy, variables: Variables, isUser: boolean): readonly Statement[] {
-  const names = ({ principals }: PolicyStatement) =>
-    isUser && principals.some((principal) => (userArn.exec(principal)?.[2] ?? principal) === variables.userName);
-  return policy.statements
-    .filter((each) => names(each) || (each.effect === "Deny" && each.principals.includes("*")))
-    .map((each) => bind(each, policy.bucket, variables));
-}
-
 export function anonymousStatements({ bucket, statements }: BucketPolicy): readonly Statement[] {
   return statements
     .filter(({ principals }) => principals.includes("*"))
     .map((each) => bind(isPublic(each) ? forEveryone(each, bucket) : each, bucket));
 }
 
-function bind(statement: PolicyStatement, bucket: string, variables: Variables = { userName: undefined }): Statement {
-  return bindStatement(statement, { origin: `the policy of the bucket ${bucket}`, ...variables, bucket: `${bucket}/` });
+/** Where a statement of the bucket's policy stands. */
+export function bindingIn(bucket: string): { readonly origin: string; readonly bucket: string } {
+  return { origin: `the policy of the bucket ${bucket}`, bucket: `${bucket}/` };
+}
+
+function bind(statement: PolicyStatement, bucket: string): Statement {
+  return bindStatement(statement, { ...bindingIn(bucket), userName: undefined });
 }

@@ -1,6 +1,7 @@
 /** The one parser of IAM documents, for users and for buckets. It refuses, by name, whatever it does not know. */
 
 import { z } from "zod";
+import { BoundedCache } from "../../base/bounded-cache.ts";
 import { DepositoError } from "../../base/errors.ts";
 import { PatternSet } from "../../base/pattern-set.ts";
 import { settingsErrorMap } from "../../base/settings-errors.ts";
@@ -103,7 +104,7 @@ export function parsePolicy(document: unknown, kind: "user" | "bucket"): readonl
         `Principal can only be "*" in a user's policy. Remove it, and attach the policy to the users that it names`,
         "Principal",
       );
-    const statement = statementOf(written, label, kind === "user" ? userActionsFor(written) : s3Actions);
+    const statement = statementOf(written, label, kind);
     requireKnownVariables(statement, Version !== "2008-10-17");
     return statement;
   });
@@ -115,29 +116,41 @@ function userActionsFor({ Action = [] }: Written): readonly S3Action[] {
   return [...s3Actions, ...(isNamed ? adminActions : ([metricsAction] as const))];
 }
 
-function statementOf(written: Written, label: string, known: readonly S3Action[]): PolicyStatement {
-  const [actionPatterns, isNotAction] = oneOf("Action", written.Action, written.NotAction, label);
-  const matched = new Set(
-    [...new Set(actionPatterns)].flatMap((pattern) => actionsMatching(pattern, written, label, known)),
-  );
-  const needsNoResource =
-    !isNotAction && matched.size > 0 && matched.values().every(isAdminAction) && !written.NotResource;
-  const resource = written.Resource ?? (needsNoResource ? [] : undefined);
-  const [arns, isNotResource] = oneOf("Resource", resource, written.NotResource, label);
-  const spelled = new Set(actionPatterns.map((pattern) => pattern.toLowerCase()));
+type Actions = Pick<PolicyStatement, "actions" | "named"> & { readonly needsNoResource: boolean };
+
+/** Most policies of a store name the same actions, and their sets would otherwise take most of the time and memory. */
+const knownActions = new BoundedCache<string, Actions>(() => 1 << 20);
+
+function actionsOf(written: Written, label: string, kind: "user" | "bucket"): Actions {
+  const [patterns, isNotAction] = oneOf("Action", written.Action, written.NotAction, label);
+  const key = JSON.stringify([kind, written.Effect, isNotAction, patterns]);
+  const cached = knownActions.get(key);
+  if (cached !== undefined) return cached;
+  const known = kind === "user" ? userActionsFor(written) : s3Actions;
+  const matched = new Set([...new Set(patterns)].flatMap((pattern) => actionsMatching(pattern, written, label, known)));
+  const needsNoResource = !isNotAction && matched.size > 0 && matched.values().every(isAdminAction);
+  const spelled = new Set(patterns.map((pattern) => pattern.toLowerCase()));
   const named = isNotAction ? [] : known.filter((action) => spelled.has(action.toLowerCase()));
-  const conditions = conditionsOf(written, label);
-  const unfit = named.find((action) => !isListing(action) && action !== "s3:ListBucketMultipartUploads");
-  const listingKey = conditions.find(({ key }) => listingKeys.includes(key))?.key;
-  if (unfit !== undefined && listingKey !== undefined)
-    throw policyRefusal(label, `${listingKey} does not apply to the Action ${unfit}. Give it a statement of its own`);
   // As in MinIO, and unlike at Amazon, a `Deny` of `s3:GetObject` also denies `s3:GetObjectVersion`. Otherwise a policy
   // imported from MinIO would expose the versions that it protected there.
   if (written.Effect === "Deny" && !isNotAction) for (const action of matched) matched.add(versionActionOf(action));
+  const actions = isNotAction ? new Set(known.filter((action) => !matched.has(action))) : matched;
+  return knownActions.set(key, { actions, named, needsNoResource }, key.length + 40 * actions.size + 400);
+}
+
+function statementOf(written: Written, label: string, kind: "user" | "bucket"): PolicyStatement {
+  const { actions, named, needsNoResource } = actionsOf(written, label, kind);
+  const resource = written.Resource ?? (needsNoResource && !written.NotResource ? [] : undefined);
+  const [arns, isNotResource] = oneOf("Resource", resource, written.NotResource, label);
+  const conditions = conditionsOf(written, label);
+  const listingKey = conditions.find(({ key }) => listingKeys.includes(key))?.key;
+  const unfit = listingKey && named.find((action) => !isListing(action) && action !== "s3:ListBucketMultipartUploads");
+  if (unfit !== undefined)
+    throw policyRefusal(label, `${listingKey} does not apply to the Action ${unfit}. Give it a statement of its own`);
   return {
     label,
     effect: written.Effect,
-    actions: isNotAction ? new Set(known.filter((action) => !matched.has(action))) : matched,
+    actions,
     named,
     resources: [...new Set(arns)].flatMap((arn) => (otherService.test(arn) ? [] : patternOf(arn, label))),
     isNotResource,

@@ -1,6 +1,7 @@
 /** Matches a name, or all names under a prefix, against patterns with `*` and `?`, without backtracking. */
 
 import { type Coverage, PatternSet } from "../../base/pattern-set.ts";
+import { enclosingIn, firstFrom, outermost } from "../../base/sorted-prefixes.ts";
 
 export function least(one: Coverage, other: Coverage): Coverage {
   return one === "all" || other === "none" ? other : one;
@@ -58,9 +59,22 @@ function hasPieces(text: string, { start, middle, end }: Pieces): boolean {
   return offset + end.length <= text.length;
 }
 
-/** Avoids the automaton where it can, because its cost grows with the patterns, and variables can make those long. */
+function kindOf(pattern: string): "texts" | "folders" | "withStars" | "others" {
+  if (needsAutomaton(pattern)) return "others";
+  if (!pattern.includes("*")) return "texts";
+  return /\*[^*]/.test(pattern) ? "withStars" : "folders";
+}
+
+const noTexts: readonly string[] = [];
+const noPieces: readonly Pieces[] = [];
+
+/**
+ * Finds plain texts and prefixes by binary search. Avoids the automaton where it can, because its cost grows with the
+ * patterns, and variables can make those long.
+ */
 export class Patterns {
   readonly #texts: readonly string[];
+  readonly #prefixes: readonly string[];
   readonly #withStars: readonly Pieces[];
   readonly #others: readonly Pieces[];
   readonly #automaton: PatternSet | undefined;
@@ -69,36 +83,32 @@ export class Patterns {
 
   /** `prefixes` are literal, whatever they contain. */
   constructor(patterns: readonly string[], prefixes: readonly string[] = []) {
-    const {
-      texts = [],
-      withStars = [],
-      others,
-    } = Object.groupBy(patterns, (pattern) => {
-      if (needsAutomaton(pattern)) return "others";
-      return pattern.includes("*") ? "withStars" : "texts";
-    });
-    this.#texts = texts;
-    this.#withStars = [...prefixes.map((start) => ({ start, middle: [], end: "" })), ...withStars.map(piecesOf)];
-    this.#others = others?.map((pattern) => ({ ...piecesOf(pattern), middle: [] })) ?? [];
+    const { texts, folders = [], withStars, others } = Object.groupBy(patterns, kindOf);
+    this.#texts = texts?.toSorted() ?? noTexts;
+    this.#prefixes = outermost([...prefixes, ...folders.map(literalStart)].sort()).slice();
+    this.#withStars = withStars?.map(piecesOf) ?? noPieces;
+    this.#others = others?.map((pattern) => ({ ...piecesOf(pattern), middle: [] })) ?? noPieces;
     this.#automaton = others && new PatternSet(others);
   }
 
   matches(text: string): boolean {
-    if (this.#last?.text !== text) this.#last = { text, isMatch: this.#match(text) };
+    if (enclosingIn(this.#prefixes, text) !== undefined || firstFrom(this.#texts, text) === text) return true;
+    if (this.#withStars.length + this.#others.length === 0) return false;
+    if (this.#last?.text !== text) this.#last = { text, isMatch: this.#matchesWildcards(text) };
     return this.#last.isMatch;
   }
 
-  #match(text: string): boolean {
+  #matchesWildcards(text: string): boolean {
     const fits = (pieces: Pieces) => hasPieces(text, pieces);
-    if (this.#withStars.some(fits) || this.#texts.includes(text)) return true;
-    return this.#others.some(fits) && this.#automaton?.matches(text) === true;
+    return this.#withStars.some(fits) || (this.#others.some(fits) && this.#automaton?.matches(text) === true);
   }
 
   coverage(prefix: string): Coverage {
+    if (enclosingIn(this.#prefixes, prefix) !== undefined) return "all";
     if (this.#withStars.some((pieces) => pieces.end === "" && hasPieces(prefix, pieces))) return "all";
     const overlaps = ({ start }: Pieces) => start.startsWith(prefix) || prefix.startsWith(start);
-    const plain =
-      this.#withStars.some(overlaps) || this.#texts.some((text) => text.startsWith(prefix)) ? "some" : "none";
+    const hasUnder = (sorted: readonly string[]) => firstFrom(sorted, prefix)?.startsWith(prefix) === true;
+    const plain = hasUnder(this.#prefixes) || hasUnder(this.#texts) || this.#withStars.some(overlaps) ? "some" : "none";
     return this.#automaton && this.#others.some(overlaps) ? most(plain, this.#automaton.coverage(prefix)) : plain;
   }
 }

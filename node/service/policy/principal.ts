@@ -3,24 +3,25 @@
  * from its user's policies, and a second from its own policy.
  */
 
+import { bucketOf } from "../../catalog/folders/folder.ts";
 import type { Claim } from "../../catalog/model/people.ts";
-import {
-  type Action,
-  actions,
-  intersectRights,
-  normalizeRights,
-  prefixesOf,
-  type Rights,
-} from "../../catalog/model/rights.ts";
-import { actionsOfRight, currentReadOf, factsOf, rightsOnFiles, type S3Action, s3Actions } from "./actions.ts";
+import { currentReadOf, rightsOnFiles, type S3Action } from "./actions.ts";
 import type { SessionClaimValues } from "./claims.ts";
-import { type Concerned, type Decision, decide, type Question, type RightName, type Statement } from "./decide.ts";
+import { type Decision, decide, type Question, type RightName, type Statement } from "./decide.ts";
+import { StatementSets } from "./statement-sets.ts";
+
+/** Gives what bucket policies deny to everyone at a name in a bucket, or under a prefix of buckets' names. */
+export type BucketDenials = (name: string) => readonly Statement[];
 
 export interface PrincipalParts {
   /** Set for an administrator, but not for an administrator's service account. */
   readonly isAdministrator?: boolean;
   /** The first has the caller's own statements. A further one narrows them. */
   readonly sets: readonly (readonly Statement[])[];
+  /** They count like denials of the first set, but are looked up for each question, because there may be very many. */
+  readonly bucketDenials?: readonly BucketDenials[] | undefined;
+  /** About how much memory the principal keeps alive. */
+  readonly sizeBytes?: number;
   /** The value of `${aws:username}`. */
   readonly userName?: string | undefined;
   /** Set for a person from an identity provider and their keys. */
@@ -43,10 +44,12 @@ export interface PrincipalParts {
 export interface PersonParts {
   /** The claims of the person's newest token. */
   readonly claims: readonly Claim[];
-  /** What the newest token gives: the statements of its policies, and those of bucket policies. */
+  /** What the newest token gives: the statements of its policies, and those of bucket policies that name the person. */
   readonly newest: readonly Statement[];
-  /** What bucket policies say about the person, for a token with these claims. */
+  /** What bucket policies say about the person by name, for a token with these claims. */
   readonly ofBuckets: (claims: SessionClaimValues) => readonly Statement[];
+  /** What they deny to everyone, likewise. Undefined if they deny nothing. */
+  readonly denialsFor: ((claims: SessionClaimValues) => BucketDenials) | undefined;
 }
 
 /** Asks about every name under a prefix, in any request. */
@@ -55,18 +58,20 @@ export function questionAboutAll(action: S3Action | undefined, right: RightName,
   return { action, right, name, isPrefix: true, factOf };
 }
 
+const none: readonly Statement[] = [];
+
 export class Principal {
   readonly parts: PrincipalParts;
-  readonly #concerned = new Map<S3Action | undefined, Map<RightName, Concerned>>();
-  readonly #prefixes = new Map<Concerned, readonly string[]>();
-  #rights: Rights | undefined;
+  readonly statements: StatementSets;
 
-  constructor(parts: PrincipalParts) {
+  /** `statements` are those of a principal with the same `sets`, whose work need not be repeated. */
+  constructor(parts: PrincipalParts, statements = new StatementSets(parts.sets)) {
     this.parts = parts;
+    this.statements = statements;
   }
 
   decide(question: Question): Decision {
-    const decision = decide(this.#concerning(question.action, question.right), question);
+    const decision = this.#decideAsAsked(question);
     if (decision.allows === "all" || question.isCurrent !== true) return decision;
     // `mc cp` names the version that it has just seen. That reveals no more than a read without the id.
     const action = currentReadOf(question.action);
@@ -75,14 +80,35 @@ export class Principal {
     return withoutId.allows === "none" ? decision : withoutId;
   }
 
+  #decideAsAsked(question: Question): Decision {
+    const sets = this.statements.concerning(question.action, question.right);
+    if (this.parts.bucketDenials === undefined) return decide(sets, question);
+    if (bucketOf(question.name) === "") {
+      // One bucket's policy never denies everything across buckets, so it can only turn `all` into `some`.
+      const decision = decide(sets, question);
+      if (decision.allows !== "all") return decision;
+    }
+    const ofBuckets = this.bucketDenials(question);
+    const [{ denies = none, allows = none } = {}, ...others] = sets;
+    return decide(ofBuckets.length === 0 ? sets : [{ denies: [...denies, ...ofBuckets], allows }, ...others], question);
+  }
+
   /** The first `Deny` that may apply, whatever is allowed. */
   denial(question: Question): Statement | undefined {
     return this.denies(question).find((deny) => deny.applies(question) !== "none");
   }
 
-  /** Every `Deny` of the question's action, on any name. */
-  denies({ action, right }: Question): readonly Statement[] {
-    return this.#concerning(action, right).flatMap(({ denies }) => denies);
+  /** Every `Deny` of the question's action: the caller's own on any name, and those of the buckets in question. */
+  denies(question: Question): readonly Statement[] {
+    const own = this.statements.concerning(question.action, question.right).flatMap(({ denies }) => denies);
+    return [...own, ...this.bucketDenials(question)];
+  }
+
+  /** What the policies of the buckets in question deny to everyone, for the question's action. */
+  bucketDenials({ action, right, name, isPrefix }: Question): readonly Statement[] {
+    if (this.parts.bucketDenials === undefined || action === undefined) return none;
+    if (!isPrefix && bucketOf(name) === "") return none;
+    return this.parts.bucketDenials.flatMap((at) => at(name)).filter((deny) => deny.concerns(action, right));
   }
 
   /** Whether some right is left on some name under the prefix, for some request, after every `Deny`. */
@@ -99,67 +125,11 @@ export class Principal {
 
   /** The prefixes outside which the action is never allowed: in UTF-8 order, and none inside another. */
   prefixes(action: S3Action | undefined, right: RightName): readonly string[] {
-    const concerned = this.#concerning(action, right);
-    const known = this.#prefixes.get(concerned);
-    if (known !== undefined) return known;
-    const asRights = (prefixes: readonly string[]) =>
-      normalizeRights(prefixes.map((prefix) => ({ prefix, actions: ["get"] })));
-    // Two sets may each allow something in a folder, and yet no action in common.
-    const sets =
-      action === undefined && concerned.length > 1
-        ? [s3Actions.flatMap((each) => factsOf(each).answersFor.flatMap((answered) => this.prefixes(each, answered)))]
-        : concerned.map(({ allows }) => allows.flatMap((each) => each.prefixes(action, right)));
-    const [first = [], ...others] = sets.map(asRights);
-    const prefixes = prefixesOf(others.reduce(intersectRights, first));
-    this.#prefixes.set(concerned, prefixes);
-    return prefixes;
-  }
-
-  /** A summary for people and programs: where each right is allowed, at least for some names or requests. */
-  get rights(): Rights {
-    this.#rights ??= this.rightsWhere((allows) => allows !== "none");
-    return this.#rights;
+    return this.statements.prefixes(action, right);
   }
 
   /** Whether a policy's document takes part in the decisions. */
   get hasDocuments(): boolean {
     return this.parts.hasDocuments === true;
-  }
-
-  /**
-   * The rights to display. Without policy documents, the log's rights (`ofLog`) are exact, so no summary is computed.
-   */
-  shownRights(ofLog: Rights): Rights {
-    return this.hasDocuments ? this.rights : ofLog;
-  }
-
-  rightsWhere(isEnough: (allows: Decision["allows"]) => boolean): Rights {
-    const has = (right: Action, name: string) =>
-      actionsOfRight[right].every((action) => isEnough(this.decide(questionAboutAll(action, right, name)).allows));
-    const found = actions.flatMap((right) => {
-      const sets = this.#concerning(actionsOfRight[right][0], right).map(({ allows }) => allows);
-      const candidates = new Set(sets.flat().flatMap((each) => each.prefixes(actionsOfRight[right][0], right)));
-      const possible = normalizeRights(
-        this.prefixes(actionsOfRight[right][0], right).map((prefix) => ({ prefix, actions: [right] })),
-      );
-      const inside = intersectRights(
-        possible,
-        normalizeRights([...candidates].map((prefix) => ({ prefix, actions: [right] }))),
-      );
-      return inside.filter(({ prefix }) => has(right, prefix));
-    });
-    return normalizeRights(found);
-  }
-
-  #concerning(action: S3Action | undefined, right: RightName): Concerned {
-    const known = this.#concerned.get(action)?.get(right);
-    if (known !== undefined) return known;
-    const sets = this.parts.sets.map((set) => set.filter((statement) => statement.concerns(action, right)));
-    const concerned = sets.map((set) => ({
-      denies: set.filter(({ effect }) => effect === "Deny"),
-      allows: set.filter(({ effect }) => effect === "Allow"),
-    }));
-    this.#concerned.set(action, (this.#concerned.get(action) ?? new Map()).set(right, concerned));
-    return concerned;
   }
 }

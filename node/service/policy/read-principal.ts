@@ -1,10 +1,9 @@
 /** Builds the principal of a key, a user, a service account or an anonymous caller from the catalog. */
 
+import { BoundedCache } from "../../base/bounded-cache.ts";
 import type { ClientId } from "../../base/ids.ts";
-import { readBucketsWithPolicy } from "../../catalog/folders/bucket-policies.ts";
-import { bucketOf } from "../../catalog/folders/folder.ts";
+import { memoryBudgets } from "../../base/memory-budgets.ts";
 import { matchesPublicReads, mayRead, type PublicAccess } from "../../catalog/folders/public-access.ts";
-import { readFolderRow } from "../../catalog/folders/read-folders.ts";
 import type { FileName } from "../../catalog/model/names.ts";
 import { allRights, normalizeRights, presetActions, type Rights } from "../../catalog/model/rights.ts";
 import type { CatalogView, ClientRecord } from "../../catalog/model/types.ts";
@@ -19,13 +18,19 @@ import { administers, attachedPolicies } from "../../catalog/tables/key-rights.t
 import { builtInRights, readPolicy } from "../../catalog/tables/policies.ts";
 import { readFile } from "../../catalog/tables/read-rows.ts";
 import { policyActions } from "./actions.ts";
-import { bindStatement, type Variables } from "./bind-statement.ts";
-import { anonymousStatements, type BucketPolicy, readBucketPolicy, signedStatements } from "./bucket-policy.ts";
+import { compiledBytes, sharingBinder, type Variables } from "./bind-statement.ts";
+import {
+  type ClientPolicies,
+  type CompiledBucketPolicy,
+  readClientPolicies,
+  readPolicyOver,
+} from "./bucket-statements.ts";
+import type { SessionClaimValues } from "./claims.ts";
 import type { Statement } from "./decide.ts";
-import { type PolicyStatement, parsePolicy } from "./parse-policy.ts";
+import { parsePolicy } from "./parse-policy.ts";
 import { allOrNone } from "./patterns.ts";
 import { allExceptions, policyExceptions, presetExceptions, statementOfRights, withMetrics } from "./presets.ts";
-import { type PersonParts, Principal } from "./principal.ts";
+import { type BucketDenials, type PersonParts, Principal, type PrincipalParts } from "./principal.ts";
 import { type ProviderRules, withdrawalOf } from "./provider-rules.ts";
 
 /**
@@ -98,14 +103,18 @@ export function areSameSources(one: readonly Source[] = [], other: readonly Sour
 
 const builtIn: ReadonlyMap<string, Written> = new Map([...builtInRights].map(([name, rights]) => [name, { rights }]));
 
+/** Everything that a principal was made from. */
 interface Cached {
+  readonly key: AccessKey | undefined;
   readonly rights: Rights;
-  readonly buckets: readonly string[];
   readonly role: readonly Source[] | undefined;
+  readonly buckets: ClientPolicies | undefined;
+  /** The bucket policies that name the key's user. */
+  readonly naming: readonly CompiledBucketPolicy[];
   readonly principal: Principal;
 }
 
-const ofKey = new WeakMap<object, Cached>();
+const principals = new BoundedCache<string, Cached>(() => memoryBudgets().policyCacheBytes);
 
 /**
  * `rights` is what `readRights` gives for the key now. That is a new list whenever the row of one of the key's policies
@@ -122,19 +131,22 @@ export function readPrincipal(
   const withdrawal = person && withdrawalOf(view, person, openid);
   if (withdrawal !== undefined) return withdrawnPrincipal(withdrawal);
   const role = person && readChangedRole(view, person, openid?.rolePolicy);
-  const buckets = readBucketsWithPolicy(view, client);
-  if (key === undefined && buckets.length === 0) return clientPrincipal;
-  const known = ofKey.get(key ?? buckets);
-  if (known?.buckets === buckets && known.rights === rights && areSameSources(known.role, role)) return known.principal;
-  const principal = principalOf(
-    readHolding(view, key),
-    key,
-    client.clientId,
-    bucketPolicies(view, client.clientId, buckets),
-    role,
-  );
-  ofKey.set(key ?? buckets, { rights, buckets, role, principal });
-  return principal;
+  const buckets = readClientPolicies(view, client);
+  if (key === undefined && buckets === undefined) return clientPrincipal;
+  const id = key?.keyId ?? client.clientId;
+  const cached = principals.get(id);
+  const known =
+    cached?.key === key && cached?.rights === rights && areSameSources(cached.role, role) ? cached : undefined;
+  if (known !== undefined && known.buckets === buckets) return known.principal;
+  const holding = readHolding(view, key);
+  const naming = (holding.holder?.isUser && buckets?.naming(publicIdOf(holding.holder))) || [];
+  const parts = partsOf(holding, { key, clientId: client.clientId, buckets, naming, role });
+  // The policy of a bucket that does not name the user changes none of the sets.
+  const hasSameSets = known?.naming.length === naming.length && naming.every((each, at) => each === known.naming[at]);
+  const principal = hasSameSets
+    ? new Principal({ ...parts, sets: known.principal.parts.sets }, known.principal.statements)
+    : new Principal(parts);
+  return principals.set(id, { key, rights, role, buckets, naming, principal }, parts.sizeBytes).principal;
 }
 
 /** The role's policies, unless they are still those with which the person signed in. */
@@ -155,52 +167,58 @@ function withdrawnPrincipal(reason: string): Principal {
   return new Principal({ sets: [[denial]], canChange: true, hasDocuments: true });
 }
 
-function principalOf(
+function partsOf(
   { holder, isOfAdministrator = false, sets }: Holding,
-  key: AccessKey | undefined,
-  clientId: ClientId,
-  policies: readonly StoredBucketPolicy[],
-  role: readonly Source[] | undefined,
-): Principal {
+  { key, clientId, buckets, naming, role }: Omit<Cached, "rights" | "principal"> & { readonly clientId: ClientId },
+): PrincipalParts {
   const userName = holder === undefined ? clientId : publicIdOf(holder);
   const variables = { userName, claims: holder?.person?.claims };
   const canChange = key?.isUser === true || key?.parent !== undefined;
-  if (sets === undefined) return new Principal({ sets: [[]], userName, canChange });
+  if (sets === undefined) return { sets: [[]], userName, canChange, sizeBytes: principalBytes };
   const [attached = [], ...narrowing] = sets.map((set) => set.flatMap((source) => statementsOf(source, variables)));
-  const ofBuckets = policies.flatMap((policy) => signedStatements(policy, variables, holder?.isUser === true));
-  const hasExact = sets.flat().some(({ written }) => written.isExact && written.document !== undefined);
-  const hasDocuments = hasExact || ofBuckets.length > 0 || role !== undefined;
+  const ofBuckets = naming.flatMap((policy) => policy.about(variables));
+  const sources = [...sets.flat(), ...(role ?? [])];
+  const hasExact = sources.some(({ written }) => written.isExact && written.document !== undefined);
   const isAdministrator = isOfAdministrator && key === holder;
   const isOwner = key === undefined || isFullAccess(key) || isAdministrator;
   const ofHolder = isOfAdministrator ? ofAdministrators : ownStatement(holder);
   const own = [ofHolder, ...attached, ...(isOwner ? ofBuckets.map(exceptPolicyActions) : ofBuckets)];
-  const limit = canChange || key === undefined ? undefined : limits[key.can];
   if (role !== undefined)
     narrowing.unshift([ofHolder, ...role.flatMap((source) => statementsOf(source, variables)), ...ofBuckets]);
+  const denialsFor = buckets?.hasDenials
+    ? (claims?: SessionClaimValues): BucketDenials =>
+        (name) =>
+          buckets.denialsAt(name, claims === undefined ? variables : { userName, ...claims })
+    : undefined;
+  const denials = denialsFor?.();
   const person: PersonParts | undefined = variables.claims && {
     claims: variables.claims,
     newest: [...attached, ...ofBuckets],
-    ofBuckets: (claims) => policies.flatMap((policy) => signedStatements(policy, { userName, ...claims }, true)),
+    ofBuckets: (claims) => naming.flatMap((policy) => policy.about({ userName, ...claims })),
+    denialsFor,
   };
-  const madeOf = [
-    holder?.rights,
-    isOwner,
-    isOfAdministrator,
-    sets,
-    variables,
-    role,
-    policies.map(({ document }) => document),
-  ];
-  return new Principal({
+  const documents = [...sources.map(({ written }) => written.document ?? ""), ...naming.map((each) => each.document)];
+  return {
     sets: [own, ...narrowing],
+    bucketDenials: denials && [
+      isOwner && role === undefined ? (name) => denials(name).map(exceptPolicyActions) : denials,
+    ],
     userName,
     person,
     canChange,
     isAdministrator,
-    limit,
-    hasDocuments,
-    madeOf,
-  });
+    limit: canChange || key === undefined ? undefined : limits[key.can],
+    hasDocuments: hasExact || ofBuckets.length > 0 || denials !== undefined || role !== undefined,
+    madeOf: [holder?.rights, isOwner, isOfAdministrator, sets, variables, role, buckets?.changedBy],
+    sizeBytes: documents.reduce((sum, document) => sum + ownBytes(document), principalBytes),
+  };
+}
+
+const principalBytes = 3000;
+
+/** Statements without variables are shared, and only their prefixes are the principal's own. */
+function ownBytes(document: string): number {
+  return document.includes("${") ? compiledBytes(document) : 2 * document.length;
 }
 
 const limits = { read: "only read", add: "only add new files", write: "only read, write and delete" } as const;
@@ -219,7 +237,10 @@ function exceptPolicyActions(statement: Statement): Statement {
   };
 }
 
-const parsed = new WeakMap<Written, readonly PolicyStatement[]>();
+type Binder = (variables: Variables) => Statement;
+
+/** By a policy's name and document, so an entry is never outdated. */
+const compiled = new BoundedCache<string, readonly Binder[]>(() => memoryBudgets().policyCacheBytes);
 
 export function statementsOf({ origin: name, written }: Source, variables: Variables): readonly Statement[] {
   const origin = `the policy ${name}`;
@@ -228,43 +249,11 @@ export function statementsOf({ origin: name, written }: Source, variables: Varia
   if (written === builtIn.get("readwrite")) return [statementOfRights(written.rights ?? [], origin, policyExceptions)];
   if (written.document === undefined) return [statementOfRights(written.rights ?? [], origin)];
   if (written.isExact !== true) return [statementOfRights(written.rights ?? [], `the translated rights of ${origin}`)];
-  const statements = parsed.get(written) ?? parsePolicy(JSON.parse(written.document), "user");
-  parsed.set(written, statements);
-  return statements.map((statement) => bindStatement(statement, { origin, ...variables }));
+  const { document } = written;
+  const key = `${name.length} ${name}${document}`;
+  const compile = () => parsePolicy(JSON.parse(document), "user").map((each) => sharingBinder(each, { origin }));
+  return (compiled.get(key) ?? compiled.set(key, compile(), compiledBytes(document))).map((bind) => bind(variables));
 }
-
-type StoredBucketPolicy = BucketPolicy & { readonly document: string };
-const ofBucketList = new WeakMap<readonly string[], readonly StoredBucketPolicy[]>();
-
-function bucketPolicies(
-  view: CatalogView,
-  clientId: ClientId,
-  buckets: readonly string[],
-): readonly StoredBucketPolicy[] {
-  const read = (bucket: string) => {
-    const document = readFolderRow(view, clientId, bucket)?.policy;
-    return document === undefined ? [] : { document, ...readBucketPolicy(JSON.parse(document), bucket.slice(0, -1)) };
-  };
-  const policies = ofBucketList.get(buckets) ?? buckets.flatMap(read);
-  ofBucketList.set(buckets, policies);
-  return policies;
-}
-
-/**
- * The policy of the bucket that contains the folder. Undefined if there is none, or if the publication fully expresses
- * it.
- */
-export function readPolicyOver(
-  view: CatalogView,
-  client: ClientRecord,
-  folder: string,
-): StoredBucketPolicy | undefined {
-  return bucketPolicies(view, client.clientId, readBucketsWithPolicy(view, client)).find(
-    ({ bucket }) => `${bucket}/` === bucketOf(folder),
-  );
-}
-
-const ofPolicy = new WeakMap<BucketPolicy, readonly Statement[]>();
 
 /**
  * Builds an anonymous caller's principal from the folder's publication and the bucket policy's `Deny` statements. With
@@ -274,9 +263,8 @@ const ofPolicy = new WeakMap<BucketPolicy, readonly Statement[]>();
 export function readAnonymous(view: CatalogView, client: ClientRecord, access: PublicAccess): Principal {
   const { clientId } = client;
   const { folder, followsPolicy } = access;
-  const policy = readPolicyOver(view, client, folder);
-  const ofBucket = policy === undefined ? [] : (ofPolicy.get(policy) ?? anonymousStatements(policy));
-  if (policy !== undefined) ofPolicy.set(policy, ofBucket);
+  const policy = readPolicyOver(view, clientId, folder);
+  const ofBucket = policy?.anonymous() ?? [];
   const published = followsPolicy ? { ...access, reads: [], lists: followsPolicy.lists } : access;
   const source = `the publication of ${folder}`;
   const lists = statementOfRights(

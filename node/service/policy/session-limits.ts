@@ -56,8 +56,14 @@ export function narrowPrincipal(
     sets.push(
       person && parts.isAdministrator && !limits.isRole ? [ofAdministrators, ...signInStatements] : signInStatements,
     );
+  const signInDenials = policyNames && claims && person?.denialsFor?.(claims);
   const isOutdated = () =>
-    person !== undefined && signInStatements !== undefined && !allowsNoMoreThan(person.newest, signInStatements);
+    person !== undefined &&
+    signInStatements !== undefined &&
+    !allowsNoMoreThan(
+      [...person.newest, ...(person.denialsFor?.({ claims: person.claims, unknownClaims: [] })("") ?? [])],
+      [...signInStatements, ...(signInDenials?.("") ?? [])],
+    );
   if (policy !== undefined)
     sets.push(setOf([{ origin: "of the temporary key", written: { document: policy, isExact: true } }]));
   if (link !== undefined) sets.push([statementOfLink(link)]);
@@ -66,6 +72,7 @@ export function narrowPrincipal(
   const principal = new Principal({
     ...parts,
     sets,
+    bucketDenials: signInDenials ? [...(parts.bucketDenials ?? []), signInDenials] : parts.bucketDenials,
     isOutdated,
     hasDocuments: true,
     madeOf: [parts.madeOf, named],

@@ -10,6 +10,7 @@ import { type Condition, existingTagKey } from "./conditions.ts";
 import { anyVariable, type PolicyStatement, parsePolicy, policyRefusal } from "./parse-policy.ts";
 import { literalStart } from "./patterns.ts";
 import { Principal } from "./principal.ts";
+import { rightsWhere } from "./summary.ts";
 
 export interface StoredFields {
   readonly document: string;
@@ -43,7 +44,7 @@ export function storedPolicy(document: string, level: number): StoredFields {
     ),
   );
   const principal = new Principal({ sets: [bound.filter(({ effect }) => effect === "Allow")] });
-  const rights = isExact ? principal.rights : principal.rightsWhere((allows) => allows === "all");
+  const rights = rightsWhere(principal, (allows) => (isExact ? allows !== "none" : allows === "all"));
   const inexact = isExact ? undefined : statements.find((each) => !isOnFolders(each) || namesMoreThan(each, rights));
   const fits =
     rights.length <= maxRights &&

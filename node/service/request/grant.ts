@@ -41,8 +41,8 @@ import { statementOfRights } from "../policy/presets.ts";
 import { Principal } from "../policy/principal.ts";
 import type { ProviderRules } from "../policy/provider-rules.ts";
 import { clientPrincipal, readAnonymous, readPrincipal } from "../policy/read-principal.ts";
-import { exceptionsOf, type RightExceptions } from "../policy/right-exceptions.ts";
 import { narrowPrincipal, type SessionLimits } from "../policy/session-limits.ts";
+import { type RightExceptions, summaryOf } from "../policy/summary.ts";
 import type { ChangeListener } from "./audit-changes.ts";
 
 /** An unknown client's secret is compared with this hash, so that the response time does not reveal the difference. */
@@ -358,12 +358,12 @@ export class Grant {
 
   /** A summary for people and programs: where the key has each right, at least for some names or requests. */
   get rights(): Rights {
-    return this.#identity.principal.shownRights(this.#identity.rights);
+    return summaryOf(this.#identity.principal, this.#identity.rights).rights;
   }
 
   /** Where `rights` do not hold in full. */
   get exceptions(): RightExceptions | undefined {
-    return exceptionsOf(this.#identity.principal);
+    return summaryOf(this.#identity.principal, this.#identity.rights).exceptions;
   }
 
   /** Whether a policy's document takes part in the decisions. */

@@ -116,7 +116,8 @@ export class SavedBuckets {
     }
     const protections = protectionsOf(bucket, folders);
     await checkNewBucket(this.#options, grant, bucket);
-    if (protections.policy !== undefined) checkPolicyLimit(replication.catalog, clientId, bucket);
+    if (protections.policy !== undefined)
+      checkPolicyLimit(replication.catalog, clientId, bucket, { bucketPolicy: protections.policy });
     this.returned.push({ name: bucket, restored: kept, omitted: left });
     if (isDryRun) return protections.policy;
     const command = { type: "create-bucket", clientId, folder: bucket, at: clock.wallMs(), ...protections } as const;

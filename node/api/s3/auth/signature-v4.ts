@@ -5,6 +5,8 @@
 
 import { createHmac, timingSafeEqual } from "node:crypto";
 import type { IncomingMessage } from "node:http";
+import { BoundedCache } from "../../../base/bounded-cache.ts";
+import { memoryBudgets } from "../../../base/memory-budgets.ts";
 import { maxSkewMs } from "../../../base/signature-skew.ts";
 import { S3Error } from "../../../s3-format/errors.ts";
 import { isMetadataHeader } from "../../headers/file-metadata.ts";
@@ -303,8 +305,7 @@ function scopeText({ date, region, service = "s3" }: Scope): string {
 }
 
 /** Recently derived signing keys. Each is valid for a day and takes four HMAC rounds to derive. */
-const signingKeyCache = new Map<string, Uint8Array>();
-const maxCachedSigningKeys = 1000;
+const signingKeyCache = new BoundedCache<string, Uint8Array>(() => memoryBudgets().cachedSecrets);
 
 export function signingKey(secret: string, { date, region, service = "s3" }: Scope): Uint8Array {
   const cacheKey = `${secret} ${date} ${service} ${region}`;
@@ -312,9 +313,8 @@ export function signingKey(secret: string, { date, region, service = "s3" }: Sco
   if (cached !== undefined) return cached;
   let key: Buffer = Buffer.from(`AWS4${secret}`);
   for (const part of [date, region, service, "aws4_request"]) key = createHmac("sha256", key).update(part).digest();
-  if (signingKeyCache.size === maxCachedSigningKeys) signingKeyCache.clear();
-  signingKeyCache.set(cacheKey, key);
-  return key;
+  // A request chooses its region, so a long one counts for more.
+  return signingKeyCache.set(cacheKey, key, Math.ceil(cacheKey.length / 256));
 }
 
 /** Converts a `Date` header to the format of `x-amz-date`, which the string to sign requires. */

@@ -1,0 +1,155 @@
+/**
+ * Finds the statements of a client's bucket policies that bind a signed request, without reading those of unrelated
+ * buckets (`catalog/folders/bucket-policies.ts`). As in MinIO, what is allowed to everyone adds nothing to a key's rights.
+ */
+
+import { BoundedCache } from "../../base/bounded-cache.ts";
+import type { ClientId } from "../../base/ids.ts";
+import { memoryBudgets } from "../../base/memory-budgets.ts";
+import {
+  type PolicyBuckets,
+  readPolicyBuckets,
+  readSubject,
+  userNamedBy,
+} from "../../catalog/folders/bucket-policies.ts";
+import { bucketOf } from "../../catalog/folders/folder.ts";
+import { readFolderRow } from "../../catalog/folders/read-folders.ts";
+import type { CatalogView, ClientRecord } from "../../catalog/model/types.ts";
+import { compiledBytes, sharingBinder, type Variables } from "./bind-statement.ts";
+import { anonymousStatements, type BucketPolicy, bindingIn } from "./bucket-policy.ts";
+import type { Statement } from "./decide.ts";
+import { type PolicyStatement, parsePolicy } from "./parse-policy.ts";
+
+export interface CompiledBucketPolicy extends BucketPolicy {
+  readonly document: string;
+  /** The users whom `about` can give a statement. */
+  readonly users: ReadonlySet<string>;
+  readonly hasDenials: boolean;
+  /** The statements that name the user, except those of `denials`. */
+  readonly about: (variables: Variables) => readonly Statement[];
+  /** The statements that deny something to everyone. */
+  readonly denials: (variables: Variables) => readonly Statement[];
+  readonly anonymous: () => readonly Statement[];
+}
+
+const none: readonly Statement[] = [];
+/** By the bucket's folder. An entry counts only for the document that it was made from. */
+const compiled = new BoundedCache<string, CompiledBucketPolicy>(() => memoryBudgets().policyCacheBytes);
+
+function compile(folder: string, document: string, key = folder): CompiledBucketPolicy {
+  const known = compiled.get(key);
+  if (known?.document === document) return known;
+  const bucket = folder.slice(0, -1);
+  const statements = parsePolicy(JSON.parse(document), "bucket");
+  const deniesAll = ({ effect, principals }: PolicyStatement) => effect === "Deny" && principals.includes("*");
+  const binderOf = (statement: PolicyStatement) => sharingBinder(statement, bindingIn(bucket));
+  const denials = statements.filter(deniesAll).map(binderOf);
+  const named = statements
+    .filter((each) => !deniesAll(each))
+    .map((each) => ({ users: each.principals.filter((name) => name !== "*").map(userNamedBy), bind: binderOf(each) }));
+  let anonymous: readonly Statement[] | undefined;
+  const policy: CompiledBucketPolicy = {
+    bucket,
+    document,
+    statements,
+    users: new Set(named.flatMap(({ users }) => users)),
+    hasDenials: denials.length > 0,
+    about: (variables) =>
+      named.filter(({ users }) => users.includes(variables.userName ?? "")).map(({ bind }) => bind(variables)),
+    denials: (variables) => denials.map((bind) => bind(variables)),
+    anonymous: () => (anonymous ??= anonymousStatements(policy)),
+  };
+  return compiled.set(key, policy, compiledBytes(document));
+}
+
+/** The policy of the bucket that contains the name. Undefined if there is none, or if a publication fully expresses it. */
+export function readPolicyOver(view: CatalogView, clientId: ClientId, name: string): CompiledBucketPolicy | undefined {
+  const folder = bucketOf(name);
+  const document = readFolderRow(view, clientId, folder)?.policy;
+  return document === undefined ? undefined : compile(folder, document, clientId + folder);
+}
+
+const ofRow = new WeakMap<PolicyBuckets, ClientPolicies>();
+
+/** The result is a new object whenever one of the policies has changed. Undefined if there are none. */
+export function readClientPolicies(view: CatalogView, client: ClientRecord): ClientPolicies | undefined {
+  const buckets = readPolicyBuckets(view, client);
+  if (buckets === undefined) return undefined;
+  const known = ofRow.get(buckets);
+  if (known?.view === view) return known;
+  const policies = new ClientPolicies(view, client.clientId, buckets);
+  ofRow.set(buckets, policies);
+  return policies;
+}
+
+/** All keys of a client share one. The policy of an unlisted bucket is read when it is needed, so it may be newer. */
+export class ClientPolicies {
+  readonly view: CatalogView;
+  readonly changedBy: number;
+  /** Whether a policy denies something to everyone. */
+  readonly hasDenials: boolean;
+  readonly #clientId: ClientId;
+  readonly #hasUnlisted: boolean;
+  readonly #listed = new Map<string, CompiledBucketPolicy>();
+  readonly #listedByUser = new Map<string, CompiledBucketPolicy[]>();
+  readonly #unlistedDenials: readonly string[];
+
+  constructor(view: CatalogView, clientId: ClientId, { changedBy, listed, unlistedCount }: PolicyBuckets) {
+    this.view = view;
+    this.changedBy = changedBy;
+    this.#clientId = clientId;
+    this.#hasUnlisted = unlistedCount > 0;
+    for (const folder of listed) {
+      const policy = readPolicyOver(view, clientId, folder);
+      if (policy === undefined) continue;
+      this.#listed.set(folder, policy);
+      for (const user of policy.users) this.#listedByUser.set(user, [...(this.#listedByUser.get(user) ?? []), policy]);
+    }
+    this.#unlistedDenials = this.#hasUnlisted ? [...readSubject(view, clientId, "denials").keys()] : [];
+    this.hasDenials = this.#unlistedDenials.length > 0 || this.#listed.values().some((each) => each.hasDenials);
+  }
+
+  /** The policies that name the user. */
+  naming(userName: string): readonly CompiledBucketPolicy[] {
+    const listed = this.#listedByUser.get(userName) ?? [];
+    if (!this.#hasUnlisted) return listed;
+    const folders = [...readSubject(this.view, this.#clientId, `user ${userName}`).keys()];
+    return [...listed, ...folders.flatMap((folder) => readPolicyOver(this.view, this.#clientId, folder) ?? [])];
+  }
+
+  /** The folders of the buckets whose policy may let everyone write. */
+  maybeWritable(): readonly string[] {
+    return [...this.#listed.keys(), ...readSubject(this.view, this.#clientId, "public writes").keys()];
+  }
+
+  /**
+   * The denials for everyone that may apply to a name in a bucket, or to a prefix of buckets' names. For such a prefix,
+   * an unlisted bucket counts whatever its name is.
+   */
+  denialsAt(name: string, variables: Variables): readonly Statement[] {
+    const folder = bucketOf(name);
+    if (folder !== "") {
+      const listed = this.#listed.get(folder);
+      const policy = listed ?? (this.#hasUnlisted ? readPolicyOver(this.view, this.#clientId, folder) : undefined);
+      return policy?.denials(variables) ?? none;
+    }
+    return [
+      ...[...this.#listed].flatMap(([each, policy]) => (each.startsWith(name) ? policy.denials(variables) : none)),
+      ...this.#unlistedDenials.flatMap((text) => inSomeBucket(text, variables)),
+    ];
+  }
+}
+
+/** No client's bucket can have this folder. */
+const someBucket = "\0/";
+
+function inSomeBucket(text: string, variables: Variables): readonly Statement[] {
+  const policy = compile(someBucket, `{"Statement":${text}}`, text);
+  return policy.denials(variables).map((statement) => ({
+    ...statement,
+    source: "the policy of a bucket",
+    bucket: "",
+    applies: (question) => statement.applies({ ...question, name: "" }),
+    prefixes: () => [""],
+  }));
+}
