@@ -46,9 +46,9 @@ import { depositInOneRequest, type PutOptions, recordPath, resumeOptionsOf } fro
 import { ResumableUpload } from "./upload/resumable-upload.ts";
 import { UploadSource } from "./upload/upload-source.ts";
 import type { AccessAnswer, AccessQuestion } from "./wire/access-check.ts";
-import type { Bucket, BucketDetails, BucketEdit, BucketEditPlan, NewBucket } from "./wire/bucket.ts";
-import type { PageRequest } from "./wire/list-page.ts";
-import type { PublicFolderJson, Publishing } from "./wire/publish.ts";
+import type { Bucket, BucketDetails, BucketEdit, BucketEditPlan, BucketPage, NewBucket } from "./wire/bucket.ts";
+import type { FoldersQuery, PageRequest } from "./wire/list-page.ts";
+import type { PublicFolderJson, PublicFolders, Publishing } from "./wire/publish.ts";
 import type {
   Group,
   GroupEdit,
@@ -287,6 +287,12 @@ export class DepositoClient extends ClusterView {
     return (await onNewerNode(abilities.buckets, collect(pages))).flatMap(({ buckets }) => buckets);
   }
 
+  /** One page of `buckets`. An older node refuses `search` with `invalid-query`. */
+  bucketsPage({ signal, ...page }: PageRequest & Abortable = {}): Promise<BucketPage> {
+    const request = { method: "GET", path: pagePath("/v1/buckets", page), signal };
+    return onNewerNode(abilities.buckets, this.connection.requestJson(request, checks.bucketPage));
+  }
+
   /**
    * Creates a bucket, unless it exists. With `trashDays`, the bucket keeps deleted and replaced files for at least that
    * long.
@@ -334,8 +340,13 @@ export class DepositoClient extends ClusterView {
 
   /** Lists the published folders in name order. */
   async publicFolders(options: Abortable = {}): Promise<readonly PublicFolderJson[]> {
-    const request = { method: "GET", path: "/v1/public-folders", ...options };
-    return (await this.connection.requestJson(request, checks.publicFolders)).folders;
+    return (await this.publicFoldersPage(options)).folders;
+  }
+
+  /** Returns the part of `publicFolders` that the query selects. With `limit`, that is one page. */
+  publicFoldersPage({ folder, search, after, limit, signal }: FoldersQuery & Abortable = {}): Promise<PublicFolders> {
+    const path = `/v1/public-folders${queryOf({ folder, search, after, limit })}`;
+    return this.connection.requestJson({ method: "GET", path, signal }, checks.publicFolders);
   }
 
   /**

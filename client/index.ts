@@ -82,6 +82,7 @@ export type {
   BucketEdit,
   BucketEditPlan,
   BucketLifecycle,
+  BucketPage,
   BucketSubscriptions,
   BucketVersioning,
   FolderSpace,
@@ -103,7 +104,7 @@ export type {
 } from "./wire/health.ts";
 export type { InvitationJson, InvitationRequest } from "./wire/invitation.ts";
 export type { ClusterJobsJson, JobJson } from "./wire/jobs.ts";
-export type { PageRequest } from "./wire/list-page.ts";
+export type { FoldersQuery, PageRequest } from "./wire/list-page.ts";
 export type {
   AddedMirror,
   AddMirrorRequest,
@@ -122,7 +123,7 @@ export type {
   PolicyList,
   PolicyPreview,
 } from "./wire/policy.ts";
-export type { PublicFolderJson } from "./wire/publish.ts";
+export type { PublicFolderJson, PublicFolders } from "./wire/publish.ts";
 export type { BackupStatusJson, MirrorStatusJson, RemoteStatusJson } from "./wire/remote-status.ts";
 export type {
   AddedRemote,

@@ -5,8 +5,10 @@
 
 import { isUnknownRoute } from "../batch/results.ts";
 import type { Abortable, Connection } from "../connection/connection.ts";
+import { queryOf } from "../connection/paging.ts";
 import { allRules, folderRules, rulesMoved, rulesPlan } from "../connection/response-checks.ts";
 import { DepositoProblem } from "../errors.ts";
+import type { FoldersQuery } from "../wire/list-page.ts";
 import type { RemoteNames } from "../wire/remotes.ts";
 import type {
   AllRules,
@@ -41,16 +43,17 @@ export class Rules {
 
   /**
    * Like `list`, with each folder's `lock`, `versioned`, `filtered` and other period, the replica count that applies without a rule,
-   * and whether this key may change rules.
+   * and whether this key may change rules. With `limit`, it returns one page and its `next`.
    */
-  async overview(options: Abortable = {}): Promise<Omit<AllRules, "buckets">> {
+  async overview(options: FoldersQuery & Abortable = {}): Promise<Omit<AllRules, "buckets">> {
     const { folders, buckets = [], ...rest } = await this.#read(options);
     const byFolder = new Map(buckets.map((bucket) => [bucket.folder, bucket]));
     return { folders: folders.map((rules) => ({ ...rules, ...byFolder.get(rules.folder) })), ...rest };
   }
 
-  #read(options: Abortable): Promise<AllRules> {
-    return this.#connection.requestJson({ method: "GET", path: "/v1/rules", ...options }, allRules);
+  #read({ folder, search, after, limit, signal }: FoldersQuery & Abortable): Promise<AllRules> {
+    const path = `/v1/rules${queryOf({ folder, search, after, limit })}`;
+    return this.#connection.requestJson({ method: "GET", path, signal }, allRules);
   }
 
   /** The periods in force in a folder, each with whatever deletes earlier there. */

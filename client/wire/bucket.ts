@@ -39,6 +39,7 @@ export type Bucket = z.infer<typeof bucket>;
 
 /** The query of `GET /v1/buckets`. */
 export const bucketsQuery = z.strictObject({
+  search: z.string().max(1024).optional().meta({ description: "Only the names that contain this text, in any case" }),
   after: z.string().max(63).optional().meta({ description: "The `next` value of the previous page" }),
   limit: pageLimit,
 });

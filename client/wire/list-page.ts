@@ -1,4 +1,4 @@
-/** What the lists of users, keys, groups and policies share: pages and a search. */
+/** What the lists of users, keys, groups, policies and folders share: pages and a search. */
 
 import { z } from "zod";
 
@@ -22,6 +22,12 @@ export const pageQuery = z.strictObject({
     description: "Only the entries whose name, id or label contains this text, in upper or lower case",
   }),
 });
+
+/** The query of `GET /v1/rules` and `GET /v1/public-folders`. Without `limit`, the response has the whole list. */
+export const foldersQuery = pageQuery.extend({
+  folder: z.string().optional().meta({ description: "Only the folders that contain this prefix or lie under it" }),
+});
+export type FoldersQuery = z.output<typeof foldersQuery>;
 
 /** Selects one page of a list. */
 export interface PageRequest {

@@ -1,6 +1,7 @@
 /** JSON schemas of the HTTP API for public folders, which anyone can read without credentials. */
 
 import { z } from "zod";
+import { nextPage } from "./list-page.ts";
 
 const folder = z.string().meta({ description: "The folder, ending in `/`", example: "photos/" });
 const name = z.string().meta({
@@ -63,6 +64,7 @@ export type PublicFolderJson = z.infer<typeof publicFolder>;
 export const publicFolders = z
   .object({
     folders: z.array(publicFolder),
+    next: nextPage,
     isPartial: z.boolean().optional().meta({ description: "True if the key's rights may hide some public folders" }),
   })
   .meta({ id: "PublicFolders" });

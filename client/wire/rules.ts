@@ -5,6 +5,7 @@
 
 import { z } from "zod";
 import { remoteNamePattern, remoteNameRule } from "../base/remote-address.ts";
+import { nextPage } from "./list-page.ts";
 import { plainCount } from "./plain-files.ts";
 
 export const maxDays = 36_500;
@@ -123,6 +124,7 @@ export const allRules = z
         description:
           "Those of `folders` that have S3 versioning, a lock or filtered lifecycle rules. Omitted by older nodes",
       }),
+    next: nextPage,
     defaultReplicas: replicas.optional().meta({
       description: "The replica count of a new file to which no rule gives one. Omitted by older nodes",
     }),

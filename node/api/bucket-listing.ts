@@ -17,6 +17,8 @@ export interface ListedBucket {
 
 interface BucketPageRequest {
   readonly prefix: string;
+  /** Only the names that contain this text, in any case. */
+  readonly search?: string | undefined;
   /** The name of the last bucket of the previous page. */
   readonly after: string | undefined;
   readonly limit: number;
@@ -31,7 +33,7 @@ type BucketReader = Pick<Service, "list" | "buckets">;
 export async function listBucketPage(
   service: BucketReader,
   grant: Grant,
-  { prefix, after: afterName, limit }: BucketPageRequest,
+  { prefix, search = "", after: afterName, limit }: BucketPageRequest,
 ): Promise<{ readonly buckets: readonly ListedBucket[]; readonly next: string | undefined }> {
   const buckets: ListedBucket[] = [];
   if (grant.folders.length === 0) return { buckets, next: undefined };
@@ -39,13 +41,15 @@ export async function listBucketPage(
   // A wildcard in a policy can match fewer buckets than its prefix does.
   // A `Deny` hides no bucket: S3 cannot mark a list as partial, so a mirror would delete its copy of that bucket.
   const isShown = (folder: string) => names.hasFullAccess || grant.access.reach("any", folder) !== "none";
+  const text = search.toLowerCase();
   let after = afterName && `${afterName}/`;
   do {
     const page = await service.list({ grant: names, prefix, delimiter: "/", after, limit: listPageSize });
     for (const folder of page.prefixes) {
       const name = folder.slice(0, -1);
-      const createdAt =
-        isBucketName(name) && isShown(folder) ? await creationTimeOf(service, grant, folder) : undefined;
+      if (!name.includes(text) || !isBucketName(name)) continue;
+      await grant.pacer?.next();
+      const createdAt = isShown(folder) ? await creationTimeOf(service, grant, folder) : undefined;
       if (createdAt === undefined) continue;
       if (buckets.length === limit) return { buckets, next: buckets.at(-1)?.name };
       buckets.push({ name, createdAt });

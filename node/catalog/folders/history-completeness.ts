@@ -2,6 +2,7 @@
  * Tracks how far back a name's version history is complete. The period alone cannot tell, because extending it
  * does not bring back versions that have already expired.
  */
+import { prefixLookup } from "../model/prefix-lookup.ts";
 import type { WallMs } from "../model/types.ts";
 import { shortestVersionPeriodMs } from "../tables/filtered-rules.ts";
 import { trashPeriodMs } from "../tables/rules.ts";
@@ -9,6 +10,8 @@ import { bucketOf, type Folder } from "./folder.ts";
 
 /** The period that a folder sets, if any. */
 type PeriodReader = (folder: Folder | undefined) => number | undefined;
+
+const foldersContaining = prefixLookup<Folder>(({ prefix }) => prefix);
 
 const trashMsOf: PeriodReader = (folder) => folder?.rules && trashPeriodMs(folder.rules);
 
@@ -42,15 +45,17 @@ function periodFolderOf(folders: Iterable<Folder>, name: string, periodMsOf: Per
 }
 
 /** The time from which the name's history is complete. Versions that ended earlier may have left no trace. */
-export function historyCompleteSince(folders: readonly Folder[], name: string, nowMs: WallMs): WallMs {
+export function historyCompleteSince(all: readonly Folder[], name: string, nowMs: WallMs): WallMs {
+  const folders = foldersContaining(all, name);
   const sinceBy = (periodMsOf: PeriodReader) => {
     const innermost = periodFolderOf(folders, name, periodMsOf);
     return Math.max(nowMs - (periodMsOf(innermost) ?? 0), innermost?.historySince ?? 0);
   };
   const bucket = bucketAround(folders, name);
-  const filteredMs = folders
-    .filter(({ prefix }) => name.startsWith(prefix))
-    .reduce((shortestMs, row) => Math.min(shortestMs, filteredPeriodMs(row, bucket)), Number.POSITIVE_INFINITY);
+  const filteredMs = folders.reduce(
+    (shortestMs, row) => Math.min(shortestMs, filteredPeriodMs(row, bucket)),
+    Number.POSITIVE_INFINITY,
+  );
   const since = Math.max(sinceBy(periodReaderIn(bucket)), nowMs - filteredMs);
   // What was replaced before versioning began lies in the trash, and goes on expiring.
   return bucket?.versionedAt === undefined ? since : Math.max(since, Math.min(bucket.versionedAt, sinceBy(trashMsOf)));
@@ -78,10 +83,17 @@ export function withHistorySince(before: readonly Folder[], changed: readonly Fo
       folder,
       periodMsOf(folder) === undefined ? undefined : historyCompleteSince(before, folder.prefix, at),
     );
+  const candidates = [...after.values()];
+  const periodFolderAfter = (name: string) =>
+    periodFolderOf(
+      foldersContaining(candidates, name).flatMap(({ prefix }) => after.get(prefix) ?? []),
+      name,
+      periodMsOf,
+    );
   // A folder whose rule is removed may have no row left, so the enclosing folder whose rule applies next records the
   // gap.
   for (const { prefix } of periodChanged.filter((row) => periodMsOf(row) === undefined)) {
-    const successor = periodFolderOf(after.values(), prefix, periodMsOf);
+    const successor = periodFolderAfter(prefix);
     const since = historyCompleteSince(before, prefix, at);
     if (successor !== undefined && since > historyCompleteSince([successor], prefix, at))
       setHistorySince(successor, since);
@@ -90,7 +102,7 @@ export function withHistorySince(before: readonly Folder[], changed: readonly Fo
   for (const row of changed) {
     const oldMs = filteredPeriodMs(old.get(row.prefix), old.get(bucket));
     if (oldMs >= filteredPeriodMs(row, after.get(bucket))) continue;
-    const around = periodFolderOf(after.values(), row.prefix, periodMsOf);
+    const around = periodFolderAfter(row.prefix);
     for (const folder of after.values()) {
       const isInside = folder.prefix.startsWith(row.prefix) && periodMsOf(folder) !== undefined;
       if ((folder === around || isInside) && at - oldMs > (folder.historySince ?? 0))

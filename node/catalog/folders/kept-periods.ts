@@ -12,6 +12,7 @@ import { DecodeCache } from "../codec/decode-cache.ts";
 import { decodeFields, encodeFields, listOf, textOf } from "../codec/fields.ts";
 import { choice, integer, logIndex, repeated, rowOf, verbatim } from "../codec/layouts.ts";
 import { maxNameBytes } from "../model/names.ts";
+import { prefixLookup } from "../model/prefix-lookup.ts";
 import type { CatalogView } from "../model/types.ts";
 import { keptPeriodsKey } from "../tables/keys.ts";
 import { type Rules, trashPeriodMs } from "../tables/rules.ts";
@@ -37,6 +38,7 @@ export const keptPeriodsField = repeated(
   }),
 );
 
+const periodsContaining = prefixLookup<KeptPeriod>(({ prefix }) => prefix);
 const decoded = new DecodeCache<readonly KeptPeriod[]>();
 
 /** @throws {DepositoError} `catalog-damaged` */
@@ -65,7 +67,5 @@ export function keptPeriodsOf(
   part: HistoryPart,
   ruledFolder: string,
 ): readonly KeptPeriod[] {
-  return kept.filter(
-    (each) => each.part === part && each.prefix.length >= ruledFolder.length && name.startsWith(each.prefix),
-  );
+  return periodsContaining(kept, name).filter((each) => each.part === part && each.prefix.length >= ruledFolder.length);
 }

@@ -5,9 +5,18 @@
 
 import type { ClientId } from "../../base/ids.ts";
 import { DecodeCache } from "../codec/decode-cache.ts";
-import { isHidden, type PublicName } from "../model/names.ts";
+import { compareNames, isHidden, type PublicName } from "../model/names.ts";
+import { prefixLookup } from "../model/prefix-lookup.ts";
 import type { CatalogReader, CatalogView, ClientRecord, FileRecord } from "../model/types.ts";
-import { folderIndexKey, folderIndexRange, folderKey, folderRange, textAfterClient } from "../tables/keys.ts";
+import {
+  folderIndexKey,
+  folderIndexRange,
+  folderKey,
+  folderRange,
+  keyAfter,
+  rangeFrom,
+  textAfterClient,
+} from "../tables/keys.ts";
 import { readPublications, readPublicName } from "../tables/publications.ts";
 import { rangePages } from "../tables/range-pages.ts";
 import { readClient } from "../tables/read-rows.ts";
@@ -18,6 +27,7 @@ import { bucketFromMarkerFile, hasLegacyRows, legacyFolders } from "./legacy-fol
 const pageRows = 256;
 const folders = new DecodeCache<Folder>();
 const indexes = new DecodeCache<readonly string[]>();
+const prefixesOf = prefixLookup<string>((prefix) => prefix);
 
 /** Reads only the folder's own row, without falling back to the level 3 format. */
 export function readFolderRow(view: CatalogView, clientId: ClientId, prefix: string): Folder | undefined {
@@ -45,6 +55,7 @@ export function foldersIn(
 }
 
 export function readFolder(view: CatalogView, clientId: ClientId, prefix: string): Folder | undefined {
+  if (!hasLegacyRows(view)) return readFolderRow(view, clientId, prefix);
   return foldersIn(view, clientId, bucketOf(prefix), (candidate) => candidate === prefix)[0];
 }
 
@@ -78,16 +89,19 @@ export function enclosingRules(
   name: string,
 ): readonly FolderRules[] {
   if (client?.folders === undefined || isHidden(name)) return readRules(view, client);
-  const { clientId } = client;
-  const enclosing: FolderRules[] = [];
+  return rulesIn(enclosingRows(view, client.clientId, name));
+}
+
+/** The rows of the folders that contain the name, the outermost first. */
+export function enclosingRows(view: CatalogView, clientId: ClientId, name: string): readonly Folder[] {
   const bucket = bucketOf(name);
-  const add = (prefix: string): void => {
-    const rules = name.startsWith(prefix) ? readFolderRow(view, clientId, prefix)?.rules : undefined;
-    if (rules !== undefined) enclosing.push({ folder: prefix, ...rules });
-  };
-  readPrefixes(view, clientId, "").forEach(add);
-  if (bucket !== "") readPrefixes(view, clientId, bucket).forEach(add);
-  return enclosing;
+  const rows: Folder[] = [];
+  for (const each of bucket === "" ? [""] : ["", bucket])
+    for (const prefix of prefixesOf(readPrefixes(view, clientId, each), name)) {
+      const row = readFolderRow(view, clientId, prefix);
+      if (row !== undefined) rows.push(row);
+    }
+  return rows;
 }
 
 /** The configured folders that a change of rules in the bucket can affect or inherit from. */
@@ -95,13 +109,50 @@ export function foldersAround(view: CatalogView, clientId: ClientId, bucket: str
   return [...new Set(["", bucket])].flatMap((each) => foldersIn(view, clientId, each));
 }
 
-/** All configured folders of a client, sorted by prefix. Buckets that have only a marker file are omitted. */
-export async function allFolders(catalog: CatalogReader, clientId: ClientId): Promise<readonly Folder[]> {
-  if (readClient(catalog, clientId)?.folders === undefined) return legacyFolders(catalog, clientId);
-  const found: Folder[] = [];
-  for await (const rows of rangePages({ catalog }, folderRange(clientId), pageRows))
-    for (const { key, value } of rows) found.push(decodeFolder(textAfterClient(key), value));
-  return found;
+/**
+ * Yields the configured folders that contain one of the prefixes or lie under one, and sort after `after`. They come
+ * sorted by prefix. Buckets that have only a marker file are omitted.
+ */
+export async function* folderPages(
+  catalog: CatalogReader,
+  clientId: ClientId,
+  prefixes: readonly string[],
+  after?: string,
+): AsyncGenerator<readonly Folder[], void> {
+  let last = after;
+  const isNew = ({ prefix }: Folder) => last === undefined || compareNames(prefix, last) > 0;
+  if (readClient(catalog, clientId)?.folders === undefined) {
+    const isWanted = ({ prefix }: Folder) =>
+      prefixes.some((each) => each.startsWith(prefix) || prefix.startsWith(each));
+    return yield legacyFolders(catalog, clientId).filter((row) => isWanted(row) && isNew(row));
+  }
+  for (const prefix of [...new Set(prefixes)].sort(compareNames)) {
+    const outer = enclosingRows(catalog, clientId, prefix).filter(isNew);
+    last = outer.at(-1)?.prefix ?? last;
+    yield outer;
+    const inside = folderRange(clientId, prefix);
+    const range = last === undefined ? inside : rangeFrom(inside, keyAfter(folderKey(clientId, last)));
+    if (Buffer.compare(range.from, range.before) >= 0) continue;
+    for await (const rows of rangePages({ catalog }, range, pageRows)) {
+      const page = rows.map(({ key, value }) => decodeFolder(textAfterClient(key), value));
+      last = page.at(-1)?.prefix ?? last;
+      yield page;
+    }
+  }
+}
+
+/** All of `folderPages`. It reads every bucket for the prefix `""`, and only one for a prefix that has a `/`. */
+export async function foldersAlong(
+  catalog: CatalogReader,
+  clientId: ClientId,
+  prefixes: readonly string[],
+): Promise<readonly Folder[]> {
+  return (await Array.fromAsync(folderPages(catalog, clientId, prefixes))).flat();
+}
+
+/** All configured folders of a client, sorted by prefix. */
+export function allFolders(catalog: CatalogReader, clientId: ClientId): Promise<readonly Folder[]> {
+  return foldersAlong(catalog, clientId, [""]);
 }
 
 /** Extracts the rules from the given folders. */

@@ -16,6 +16,7 @@ import { choice, type Field, integer, rowOf, verbatim } from "../codec/layouts.t
 import { type Definitions, OptionalFields, type OrNull, orNull, patchFolderList } from "../codec/optional-fields.ts";
 import { featureLevels, hasFeature } from "../model/level.ts";
 import { isHidden, maxNameBytes } from "../model/names.ts";
+import { prefixLookup } from "../model/prefix-lookup.ts";
 import type { RemoteId } from "../model/remote-types.ts";
 import {
   type CatalogView,
@@ -160,12 +161,15 @@ export function readRules(view: CatalogView, client: ClientRecord | undefined): 
   return value === undefined ? [] : decodeCache.getOrDecode(value, () => decodeRules(value));
 }
 
+/** Selects the rules of the folders that contain a name. */
+export const rulesContaining = prefixLookup<FolderRules>(({ folder }) => folder);
+
 /** Resolves the effective rules for a name. No rules apply to hidden files, which are internal and stay on the nodes. */
 export function rulesFor(ruleList: readonly FolderRules[], name: string): FileRules {
   if (isHidden(name)) return { remote: "none" };
   let rules: FileRules = {};
   if (ruleList.length === 0) return rules;
-  for (const row of ruleList) if (name.startsWith(row.folder)) rules = inheritRules(rules, row);
+  for (const row of rulesContaining(ruleList, name)) rules = inheritRules(rules, row);
   return rules;
 }
 

@@ -9,7 +9,7 @@ import { originalName } from "../model/names.ts";
 import type { CatalogView, FileRecord, VersionEnd, WallMs } from "../model/types.ts";
 import { matchingRules, maxKeptNewest } from "../tables/filtered-rules.ts";
 import { readClient } from "../tables/read-rows.ts";
-import { type FolderRules, foreverMs, rulesFor } from "../tables/rules.ts";
+import { type FolderRules, foreverMs, rulesContaining, rulesFor } from "../tables/rules.ts";
 import { type HistoryEvent, historyPeriodMs, isS3Version } from "./history-entries.ts";
 
 type Noncurrent = FileRecord | HistoryEvent;
@@ -74,7 +74,7 @@ function periodByRules({ rules, kept }: Periods, entry: Noncurrent, newerCount: 
     .reduce((shortestMs, { afterMs }) => Math.min(shortestMs, afterMs), historyPeriodMs(inForce, entry));
   if (kept.length === 0) return inForceMs;
   const part = isS3Version(entry) ? "s3" : "trash";
-  const ruledFolder = rules.findLast((row) => name.startsWith(row.folder) && setsPeriod(row, part))?.folder ?? "";
+  const ruledFolder = rulesContaining(rules, name).findLast((row) => setsPeriod(row, part))?.folder ?? "";
   return keptPeriodsOf(kept, name, part, ruledFolder)
     .filter(({ upTo }) => endedBy(entry) <= upTo)
     .reduce((longestMs, { periodMs }) => Math.max(longestMs, periodMs), inForceMs);

@@ -3,7 +3,7 @@
 import type { ClientId } from "../../base/ids.ts";
 import { bucketOf, type Folder } from "../../catalog/folders/folder.ts";
 import { accessTo, mayRead, type PublicAccess } from "../../catalog/folders/public-access.ts";
-import { allFolders, foldersIn } from "../../catalog/folders/read-folders.ts";
+import { foldersAlong, foldersIn } from "../../catalog/folders/read-folders.ts";
 import type { CatalogView } from "../../catalog/model/types.ts";
 import { deniesReads, narrowsReads, publicPartOf } from "../policy/bucket-policy.ts";
 import { readPolicyOver } from "../policy/bucket-statements.ts";
@@ -96,7 +96,8 @@ export async function exposuresOf(
   const { catalog } = options.replication;
   const { clientId } = grant;
   const bucket = bucketOf(prefix);
-  const folders = bucket === "" ? await allFolders(catalog, clientId) : foldersIn(catalog, clientId, bucket);
+  const folders =
+    bucket === "" ? await foldersAlong(catalog, clientId, [prefix]) : foldersIn(catalog, clientId, bucket);
   const exposures: Exposure[] = [];
   for (const folder of folders) {
     const whole = reportOf(catalog, clientId, folder);

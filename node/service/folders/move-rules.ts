@@ -62,7 +62,7 @@ type RowsMoved =
         | "too-many-rules";
     };
 
-/** The client's rules, as far as the key may see and change them. */
+/** The rules in and above both buckets, as far as the key may see and change them. */
 export interface RulesAccess {
   read(): Promise<readonly FolderRules[]>;
   /** Whether `read` omits rules under the prefix because their folder is closed to the key. */

@@ -3,12 +3,12 @@
  * Publishes and unpublishes folders, and issues the grant for anonymous readers.
  */
 
+import type { FoldersQuery } from "../../../client/wire/list-page.ts";
 import { DepositoError } from "../../base/errors.ts";
-import { filterPaced } from "../../base/flow/pacer.ts";
 import { OptionalFields } from "../../catalog/codec/optional-fields.ts";
 import { bucketOf, type Folder } from "../../catalog/folders/folder.ts";
 import { aclEpochAt, hasPublicAcl, withSubfolderEpoch } from "../../catalog/folders/public-access.ts";
-import { allFolders, foldersIn, readFolder } from "../../catalog/folders/read-folders.ts";
+import { foldersIn, readFolder } from "../../catalog/folders/read-folders.ts";
 import { hasFeature } from "../../catalog/model/level.ts";
 import { maxAttributeLength } from "../../catalog/model/limits.ts";
 import { uploadOutcomeOf, uploadTargetName } from "../../catalog/model/multipart-names.ts";
@@ -35,6 +35,7 @@ import { HistoryReader } from "../versions/history-reader.ts";
 import { historySourceOf } from "../versions/options.ts";
 import { type PolicyChange, policyChange } from "./bucket-policies.ts";
 import { accessWithin, type Exposure, exposuresOf, type PublicReport, reportOf, withoutClosed } from "./exposure.ts";
+import { type FolderPage, listFolders } from "./folder-list.ts";
 import { isLegacyLevel, withBlocks } from "./legacy-buckets.ts";
 import { checkFolderLimit } from "./limits.ts";
 import type { FolderOptions } from "./options.ts";
@@ -45,7 +46,7 @@ export interface PublicationOperations {
    * Lists, in folder order, the publications that the key may change or that reach a name on which it has a right.
    * @throws {DepositoError} `forbidden`
    */
-  list(grant: Grant): Promise<readonly Publication[]>;
+  list(grant: Grant, query: FoldersQuery): Promise<FolderPage<Publication>>;
   /**
    * Changes a publication and returns it; undefined if the folder is not public afterwards.
    * @throws {DepositoError} `forbidden`, `name-taken`, `limit-reached`
@@ -85,10 +86,12 @@ export function publicationOperations(options: FolderOptions, barrier: SharedBar
     );
   };
   return {
-    async list(grant) {
+    async list(grant, query) {
       if (grant.folders.length === 0) throw missingRight(grant, "list", "any folder");
-      const all = (await allFolders(catalog, grant.clientId)).flatMap((folder) => publicationOf(folder) ?? []);
-      return await filterPaced(grant.pacer, all, (publication) => access(grant, publication) !== undefined);
+      return await listFolders(catalog, grant, query, (row) => {
+        const publication = publicationOf(row);
+        return publication && access(grant, publication) && publication;
+      });
     },
     showsWrites(grant, folder) {
       const publication = publicationOf(readFolder(catalog, grant.clientId, folder));

@@ -56,7 +56,7 @@ export interface RulesPlan {
 export interface PlanRequest {
   readonly clientId: ClientId;
   readonly folder: string;
-  /** All rules and kept periods of the client, before and after the change. */
+  /** The rules and kept periods that reach the folder, before and after the change. */
   readonly before: Periods;
   readonly after: Periods;
   readonly optOut?: Omit<OptOutRequest, "at">;

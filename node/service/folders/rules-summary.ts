@@ -1,9 +1,8 @@
 /** Summarizes a folder's periods, each with whatever deletes earlier in that folder, and its replicas. */
 
-import { filterPaced } from "../../base/flow/pacer.ts";
 import { bucketOf } from "../../catalog/folders/folder.ts";
 import { idleUploadsMsOf } from "../../catalog/folders/idle-uploads.ts";
-import { allFolders, rulesOf } from "../../catalog/folders/read-folders.ts";
+import { rulesOf } from "../../catalog/folders/read-folders.ts";
 import type { FileName } from "../../catalog/model/names.ts";
 import { hasRemoteReplica } from "../../catalog/placement/remote-replica.ts";
 import { cappedReplicaCount, defaultCountOf, dueReplicaCount } from "../../catalog/placement/replica-count.ts";
@@ -13,6 +12,7 @@ import type { FilteredRule } from "../../catalog/tables/filtered-rules.ts";
 import { defaultReplicaCount, type FileRules } from "../../catalog/tables/rules.ts";
 import type { Grant } from "../request/grant.ts";
 import { refusalOf } from "../request/permissions.ts";
+import { listFolders } from "./folder-list.ts";
 import type { FolderOptions } from "./options.ts";
 import { restorableMsOf } from "./trash.ts";
 
@@ -57,11 +57,12 @@ export async function summarizeRules(options: FolderOptions, grant: Grant, folde
     rules: rulesOf(catalog, { clientId, name: prefix as FileName }),
     idleUploadsMs: idleUploadsMsOf(catalog, clientId, prefix),
   });
-  const inside = (await allFolders(catalog, clientId))
-    .map(({ prefix }) => prefix)
-    .filter((prefix) => prefix !== folder && prefix.startsWith(folder));
-  const visible = await filterPaced(grant.pacer, inside, (prefix) => grant.hasRightIn(prefix));
-  const places: Places = [placeOf(folder), ...visible.map(placeOf)];
+  const { entries: inside } = await listFolders(catalog, grant, { folder }, ({ prefix }) => {
+    if (prefix === folder || !prefix.startsWith(folder)) return undefined;
+    return grant.hasRightIn(prefix) ? placeOf(prefix) : "hidden";
+  });
+  const visible = inside.filter((place) => place !== "hidden");
+  const places: Places = [placeOf(folder), ...visible];
   const limits = historyLimitsOf(places[0].rules);
   return {
     history: {

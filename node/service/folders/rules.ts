@@ -4,6 +4,7 @@
  */
 
 import { isDeepStrictEqual } from "node:util";
+import type { FoldersQuery } from "../../../client/wire/list-page.ts";
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import { filterPaced } from "../../base/flow/pacer.ts";
 import { type ClientId } from "../../base/ids.ts";
@@ -18,7 +19,7 @@ import {
   requestOfReplacement,
 } from "../../catalog/folders/periods.ts";
 import {
-  allFolders,
+  foldersAlong,
   foldersAround,
   foldersIn,
   readFolder,
@@ -54,6 +55,7 @@ import { historySourceOf } from "../versions/options.ts";
 import type { NamedFile } from "../versions/s3-find.ts";
 import { guardLifecycle, throwWithoutClosed } from "./closed-folders.ts";
 import { encryptionAction, requireCanEncrypt } from "./encryption.ts";
+import { listFolders } from "./folder-list.ts";
 import { ensureBucketMarker, isLegacyLevel, tryLegacyWrite, withBucketRules } from "./legacy-buckets.ts";
 import { checkFolderLimit, checkRulesSize } from "./limits.ts";
 import { moveRules, type RulesAccess, type RulesMoveRequest, type RulesMoveResult } from "./move-rules.ts";
@@ -89,21 +91,26 @@ export function ruleOperations(options: FolderOptions) {
     const remote = remoteByRule(catalog, rulesOf(catalog, file));
     return { total: maxReplicaCount(members, remote), onNodes: maxReplicaCount(members, undefined) };
   };
-  const visibleTo = async (grant: Grant): Promise<readonly FolderRules[]> =>
-    filterPaced(grant.pacer, await allRules(options, grant), ({ folder }) => grant.hasRightIn(folder));
+  const visibleTo = <Entry>(grant: Grant, query: FoldersQuery, entryOf: (rules: FolderRules) => Entry | undefined) =>
+    listFolders(options.replication.catalog, grant, query, ({ prefix: folder, rules }) =>
+      rules !== undefined && grant.hasRightIn(folder) ? entryOf({ folder, ...rules }) : undefined,
+    );
   return {
     /**
-     * Lists the rules that the key may change, in folder order. With `bucket`, lists all rules of that bucket, also
-     * those of closed folders, which the caller must not show.
+     * Lists all rules of a bucket in folder order, also those of closed folders, which the caller must not show.
      * @throws {DepositoError} `forbidden`
      */
-    async list(grant: Grant, bucket?: string): Promise<readonly FolderRules[]> {
+    list(grant: Grant, bucket: string): readonly FolderRules[] {
       requireConfigure(grant, bucket, rulesAction);
-      if (bucket !== undefined) return bucketRules(options, grant, bucket);
-      const mayChange = ({ folder }: FolderRules) => grant.may("configure", folder) && !grant.isClosed(folder);
-      return await filterPaced(grant.pacer, await allRules(options, grant), mayChange);
+      return bucketRules(options, grant, bucket);
     },
-    /** Lists, in folder order, the rules that apply to some name that the key covers. */
+    /** Lists the rules in and above the folder's bucket that the key may change. @throws {DepositoError} `forbidden` */
+    async changeable(grant: Grant, within = ""): Promise<readonly FolderRules[]> {
+      requireConfigure(grant, undefined, rulesAction);
+      const mayChange = ({ folder }: FolderRules) => grant.may("configure", folder) && !grant.isClosed(folder);
+      return await filterPaced(grant.pacer, await rulesAlong(options, grant, within), mayChange);
+    },
+    /** Lists, in folder order, the rules that apply to some name that the key covers. See `listFolders`. */
     visibleTo,
     /** @throws {DepositoError} `forbidden` */
     summary: (grant: Grant, folder: string) => summarizeRules(options, grant, folder),
@@ -135,7 +142,7 @@ export function ruleOperations(options: FolderOptions) {
         () => false,
         (error: unknown) => hasCode(error, "precondition-failed") || Promise.reject(error),
       );
-      const rules = await allRules(options, grant);
+      const rules = await rulesAlong(options, grant, folder);
       const before = { rules, kept: readKeptPeriods(options.replication.catalog, clientId) };
       const after = { rules: withChange(options, rules, folder, change), kept };
       const optOut = { ...(change.remote && confirmationBy(options, grant)), named: folder };
@@ -171,7 +178,10 @@ export function ruleOperations(options: FolderOptions) {
       const copiesOptOut = hasUnconfirmedOptOut(options, grant, request.from);
       const context = { isAborted: request.isAborted, acceptsEarlierExpiry: true, copiesOptOut } as const;
       const access: RulesAccess = {
-        read: () => visibleTo(grant),
+        async read() {
+          const rules = await rulesAlong(options, grant, request.from, request.to);
+          return await filterPaced(grant.pacer, rules, ({ folder }) => grant.hasRightIn(folder));
+        },
         async hasClosedRules(prefix) {
           const inside = bucketRules(options, grant, bucketOf(prefix)).filter(({ folder }) =>
             folder.startsWith(prefix),
@@ -207,8 +217,14 @@ function defaultCount({ defaultReplicas, replication }: FolderOptions): number {
   return Math.min(defaultReplicas, maxDefaultCount(replication.members()));
 }
 
-async function allRules({ replication }: FolderOptions, grant: Grant): Promise<readonly FolderRules[]> {
-  return rulesIn(await allFolders(replication.catalog, grant.clientId));
+/** The rules in and above the buckets of these folders. A prefix without a `/` may reach many buckets. */
+async function rulesAlong(
+  { replication }: FolderOptions,
+  { clientId }: Grant,
+  ...folders: readonly string[]
+): Promise<readonly FolderRules[]> {
+  const prefixes = folders.map((folder) => bucketOf(folder) || folder);
+  return rulesIn(await foldersAlong(replication.catalog, clientId, prefixes));
 }
 
 function bucketRules({ replication }: FolderOptions, grant: Grant, bucket: string): readonly FolderRules[] {
@@ -342,12 +358,13 @@ async function buildRulesCommand(
 /** Below level 5 no period can be kept, so a change that would shorten that of an existing version has to wait. */
 async function requireNothingToKeep(
   options: FolderOptions,
-  { clientId }: Grant,
+  grant: Grant,
   kept: readonly KeptPeriod[],
   change: RulesChanged,
 ): Promise<void> {
+  const { clientId } = grant;
   if (kept.length === 0) return;
-  const before = rulesIn(await allFolders(options.replication.catalog, clientId));
+  const before = await rulesAlong(options, grant, ...kept.map(({ prefix }) => prefix));
   const changed = new Set(change.before.map(({ folder }) => folder));
   const after = [...before.filter(({ folder }) => !changed.has(folder)), ...change.after].sort((one, other) =>
     one.folder < other.folder ? -1 : 1,
@@ -403,7 +420,7 @@ async function requireRoom(
       (row.replicas ?? row.later ?? row.remote) ? [[row.folder, row.replicas, row.later, row.remote]] : [],
     );
   if (isDeepStrictEqual(placementIn(inBucket), placementIn(changed))) return;
-  const before = await allRules(options, grant);
+  const before = await rulesAlong(options, grant, bucket);
   const after = withRulesOfBucket(before, bucket, changed);
   const riseOf = ({ later, replicas }: Rules) =>
     Math.max(0, (later?.replicas ?? 0) - (replicas ?? defaultCount(options)));
@@ -453,7 +470,7 @@ async function planReplacement(
   if (!grant.may("list", bucket)) throw missingRight(grant, "list", bucket);
   if (context.isLifecycle) await guardLifecycleChange(options, grant, bucket, change);
   const { kept } = await buildRulesCommand(options, grant, bucket, change, requestOfReplacement(context));
-  const rules = await allRules(options, grant);
+  const rules = await rulesAlong(options, grant, bucket);
   const before = { rules, kept: readKeptPeriods(options.replication.catalog, clientId) };
   const after = { rules: withRulesOfBucket(rules, bucket, change(bucketRules(options, grant, bucket))), kept };
   const optOut = confirmationBy(options, grant);

@@ -5,7 +5,7 @@
 
 import { historyCompleteSince } from "../../catalog/folders/history-completeness.ts";
 import { hasPublicAcl } from "../../catalog/folders/public-access.ts";
-import { allFolders, rulesOf, rulesOfClient } from "../../catalog/folders/read-folders.ts";
+import { foldersAlong, rulesOf, rulesOfClient } from "../../catalog/folders/read-folders.ts";
 import { isSameForReaders, withAttributes } from "../../catalog/model/attributes.ts";
 import { type FileName, originalName } from "../../catalog/model/names.ts";
 import { hasSameContent, sizeOf } from "../../catalog/model/seal.ts";
@@ -132,7 +132,7 @@ export async function completeSinceOf(
 ): Promise<WallMs> {
   const allowed = grant.narrowPrefix(folder);
   const prefixes = allowed.length === 0 ? [folder] : allowed;
-  const all = await allFolders(replication.catalog, grant.clientId);
+  const all = await foldersAlong(replication.catalog, grant.clientId, prefixes);
   const below = isExact === true ? [] : all.filter((each) => prefixes.some((prefix) => each.prefix.startsWith(prefix)));
   const nowMs = clock.wallMs();
   const client = readClient(replication.catalog, grant.clientId);

@@ -208,5 +208,5 @@ test("Clients: a retried registration keeps the rules that were set in the meant
   const grant = grantTo(client);
   await service.rules.set(grant, "", { restorableMs: 9000 });
   await service.registerClient(undefined, { credentials: { clientId: client.clientId, secret } });
-  assert.deepEqual(await service.rules.list(grant), [{ folder: "", trashMs: 9000 }]);
+  assert.deepEqual(await service.rules.changeable(grant), [{ folder: "", trashMs: 9000 }]);
 });

@@ -55,9 +55,9 @@ test("Oversized commands: the rules of one bucket have a limit, and those of all
   await replace("a/", 15);
   await assert.rejects(replace("a/", 16), { code: "limit-reached", message: /rules of the bucket/ });
   await replace("b/", 15);
-  assert.equal((await rules.list(cluster.grant)).length, 30);
+  assert.equal((await rules.changeable(cluster.grant)).length, 30);
   await replace("a/", 1);
-  assert.equal((await rules.list(cluster.grant)).length, 16);
+  assert.equal((await rules.changeable(cluster.grant)).length, 16);
 });
 
 test("Oversized commands: at level 3, rules beyond a client's limit are refused, and fewer are accepted again", async () => {
@@ -68,5 +68,5 @@ test("Oversized commands: at level 3, rules beyond a client's limit are refused,
   await assert.rejects(add("more/"), { code: "limit-reached", message: /rules of all folders/ });
   await rules.replace(cluster.grant, "b0/", () => []);
   await add("more/");
-  assert.equal((await rules.list(cluster.grant)).length, 15);
+  assert.equal((await rules.changeable(cluster.grant)).length, 15);
 });

@@ -11,7 +11,7 @@ test("Keys: the refusal of a restricted key names the action and whom to ask", a
   const grant = grantOf(replication.catalog, key.keyId);
   const refused: readonly (readonly [asked: () => Promise<unknown>, what: RegExp])[] = [
     [() => service.addKey(grant, settings), /not manage keys: ask an administrator/],
-    [() => service.rules.list(grant), /not see or change the rules of folders: ask/],
+    [() => service.rules.changeable(grant), /not see or change the rules of folders: ask/],
     [() => service.rules.set(grant, "", { restorableMs: 0 }), /not see or change the rules of folders: ask/],
     [() => service.publications.set(grant, "a/", { name: null }), /not publish folders: ask/],
   ];

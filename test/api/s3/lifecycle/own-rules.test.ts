@@ -37,7 +37,7 @@ async function openRuled() {
     ["docs/tmp/", { restorableMs: 2000 }],
   ] as const)
     await service.rules.set(cluster.grant, folder, change);
-  return { ...context, rules: () => service.rules.list(cluster.grant) };
+  return { ...context, rules: () => service.rules.changeable(cluster.grant) };
 }
 
 test("Own rules: S3 reports the periods of a bucket, of its folders and of all files, but no trash", async () => {

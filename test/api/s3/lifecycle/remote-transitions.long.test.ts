@@ -28,7 +28,7 @@ async function start() {
       s3.request("PUT", path, { body: `<LifecycleConfiguration>${rules.join("")}</LifecycleConfiguration>` }),
     classes: async () => elements((await s3.request("GET", path)).text, "StorageClass"),
     rules: async () => {
-      const own = (await service.rules.list(cluster.grant)).find(({ folder }) => folder === "photos/");
+      const own = (await service.rules.changeable(cluster.grant)).find(({ folder }) => folder === "photos/");
       return [own?.remote, own?.later];
     },
   };

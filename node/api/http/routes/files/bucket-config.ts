@@ -198,7 +198,7 @@ function lifecycleRoutes(options: ApiOptions): readonly Route[] {
   const requireRight = ({ grant, folder }: BucketCall) =>
     requireConfigure(grant, folder, "see or change lifecycle rules");
   const read = async ({ grant, folder }: BucketCall): Promise<BucketLifecycle> => {
-    const rows = await service.rules.list(grant, folder);
+    const rows = service.rules.list(grant, folder);
     await guardLifecycle(grant, folder, rows);
     const stored = toS3Rules(rows, folder, service.remotes.names());
     return { rules: stored.map(lifecycleRuleJson), revision: revisionOf(stored) };

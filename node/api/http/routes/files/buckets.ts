@@ -59,8 +59,8 @@ function listRoute({ service }: ApiOptions): Route {
     .describe("List the buckets: the top-level folders that S3 lists")
     .query(bucketsQuery)
     .largeJson("One page of buckets", bucketPage, async ({ grant, query }) => {
-      const { after, limit } = query;
-      const { buckets, next } = await listBucketPage(service, grant, { prefix: "", after, limit });
+      const { search, after, limit } = query;
+      const { buckets, next } = await listBucketPage(service, grant, { prefix: "", search, after, limit });
       return {
         buckets: buckets.map((each) => bucketJson(service, grant, each)),
         next: next ?? null,

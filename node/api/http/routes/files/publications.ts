@@ -4,8 +4,10 @@
  */
 
 import { z } from "zod";
+import { foldersQuery } from "../../../../../client/wire/list-page.ts";
 import { type PublicFolderJson, publicFolder, publicFolders, publishing } from "../../../../../client/wire/publish.ts";
 import { DepositoError, hasCode } from "../../../../base/errors.ts";
+import { Pacer } from "../../../../base/flow/pacer.ts";
 import { bucketOf } from "../../../../catalog/folders/folder.ts";
 import { readableFiles } from "../../../../catalog/folders/public-access.ts";
 import { type FileName, type PublicName, parseFileName } from "../../../../catalog/model/names.ts";
@@ -52,14 +54,22 @@ export function publicationRoutes(options: ApiOptions): readonly Route[] {
   return [
     clientRoute("listPublicFolders", "get", path, ["s3:PutBucketPolicy"])
       .describe("List the public folders")
+      .query(foldersQuery)
       .json(
         200,
         "The public folders that reach any name on which the caller has a right, ordered by name. One that the caller may not change has only the patterns and prefixes that reach those names, and no pages",
         publicFolders,
-        async ({ exchange, grant }) => {
-          const publications = await service.publications.list(grant);
+        async ({ exchange, grant, query }) => {
+          const { entries, next } = await service.publications.list(grant, query);
+          const folders: PublicFolderJson[] = [];
+          const pacer = grant.pacer ?? new Pacer(options.clock);
+          for (const publication of entries) {
+            await pacer.next();
+            folders.push(await jsonOf(exchange, grant, publication));
+          }
           return {
-            folders: await Promise.all(publications.map((publication) => jsonOf(exchange, grant, publication))),
+            folders,
+            next,
             ...(!grant.knowsAllFolders && { isPartial: true }),
           };
         },
@@ -73,7 +83,7 @@ export function publicationRoutes(options: ApiOptions): readonly Route[] {
       .json(200, "The public access that is now in effect", publicFolder, async ({ exchange, grant, folder, body }) => {
         const { name, list, indexPage, errorPage } = body;
         requireConfigure(grant, folder, "publish folders");
-        const existing = (await service.publications.list(grant)).find((publication) => publication.folder === folder);
+        const existing = grant.isClosed(folder) ? undefined : service.buckets.row(grant, folder)?.publication;
         const publicName = parsePublicName(name ?? existing?.name ?? folder.slice(0, -1));
         if (publicName === undefined)
           throw new DepositoError("invalid-body", "name: must be 3 to 63 lower-case letters, digits, dots and hyphens");

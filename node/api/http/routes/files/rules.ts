@@ -5,6 +5,7 @@
 
 import { z } from "zod";
 import { noRemote } from "../../../../../client/base/remote-address.ts";
+import { foldersQuery } from "../../../../../client/wire/list-page.ts";
 import {
   allRules,
   type FilteredRuleJson,
@@ -57,33 +58,30 @@ export function rulesRoutes({ service, config }: ApiOptions): readonly Route[] {
     service.rules.of({ clientId, name: folder as FileName });
   const rulesJson = (grant: Grant, rules: FolderRules) =>
     folderRulesJson(rules, inForceOf(grant, rules), service.remotes.names());
+  /** A folder's entries in the two lists of the response. */
+  const listed = (grant: Grant, rules: FolderRules) => {
+    const inForce = inForceOf(grant, rules);
+    const folder = folderRulesJson(rules, inForce, service.remotes.names());
+    const bucket = { ...bucketJson(rules), ...otherPeriodJson(rules, inForce), ...filteredJson(rules) };
+    // Omit folders that have only S3 bucket settings; the S3 API reports those.
+    const isShown = hasFields(folder) || (bucket.trashDays ?? bucket.s3VersionsDays ?? bucket.filtered) !== undefined;
+    if (!isShown && !hasFields(bucket)) return undefined;
+    return { folder: isShown ? folder : undefined, bucket: hasFields(bucket) ? bucket : undefined };
+  };
   return [
     clientRoute("listRules", "get", path, ["s3:GetLifecycleConfiguration"])
       .describe("List the rules of the client's folders")
+      .query(foldersQuery)
       .json(
         200,
         "Every folder that has rules. A restricted key gets those that reach its folders",
         allRules,
-        async ({ grant }) => {
-          const visible = await service.rules.visibleTo(grant);
-          const buckets = visible
-            .map((rules) => ({
-              ...bucketJson(rules),
-              ...otherPeriodJson(rules, inForceOf(grant, rules)),
-              ...filteredJson(rules),
-            }))
-            .filter(hasFields);
-          const described = new Set(
-            buckets.flatMap(({ folder, trashDays, s3VersionsDays, filtered }) =>
-              (trashDays ?? s3VersionsDays ?? filtered) === undefined ? [] : folder,
-            ),
-          );
-          // Omit folders that have only S3 bucket settings; the S3 API reports those.
+        async ({ grant, query }) => {
+          const { entries, next } = await service.rules.visibleTo(grant, query, (rules) => listed(grant, rules));
           return {
-            folders: visible
-              .map((rules) => rulesJson(grant, rules))
-              .filter((json) => hasFields(json) || described.has(json.folder)),
-            buckets,
+            folders: entries.flatMap(({ folder }) => folder ?? []),
+            buckets: entries.flatMap(({ bucket }) => bucket ?? []),
+            next,
             defaultReplicas: service.rules.defaultReplicas(),
             defaultEncryption: encryptionJson(service.rules.defaultEncryption()),
             canChange: grant.mayAnywhere("configure", { action: "s3:PutLifecycleConfiguration" }),
@@ -131,7 +129,10 @@ export function rulesRoutes({ service, config }: ApiOptions): readonly Route[] {
           // A prefix without a trailing slash is accepted only if an S3 lifecycle configuration has already given it a
           // rule. Such a prefix need not be a valid name.
           if (folder.endsWith("/")) parseFileName(folder);
-          if (!/^$|\/$/.test(folder) && (await service.rules.list(grant)).every((rules) => rules.folder !== folder))
+          if (
+            !/^$|\/$/.test(folder) &&
+            (await service.rules.changeable(grant, folder)).every((rules) => rules.folder !== folder)
+          )
             throw new DepositoError("invalid-body", "folder: must end with /");
           if (edit.lock !== undefined && (folder === "" || bucketOf(folder) !== folder))
             throw new DepositoError("invalid-body", "lock: applies to a whole bucket, so name a top-level folder");

@@ -37,7 +37,7 @@ const minSizeHeader = "x-amz-transition-default-minimum-object-size";
 export async function getLifecycle(options: S3Options, exchange: S3Exchange): Promise<void> {
   await requireBucket(options, exchange);
   const { bucket, grant } = exchange;
-  const allRules = bucket === allFilesBucket ? [] : await options.service.rules.list(grant, prefixOf(bucket));
+  const allRules = bucket === allFilesBucket ? [] : options.service.rules.list(grant, prefixOf(bucket));
   const own =
     bucket === allFilesBucket
       ? []

@@ -88,7 +88,7 @@ test("Upgrade: a level 3 ExpiredObjectDeleteMarker is migrated to a rule", async
   await buckets.requestOk("PUT", "/tidy?lifecycle", { body });
   await raise(buckets);
   await migrate(buckets);
-  const rules = await buckets.service.rules.list(buckets.cluster.grant);
+  const rules = await buckets.service.rules.changeable(buckets.cluster.grant);
   assert.deepEqual(rules.at(-1), { folder: "tidy/logs/", expiresLoneMarkers: true });
 });
 

@@ -58,7 +58,7 @@ test("Buckets: a new bucket inherits nothing from a deleted bucket with the same
   assert.equal(await status("HEAD", "/again"), 404);
   await requestOk("PUT", "/again");
   await requestOk("PUT", "/again/inner/secret", { body: "x" });
-  assert.deepEqual([await settings("again"), await service.rules.list(cluster.grant)], [[], []]);
+  assert.deepEqual([await settings("again"), await service.rules.changeable(cluster.grant)], [[], []]);
   assert.equal(await anonymousStatus("/inner/secret"), 403);
   assert.equal(codeOf(await s3.request("GET", `/again/large?uploadId=${upload}`)), "NoSuchUpload");
 });
@@ -93,7 +93,7 @@ test("Buckets: a restricted key cannot delete a bucket with rules or publication
     return propose();
   };
   assert.equal(await status("DELETE", "/late", { as: await key("write", "late/") }), 403);
-  assert.equal((await service.rules.list(cluster.grant)).length, 1);
+  assert.equal((await service.rules.changeable(cluster.grant)).length, 1);
 });
 
 test("Buckets: an add-only key can create a bucket but cannot change its settings, even by writing a marker file", async () => {
@@ -178,7 +178,10 @@ test("Buckets: public-read publishes nothing on a deletion, or on an upload to a
   assert.equal(await status("PUT", "/missing/logo", { headers: publicRead }), 404);
   assert.equal(await status("PUT", `/there/${"k".repeat(1025)}`, { headers: publicRead }), 400);
   await requestOk("DELETE", "/there/logo", { headers: publicRead });
-  assert.deepEqual([await service.publications.list(cluster.grant), await listBuckets()], [[], ["there"]]);
+  assert.deepEqual(
+    [(await service.publications.list(cluster.grant, {})).entries, await listBuckets()],
+    [[], ["there"]],
+  );
 });
 
 test("Buckets: if enabling object lock races with suspending versioning, the second to commit is refused", async () => {
@@ -205,7 +208,7 @@ test("Buckets: ExpiredObjectDeleteMarker becomes a rule for its prefix, and is r
   const body = (value: string) =>
     lifecycle(`<Expiration><ExpiredObjectDeleteMarker>${value}</ExpiredObjectDeleteMarker></Expiration>`);
   const folders = async () =>
-    (await service.rules.list(cluster.grant)).flatMap((each) => (each.expiresLoneMarkers ? each.folder : []));
+    (await service.rules.changeable(cluster.grant)).flatMap((each) => (each.expiresLoneMarkers ? each.folder : []));
   await requestOk("PUT", "/tidy");
   await requestOk("PUT", "/tidy?lifecycle", { body: body("true") });
   assert.deepEqual(await folders(), ["tidy/logs/"]);

@@ -70,5 +70,5 @@ test("Side effects: a folder's own rule outlives a lifecycle configuration with 
   for (const restorableMs of [null, 30 * dayMs])
     await service.rules.set(cluster.grant, "mixed/logs/", { restorableMs });
   await requestOk("DELETE", "/mixed?lifecycle");
-  assert.deepEqual(await service.rules.list(cluster.grant), [{ folder: "mixed/logs/", trashMs: 30 * dayMs }]);
+  assert.deepEqual(await service.rules.changeable(cluster.grant), [{ folder: "mixed/logs/", trashMs: 30 * dayMs }]);
 });
