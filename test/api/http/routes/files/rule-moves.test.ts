@@ -188,7 +188,7 @@ test("Rule moves: an overridden period for S3 versions does not take over either
 
 test("Rule moves: rules stay if both names together would have too many", async () => {
   const { cluster, rules } = await setUp();
-  const many = Array.from({ length: 501 }, (_, at) => ({ folder: `users/${1000 + at}/`, s3VersionsMs: dayMs }));
-  await cluster.node(0).service.rules.replace(cluster.grant, "users/", () => many, { acceptsEarlierExpiry: true });
-  assert.deepEqual(await rules.move("users/", "people/"), { outcome: "stayed", reason: "too-many-rules" });
+  const many = Array.from({ length: 1251 }, (_, at) => ({ folder: `home/users/${1000 + at}/`, s3VersionsMs: dayMs }));
+  await cluster.node(0).service.rules.replace(cluster.grant, "home/", () => many, { acceptsEarlierExpiry: true });
+  assert.deepEqual(await rules.move("home/users/", "home/people/"), { outcome: "stayed", reason: "too-many-rules" });
 });
