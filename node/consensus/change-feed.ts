@@ -1,11 +1,11 @@
-/** Tells this node's backups whether the catalog has changed, and in which rows. */
+/** Tells this node's backups and scans whether the catalog has changed, and in which rows. */
 
 import type { LogIndex } from "../base/ids.ts";
 import { Listeners } from "../base/listeners.ts";
 import type { AppliedEntries } from "../catalog/apply/apply.ts";
 import type { CatalogMeta } from "../catalog/tables/meta.ts";
 
-export interface AppliedRows extends Pick<AppliedEntries, "writes" | "fileRows" | "changedAt"> {
+export interface AppliedRows extends Pick<AppliedEntries, "writes" | "fileRows" | "ruleRows" | "changedAt"> {
   readonly applied: LogIndex;
 }
 

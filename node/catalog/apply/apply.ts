@@ -30,7 +30,7 @@ import {
 import { DigestAccumulator } from "../tables/digest.ts";
 import { Draft } from "../tables/draft.ts";
 import { table } from "../tables/key-space.ts";
-import { bucketTotalsKey, isFileKey, isMembersKey } from "../tables/keys.ts";
+import { bucketTotalsKey, isFileKey, isMembersKey, isRulesKey } from "../tables/keys.ts";
 import { type CatalogMeta, metaWrite } from "../tables/meta.ts";
 import type { ChangedRow } from "../tables/overlay.ts";
 import { readClient, readMembers } from "../tables/read-rows.ts";
@@ -61,6 +61,8 @@ export interface AppliedEntries {
   readonly tasks: readonly TaskRow[];
   /** Changed rows of the file table. */
   readonly fileRows: readonly ChangedRow[];
+  /** Changed rows of the tables that hold folder rules. */
+  readonly ruleRows: readonly ChangedRow[];
   /** What each file command changed, from which `eventsOf` derives its events. */
   readonly decided: readonly DecidedChange[];
   /** The new member list, if these entries changed it. */
@@ -185,6 +187,7 @@ class ApplyBatch {
       results: this.#results,
       tasks: draft.tasks,
       fileRows: changes.filter(({ key }) => isFileKey(key)),
+      ruleRows: changes.filter(({ key }) => isRulesKey(key)),
       decided: draft.decided,
       members: changes.some(({ key }) => isMembersKey(key)) ? readMembers(draft) : undefined,
       configured: this.#configured,

@@ -104,6 +104,11 @@ export function rulesKey(clientId: ClientId): Uint8Array {
   return uuidKey(table.rules, clientId);
 }
 
+/** Whether the row holds folder rules, at any level. */
+export function isRulesKey(key: Uint8Array): boolean {
+  return key[0] === table.folder || key[0] === table.rules;
+}
+
 export function publicationsKey(clientId: ClientId): Uint8Array {
   return uuidKey(table.publications, clientId);
 }

@@ -154,6 +154,7 @@ export class Applier {
       results: applied.results,
       tasks: applied.tasks,
       fileRows: applied.fileRows,
+      ruleRows: applied.ruleRows,
       writes: applied.writes,
       changedAt: applied.changedAt,
       decided: applied.decided,

@@ -4,14 +4,14 @@
  *
  *   clients with rules ──► their folders with such rules ──► pages of files ──► edit, remove
  *
- * The job persists no state: the next leader finds the same work in the catalog. After a scan, a client's files are not
- * scanned again for an hour unless its rules change. A count is not lowered before the folder's remote has the file, so
- * a client with such files is also scanned again once the remotes have received more.
+ * The job persists no state: the next leader finds the same work in the catalog. A client's files are scanned once an
+ * hour, and a folder's also when its rules change. A count is not lowered before the folder's remote has the file, so a
+ * folder with such files is also scanned again once the remotes have received more.
  */
 
-import type { ClientId, Sha256 } from "../../base/ids.ts";
+import type { ClientId } from "../../base/ids.ts";
 import type { FileCommand } from "../../catalog/commands/command-types.ts";
-import { rulesOfClient } from "../../catalog/folders/read-folders.ts";
+import { folderPages, foldersAlong, rulesIn, rulesOfClient } from "../../catalog/folders/read-folders.ts";
 import { dueRuleAction, type RuleAction } from "../../catalog/folders/rule-actions.ts";
 import { isLocked } from "../../catalog/model/locks.ts";
 import { contentTag, recordTag } from "../../catalog/model/preconditions.ts";
@@ -34,11 +34,11 @@ import { proposeInBatches } from "../propose-batch.ts";
 import { rankCandidates } from "../replica-ranking.ts";
 import type { DiskFillOptions } from "./disk-fills.ts";
 import { inSteps, type ScanStep } from "./in-steps.ts";
-import { RulesCache } from "./rules-cache.ts";
+import { outermost, RuleChanges } from "./rule-changes.ts";
 import { expireSurplusVersions } from "./surplus-versions.ts";
 
 export interface LifecycleScannerOptions extends DiskFillOptions {
-  readonly cluster: Pick<Replication, "catalog" | "members" | "propose" | "totals">;
+  readonly cluster: Pick<Replication, "catalog" | "changes" | "members" | "propose" | "totals">;
   readonly clock: AgeClock;
 }
 
@@ -49,57 +49,92 @@ const ruleCheckIntervalMs = 10_000;
 /** The pause before a scan for files that awaited their upload, as a multiple of the last scan's duration. */
 const uploadPauseFactor = 10;
 
-/** The last scan of a client's files. */
+/** What the scans of a client's files have left to do. */
 interface Scan {
-  /** The fingerprint of the rules used. */
-  readonly rules: Sha256;
+  /** When the last scan of all folders began. */
   readonly atMs: number;
-  /** Set if files awaited their upload: the remotes' state when the scan began, and the earliest time for the next. */
-  readonly awaited?: { readonly uploads: string; readonly notBeforeMs: number } | undefined;
+  readonly awaited: AwaitedUploads | undefined;
+}
+
+/** The folders in which files awaited their upload. */
+interface AwaitedUploads {
+  readonly folders: readonly string[];
+  /** The remotes' state when the scan began. */
+  readonly uploads: string;
+  readonly notBeforeMs: number;
 }
 
 export class LifecycleScanner {
   readonly #options: LifecycleScannerOptions;
   readonly step: ScanStep;
-  readonly #rules = new RulesCache();
+  readonly #changes: RuleChanges;
   readonly #lastScans = new Map<ClientId, Scan>();
 
   constructor(options: LifecycleScannerOptions) {
     this.#options = options;
+    this.#changes = new RuleChanges(options.cluster);
     this.step = inSteps({ pass: () => this.#runPass(), pause: { clock: options.clock, ms: ruleCheckIntervalMs } });
   }
 
+  close(): void {
+    this.#changes.close();
+  }
+
   async *#runPass(): AsyncGenerator<void, void> {
-    const { clock } = this.#options;
-    const { catalog } = this.#options.cluster;
     for await (const rows of rangePages(this.#options.cluster, clientRange(undefined))) {
-      for (const client of rows.map(clientOfRow)) {
-        if (client.hasRules !== true && client.folders === undefined) continue;
-        const { clientId } = client;
-        const { all, fingerprint } = await this.#rules.of(catalog, client);
-        const lastScan = this.#lastScans.get(clientId);
-        const nowMs = clock.monotonicMs();
-        if (lastScan?.rules === fingerprint && !this.#isDueAgain(lastScan, nowMs)) continue;
-        const uploads = this.#uploadsFingerprint();
-        let isWaiting = false;
-        for (const folder of foldersToScan(all, actsOnFiles))
-          if (yield* this.#scanFolder(clientId, folder)) isWaiting = true;
-        const notBeforeMs = nowMs + (clock.monotonicMs() - nowMs) * uploadPauseFactor;
-        for (const folder of foldersToScan(all, countsVersions))
-          yield* expireSurplusVersions(this.#options.cluster, { clientId, folder, rules: all, nowMs: clock.wallMs() });
-        this.#lastScans.set(clientId, {
-          rules: fingerprint,
-          atMs: nowMs,
-          awaited: isWaiting ? { uploads, notBeforeMs } : undefined,
-        });
-      }
+      for (const { clientId, hasRules, folders } of rows.map(clientOfRow))
+        if (hasRules === true || folders !== undefined) yield* this.#scanIfDue(clientId);
       yield;
     }
   }
 
-  #isDueAgain({ atMs, awaited }: Scan, nowMs: number): boolean {
-    if (nowMs - atMs >= fileScanIntervalMs) return true;
-    return awaited !== undefined && nowMs >= awaited.notBeforeMs && awaited.uploads !== this.#uploadsFingerprint();
+  async *#scanIfDue(clientId: ClientId): AsyncGenerator<void, void> {
+    const { clock, cluster } = this.#options;
+    const nowMs = clock.monotonicMs();
+    const lastScan = this.#lastScans.get(clientId);
+    const recent = lastScan !== undefined && nowMs - lastScan.atMs < fileScanIntervalMs ? lastScan : undefined;
+    const awaited = recent?.awaited;
+    const hasArrived =
+      awaited !== undefined && nowMs >= awaited.notBeforeMs && awaited.uploads !== this.#uploadsFingerprint();
+    const due = recent === undefined ? [""] : hasArrived ? awaited.folders : [];
+    const prefixes = outermost([...this.#changes.take(clientId), ...due]);
+    if (prefixes.length === 0) return;
+    // If this scan fails, the next one covers all folders.
+    this.#lastScans.delete(clientId);
+    const pending = hasArrived ? undefined : awaited;
+    const uploads = pending?.uploads ?? this.#uploadsFingerprint();
+    const waiting = new Set(pending?.folders);
+    yield* this.#eachFolder(clientId, prefixes, actsOnFiles, (folder) => this.#scanFolder(clientId, folder, waiting));
+    const notBeforeMs = pending?.notBeforeMs ?? nowMs + (clock.monotonicMs() - nowMs) * uploadPauseFactor;
+    yield* this.#eachFolder(clientId, prefixes, countsVersions, async function* (folder) {
+      const rules = rulesIn(await foldersAlong(cluster.catalog, clientId, [folder]));
+      yield* expireSurplusVersions(cluster, { clientId, folder, rules, nowMs: clock.wallMs() });
+    });
+    this.#lastScans.set(clientId, {
+      atMs: recent?.atMs ?? nowMs,
+      awaited: waiting.size > 0 ? { folders: [...waiting], uploads, notBeforeMs } : undefined,
+    });
+  }
+
+  /** Scans the outermost parts of the prefixes whose rules need the scan. That covers the nested folders. */
+  async *#eachFolder(
+    clientId: ClientId,
+    prefixes: readonly string[],
+    needsScan: (rules: FolderRules) => boolean,
+    scan: (folder: string) => AsyncGenerator<void, void>,
+  ): AsyncGenerator<void, void> {
+    for (const prefix of prefixes) {
+      let last: string | undefined;
+      for await (const rows of folderPages(this.#options.cluster.catalog, clientId, [prefix])) {
+        for (const { folder } of rulesIn(rows).filter(needsScan)) {
+          const part = folder.length < prefix.length ? prefix : folder;
+          if (last !== undefined && part.startsWith(last)) continue;
+          last = part;
+          yield* scan(part);
+        }
+        if (rows.length > 0) yield;
+      }
+    }
   }
 
   #uploadsFingerprint(): string {
@@ -109,10 +144,9 @@ export class LifecycleScanner {
       .join();
   }
 
-  /** Returns whether a file's count can be lowered only after its upload to a remote. */
-  async *#scanFolder(clientId: ClientId, folder: string): AsyncGenerator<void, boolean> {
+  /** Adds the folder to `waiting` if a file's count can be lowered only after its upload to a remote. */
+  async *#scanFolder(clientId: ClientId, folder: string, waiting: Set<string>): AsyncGenerator<void, void> {
     const { clock, cluster } = this.#options;
-    let isWaiting = false;
     for await (const rows of rangePages(cluster, fileRange(clientId, folder, undefined))) {
       const client = readClient(cluster.catalog, clientId);
       const nowMs = clock.wallMs();
@@ -124,13 +158,12 @@ export class LifecycleScanner {
         const isLowered = work?.type === "recount" && work.replicas < file.replicas;
         if (!isLowered || remote === undefined || (file.remote?.id === remote && file.remote.state === "present"))
           return (work && this.#commandFor(file, work, nowMs)) ?? [];
-        isWaiting = true;
+        waiting.add(folder);
         return [];
       });
       yield* proposeInBatches(cluster, commands);
       yield;
     }
-    return isWaiting;
   }
 
   /** Returns undefined if there is nothing to do, or the action must wait for free space or for a lock to expire. */
@@ -165,15 +198,4 @@ function actsOnFiles({ replicas, later, removeAfterMs, filtered = [] }: FolderRu
 
 function countsVersions({ filtered = [] }: FolderRules): boolean {
   return filtered.some(({ keepsNewest }) => keepsNewest !== undefined);
-}
-
-/** The outermost folders whose rules need the scan. Scanning them covers the nested folders. */
-function foldersToScan(rules: readonly FolderRules[], needsScan: (row: FolderRules) => boolean): readonly string[] {
-  const folders: string[] = [];
-  // The rules are sorted by folder, so subfolders directly follow their parent.
-  for (const { folder } of rules.filter(needsScan)) {
-    const last = folders.at(-1);
-    if (last === undefined || !folder.startsWith(last)) folders.push(folder);
-  }
-  return folders;
 }

@@ -51,7 +51,7 @@ import { VersionExpiry, type VersionExpiryOptions } from "./version-expiry.ts";
 export interface SupervisedCluster
   extends Pick<
     Replication,
-    "catalog" | "configuration" | "members" | "onClusterChange" | "propose" | "raft" | "totals"
+    "catalog" | "changes" | "configuration" | "members" | "onClusterChange" | "propose" | "raft" | "totals"
   > {
   changeMembership(wanted: DesiredMembers): MembershipRefusal | undefined;
 }
@@ -80,6 +80,7 @@ const idlePollIntervalMs = 1000;
 interface Scans {
   readonly placement: PlacementScanner;
   readonly steps: readonly (readonly [name: string, step: ScanStep])[];
+  close(): void;
 }
 
 function createScans(options: SupervisorOptions): Scans {
@@ -91,17 +92,22 @@ function createScans(options: SupervisorOptions): Scans {
       .members()
       .some(({ id }) => (options.gossipOf(id)?.status.rulesResumeAtMs ?? 0) > options.clock.wallMs());
   const unlessPaused = (step: ScanStep) => async () => !isPaused() && (await step());
+  const [versions, lifecycle] = [new VersionExpiry(withClusterClock), new LifecycleScanner(withClusterClock)];
   return {
     placement,
+    close() {
+      versions.close();
+      lifecycle.close();
+    },
     steps: [
       ["placement", () => placement.step()],
       ["count-growth", countGrowth(withClusterClock)],
       ["migration", migration({ ...options, markCappedCounts: () => markCappedCounts(withClusterClock) })],
-      ["version-expiry", unlessPaused(new VersionExpiry(withClusterClock).step)],
+      ["version-expiry", unlessPaused(versions.step)],
       ["remote-assignment", remoteAssignment(options)],
       ["upload-expiry", unlessPaused(new UploadExpiry(withClusterClock).step)],
       ["lapsed-people", unlessPaused(lapsedPeople(withClusterClock))],
-      ["lifecycle", unlessPaused(new LifecycleScanner(withClusterClock).step)],
+      ["lifecycle", unlessPaused(lifecycle.step)],
       // Last, because it reads every file, and writes may be waiting for an eviction.
       ["bucket-count", bucketCount(options)],
     ],
@@ -151,6 +157,7 @@ export class Supervisor {
   async stop(): Promise<void> {
     this.#unsubscribe?.();
     await Promise.all([this.#pollJob, this.#watchJob, this.#scanJob].map((job) => job.close()));
+    this.#endScans();
   }
 
   get #isLeader(): boolean {
@@ -178,8 +185,13 @@ export class Supervisor {
     if (role === "leader") {
       this.#syncRaftMembership();
       if (!this.#scanJob.isStepping) this.#scanJob.wake();
-    } else this.#scans = undefined;
+    } else this.#endScans();
     return isBusy ? pollIntervalMs : idlePollIntervalMs;
+  }
+
+  #endScans(): void {
+    this.#scans?.close();
+    this.#scans = undefined;
   }
 
   /** Moves the Raft configuration one step towards the catalog's member list. */

@@ -19,7 +19,7 @@ type ClusterView = Pick<Replication, "catalog" | "propose">;
 interface SurplusScan {
   readonly clientId: ClientId;
   readonly folder: string;
-  /** All rules of the client. */
+  /** The rules in and above the folder. */
   readonly rules: readonly FolderRules[];
   readonly nowMs: WallMs;
 }

@@ -4,28 +4,30 @@
  *
  *   clients with noncurrent entries ──► their entries, oldest first, while any may be due ──► remove, remove-entry
  *
+ * When the rules of a folder change, only its entries are visited, by name.
+ *
  * The job persists no state. It pauses during the migration to level 4, because the counters and delete markers are
  * incomplete until that finishes.
  */
 
-import type { BlobId, ClientId, Sha256 } from "../../base/ids.ts";
+import type { BlobId, ClientId, LogIndex } from "../../base/ids.ts";
 import { isEvictable } from "../../catalog/apply/prechecks.ts";
 import type { FileCommand } from "../../catalog/commands/command-types.ts";
 import { type KeptPeriod, readKeptPeriods } from "../../catalog/folders/kept-periods.ts";
-import { rulesOf } from "../../catalog/folders/read-folders.ts";
+import { folderPages, rulesIn, rulesOf } from "../../catalog/folders/read-folders.ts";
 import { dueAt, importedAgeStart } from "../../catalog/folders/rule-actions.ts";
 import { hasFeature, hasFolderAndVersionRows } from "../../catalog/model/level.ts";
 import { isLocked, lockedUntil } from "../../catalog/model/locks.ts";
-import { noncurrentPrefixOf } from "../../catalog/model/names.ts";
+import { type FileName, noncurrentPrefixOf } from "../../catalog/model/names.ts";
 import { sizeOf } from "../../catalog/model/seal.ts";
-import type { FileRecord, WallMs } from "../../catalog/model/types.ts";
+import type { ClientRecord, FileRecord, WallMs } from "../../catalog/model/types.ts";
 import { nodeReplicaCount } from "../../catalog/placement/remote-replica.ts";
 import { shortestVersionPeriodMs } from "../../catalog/tables/filtered-rules.ts";
 import { fileRange, keptPeriodsRange, migrationKey, parseKeptPeriodsKey } from "../../catalog/tables/keys.ts";
 import { listedFile } from "../../catalog/tables/listed-file.ts";
 import { rangePages } from "../../catalog/tables/range-pages.ts";
 import { type Row, readClient, readFileByBlob, readLevel } from "../../catalog/tables/read-rows.ts";
-import { type FolderRules, type Rules, rulesFor, trashPeriodMs } from "../../catalog/tables/rules.ts";
+import { type FolderRules, type Rules, trashPeriodMs } from "../../catalog/tables/rules.ts";
 import { eventRange, expiryRange, expiryRangeAfter, parseExpiryKey } from "../../catalog/tables/version-keys.ts";
 import { endedBy, expiresAt, periodOf } from "../../catalog/versions/expiry.ts";
 import {
@@ -41,10 +43,10 @@ import { proposeBatch } from "../propose-batch.ts";
 import { bytesOverQuota, DiskShortage, type EvictionOptions, undoBytesOf } from "./eviction.ts";
 import { isLoneMarker, isOldestVersion } from "./expired-delete-markers.ts";
 import { inSteps, type ScanStep } from "./in-steps.ts";
-import { RulesCache } from "./rules-cache.ts";
+import { outermost, RuleChanges } from "./rule-changes.ts";
 
 export interface VersionExpiryOptions extends EvictionOptions {
-  readonly cluster: Pick<Replication, "catalog" | "members" | "propose" | "totals">;
+  readonly cluster: Pick<Replication, "catalog" | "changes" | "members" | "propose" | "totals">;
   readonly clock: AgeClock;
   /** Is told how many versions have been removed before their time. */
   readonly onEvicted?: ((count: number) => void) | undefined;
@@ -59,10 +61,9 @@ const pauseMsPerRow = 10;
 
 /** The result of a client's last scan, which determines when the next one is needed. */
 interface ScanSummary {
-  readonly rules: Sha256;
   /** Setting a rule to the value that it has can still drop a kept period. */
-  readonly keptPeriods: number;
-  /** No entry expires before this time under these rules. */
+  readonly kept: readonly KeptPeriod[];
+  /** No entry expires before this time, unless its rules change. */
   readonly untilMs: WallMs;
   /** When the oldest evictable version became noncurrent. */
   readonly oldestMs: WallMs;
@@ -75,17 +76,23 @@ interface ScanSummary {
 export class VersionExpiry {
   readonly #options: VersionExpiryOptions;
   readonly step: ScanStep;
-  readonly #rules = new RulesCache();
+  readonly #changes: RuleChanges;
+  readonly #shortestPeriods = new Map<ClientId, { readonly changedBy: LogIndex; readonly ms: number }>();
   readonly #lastScans = new Map<ClientId, ScanSummary>();
   #cleanupDueMs = 0;
 
   constructor(options: VersionExpiryOptions) {
     this.#options = options;
+    this.#changes = new RuleChanges(options.cluster);
     this.step = inSteps({
       pass: () => this.#runPass(),
       isWanted: () => options.cluster.catalog.get(migrationKey) === undefined,
       pause: { clock: options.clock, ms: passIntervalMs },
     });
+  }
+
+  close(): void {
+    this.#changes.close();
   }
 
   async *#runPass(): AsyncGenerator<void, void> {
@@ -107,23 +114,52 @@ export class VersionExpiry {
     const { cluster, clock, onEvicted } = this.#options;
     const client = readClient(cluster.catalog, clientId);
     if (client === undefined) return;
-    const rules = await this.#rules.of(cluster.catalog, client);
     const excessBytes = await bytesOverQuota(cluster, clientId);
     const nowMs = clock.wallMs();
-    const lastScan = this.#lastScans.get(clientId);
-    const keptPeriods = readKeptPeriods(cluster.catalog, clientId).length;
-    const hasSamePeriods = lastScan?.rules === rules.fingerprint && lastScan.keptPeriods === keptPeriods;
-    const isUnchanged = hasSamePeriods && nowMs < lastScan.untilMs && excessBytes <= lastScan.excessBytes;
-    if (isUnchanged && !shortage.mayEvict(clientId, lastScan.oldestMs)) return;
-    const [minPeriodMs, hasUndo] = [shortestPeriodMs(rules.all), undoBytesOf(client) > 0];
-    const scan = new ClientScan({ cluster, clientId, shortage, nowMs, minPeriodMs, hasUndo, onEvicted }, excessBytes);
+    const last = this.#lastScans.get(clientId);
+    const kept = readKeptPeriods(cluster.catalog, clientId);
+    const changed = outermost([...this.#changes.take(clientId), ...droppedPrefixes(last?.kept ?? [], kept)]);
+    const common = { cluster, clientId, shortage, nowMs, hasUndo: undoBytesOf(client) > 0, onEvicted };
+    const isRecent = last !== undefined && nowMs < last.untilMs && excessBytes <= last.excessBytes;
+    // If this scan fails, the next one is due at once.
+    if (last !== undefined) this.#lastScans.set(clientId, { ...last, untilMs: 0 });
+    if (isRecent && !changed.includes("") && !shortage.mayEvict(clientId, last.oldestMs)) {
+      const scan = new ClientScan({ ...common, minPeriodMs: 0, mayEvict: false }, 0);
+      for (const prefix of changed) yield* scan.processFolder(prefix);
+      this.#lastScans.set(clientId, { ...last, kept, untilMs: Math.min(last.untilMs, scan.summary.untilMs) });
+      return;
+    }
+    const minPeriodMs = await this.#shortestPeriodMs(client);
+    const scan = new ClientScan({ ...common, minPeriodMs, mayEvict: true }, excessBytes);
     for await (const rows of rangePages(cluster, expiryRange(clientId), pageRows)) {
       const hasMore = await scan.processPage(rows);
       yield;
       if (!hasMore) break;
     }
-    this.#lastScans.set(clientId, { rules: rules.fingerprint, keptPeriods, ...scan.summary });
+    this.#lastScans.set(clientId, { kept, ...scan.summary });
   }
+
+  /** The shortest time for which any of the client's folders keeps entries. */
+  async #shortestPeriodMs({ clientId, folders }: ClientRecord): Promise<number> {
+    const { catalog } = this.#options.cluster;
+    const known = this.#shortestPeriods.get(clientId);
+    if (known !== undefined && known.changedBy === folders?.changedBy) return known.ms;
+    let ms = rulesOf(catalog, { clientId, name: "" as FileName }).trashMs ?? 0;
+    for await (const rows of folderPages(catalog, clientId, [""])) {
+      ms = rulesIn(rows).reduce((shortestMs, row) => Math.min(shortestMs, shortestPeriodOf(row)), ms);
+      if (ms === 0) break;
+    }
+    if (folders !== undefined) this.#shortestPeriods.set(clientId, { changedBy: folders.changedBy, ms });
+    return ms;
+  }
+}
+
+/** The folders of the kept periods that are gone. */
+function droppedPrefixes(before: readonly KeptPeriod[], after: readonly KeptPeriod[]): readonly string[] {
+  if (before === after) return [];
+  const idOf = ({ part, upTo, periodMs, prefix }: KeptPeriod) => `${part} ${upTo} ${periodMs} ${prefix}`;
+  const remaining = new Set(after.map(idOf));
+  return before.flatMap((period) => (remaining.has(idOf(period)) ? [] : period.prefix));
 }
 
 interface ClientScanOptions extends Pick<VersionExpiryOptions, "onEvicted"> {
@@ -134,6 +170,8 @@ interface ClientScanOptions extends Pick<VersionExpiryOptions, "onEvicted"> {
   /** No entry younger than this can expire. */
   readonly minPeriodMs: number;
   readonly hasUndo: boolean;
+  /** Eviction must take the oldest entries first. */
+  readonly mayEvict: boolean;
 }
 
 /** Scans one client's noncurrent entries, oldest first, until no later entry can be due. */
@@ -153,7 +191,7 @@ class ClientScan {
     this.#untilMs = options.nowMs + maxScanIntervalMs;
   }
 
-  get summary(): Omit<ScanSummary, "rules" | "keptPeriods"> {
+  get summary(): Omit<ScanSummary, "kept"> {
     const pauseUntilMs = this.#options.nowMs + Math.min(this.#keptRows * pauseMsPerRow, maxScanIntervalMs);
     const untilMs = Math.max(this.#untilMs, pauseUntilMs);
     const oldestMs = this.#oldestMs ?? this.#options.nowMs;
@@ -184,6 +222,26 @@ class ClientScan {
     return hasMore;
   }
 
+  /** Visits all entries under the prefix. */
+  async *processFolder(prefix: string): AsyncGenerator<void, void> {
+    const { cluster, clientId } = this.#options;
+    for await (const rows of rangePages(
+      cluster,
+      fileRange(clientId, noncurrentPrefixOf(prefix), undefined),
+      pageRows,
+    )) {
+      const records = rows.map((row) => listedFile(clientId, row));
+      this.#keptRows += rows.length;
+      await this.#propose(records.flatMap((each) => (each.ended && this.#versionRemoval(each, each.ended.at)) ?? []));
+      yield;
+    }
+    for await (const rows of rangePages(cluster, eventRange(clientId, prefix), pageRows)) {
+      this.#keptRows += rows.length;
+      await this.#propose(await this.#eventRemovals(rows.map(eventOfRow)));
+      if (rows.length > 0) yield;
+    }
+  }
+
   #mayBeDue(endedAt: WallMs): boolean {
     const { clientId, shortage, nowMs, minPeriodMs, hasUndo } = this.#options;
     // An event's expiry row is dated one millisecond after the event.
@@ -196,7 +254,7 @@ class ClientScan {
   }
 
   #versionRemoval(record: FileRecord, endedAt: WallMs): FileCommand | undefined {
-    const { cluster, shortage, nowMs } = this.#options;
+    const { cluster, shortage, nowMs, mayEvict } = this.#options;
     const { clientId, name } = record;
     if (isLocked(record, nowMs)) {
       this.#untilMs = Math.min(this.#untilMs, lockedUntil(record));
@@ -204,7 +262,7 @@ class ClientScan {
     }
     const isExpired = this.#isExpired(endedAt, periodOf(cluster.catalog, record));
     const isEvicted =
-      !isExpired && isEvictable(record) && (this.#excessBytes > 0 || shortage.shouldEvict(record, endedAt));
+      mayEvict && !isExpired && isEvictable(record) && (this.#excessBytes > 0 || shortage.shouldEvict(record, endedAt));
     if (!isExpired && !isEvicted) {
       if (isEvictable(record) && nodeReplicaCount(record) === 0) this.#coldBytes += sizeOf(record);
       else if (isEvictable(record) && !shortage.isOnOtherDisks(record)) this.#oldestMs ??= endedAt;
@@ -267,18 +325,12 @@ class ClientScan {
   }
 }
 
-/** The shortest time for which any folder keeps entries. */
-function shortestPeriodMs(rules: readonly FolderRules[]): number {
-  if (rules.some(({ expiresLoneMarkers }) => expiresLoneMarkers === true)) return 0;
-  const atRoot = rulesFor(rules, "").trashMs ?? 0;
+/** The shortest time for which a folder's own rules keep entries. */
+function shortestPeriodOf(row: FolderRules): number {
+  if (row.expiresLoneMarkers === true) return 0;
   // The rules that count versions are applied by `surplus-versions.ts`.
-  const byAge = rules.flatMap(({ filtered = [] }) =>
-    shortestVersionPeriodMs(filtered.filter(({ keepsNewest }) => keepsNewest === undefined)),
-  );
-  return rules.reduce(
-    (min, row) => Math.min(min, row.s3VersionsMs ?? min, trashPeriodMs(row) ?? min, row.removeAfterMs || min),
-    Math.min(atRoot, ...byAge),
-  );
+  const ms = shortestVersionPeriodMs(row.filtered?.filter(({ keepsNewest }) => keepsNewest === undefined));
+  return Math.min(ms, row.s3VersionsMs ?? ms, trashPeriodMs(row) ?? ms, row.removeAfterMs || ms);
 }
 
 type ClusterView = Pick<Replication, "catalog" | "propose">;

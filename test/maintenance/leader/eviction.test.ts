@@ -29,6 +29,7 @@ async function start(rules: RulesChange = { restorableMs: 99 * dayMs }) {
   const totals = () => ({ ...replication.totals(), nodes });
   const leader = {
     catalog: replication.catalog,
+    changes: replication.changes,
     members: () => replication.members(),
     propose: replication.propose.bind(replication),
     totals,

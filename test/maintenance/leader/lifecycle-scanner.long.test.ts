@@ -188,3 +188,24 @@ test("Rules: hundreds of folders cost a few reads each, and almost none while no
   assert.ok((await reads()) < 4 * count);
   assert.ok((await reads()) < 10);
 });
+
+test("Rules: a changed rule makes the leader read only the files of its folder", async () => {
+  const harness = await LifecycleHarness.start();
+  const { cluster } = harness;
+  const { catalog } = cluster.node(0).replication;
+  for (let at = 0; at < 50; at++) {
+    await harness.rule(`${at}/`, { removeAfterMs: 9 * dayMs });
+    await cluster.deposit(0, `${at}/file`, Buffer.from("1"));
+  }
+  await harness.rule("own/", { removeAfterMs: dayMs });
+  await harness.rule("own/in/", { removeAfterMs: 0 });
+  await cluster.deposit(0, "own/in/file", Buffer.from("1"));
+  cluster.clock.advance(2 * dayMs);
+  assert.deepEqual(await harness.pass(), []);
+  const { rules } = cluster.node(0).service;
+  await rules.set(cluster.grant, "own/in/", { removeAfterMs: null }, { acceptsEarlierExpiry: true });
+  cluster.clock.advance(20_000);
+  const before = catalog.rowsRead;
+  assert.deepEqual(await harness.pass(), ["remove own/in/file"]);
+  assert.ok(catalog.rowsRead - before < 10, `${catalog.rowsRead - before} rows`);
+});

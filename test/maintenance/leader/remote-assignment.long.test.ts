@@ -195,6 +195,7 @@ test("Eviction: full disks leave cold versions alone, and still evict from a cli
   const { catalog } = replication;
   const leader = {
     catalog,
+    changes: replication.changes,
     totals,
     members: () => replication.members(),
     propose: replication.propose.bind(replication),

@@ -204,3 +204,16 @@ test("Noncurrent versions: locked ones over a client's quota are not scanned aga
   assert.deepEqual(await harness.round(), []);
   assert.ok(catalog.rowsRead - before < 10);
 });
+
+test("Noncurrent versions: a shorter period makes the leader read only the history of its folder", async () => {
+  const harness = await ExpiryHarness.start({});
+  const { cluster } = harness;
+  const { service, replication } = cluster.node(0);
+  for (const folder of ["other/", "own/"]) await service.rules.set(cluster.grant, folder, { s3VersionsMs: 99 * dayMs });
+  await harness.replace(...Array.from({ length: 40 }, () => "other/file"), "own/file", "own/file", "other/file");
+  assert.deepEqual(await harness.round(), []);
+  await service.rules.set(cluster.grant, "own/", { s3VersionsMs: 1000 });
+  const before = replication.catalog.rowsRead;
+  assert.deepEqual(await harness.round(), ["own/file"]);
+  assert.ok(replication.catalog.rowsRead - before < 10, `${replication.catalog.rowsRead - before} rows`);
+});
