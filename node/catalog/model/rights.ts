@@ -2,8 +2,9 @@
  * What a key may do: a list of prefixes, each with its actions. Rights only add up; none takes another away. The log
  * applies these rules, so they are not shared with the library, which may change freely.
  */
-import { enclosingIn, outermost } from "../../base/sorted-prefixes.ts";
+
 import { compareNames } from "./names.ts";
+import { enclosingIn, outermost } from "./sorted-prefixes.ts";
 
 /**
  * Stored by position, so new actions may only be appended.

@@ -1,7 +1,7 @@
 /** Matches a name, or all names under a prefix, against patterns with `*` and `?`, without backtracking. */
 
 import { type Coverage, PatternSet } from "../../base/pattern-set.ts";
-import { enclosingIn, firstFrom, outermost } from "../../base/sorted-prefixes.ts";
+import { enclosingIn, firstFrom, outermost } from "../../catalog/model/sorted-prefixes.ts";
 
 export function least(one: Coverage, other: Coverage): Coverage {
   return one === "all" || other === "none" ? other : one;

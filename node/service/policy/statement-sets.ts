@@ -1,7 +1,7 @@
 /** A caller's statements, sorted by the actions that they concern. Every set must allow a request. */
 
-import { intersectPrefixes, outermost } from "../../base/sorted-prefixes.ts";
 import { compareNames } from "../../catalog/model/names.ts";
+import { intersectPrefixes, outermost } from "../../catalog/model/sorted-prefixes.ts";
 import { factsOf, type S3Action, s3Actions } from "./actions.ts";
 import type { Concerned, RightName, Statement } from "./decide.ts";
 

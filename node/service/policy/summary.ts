@@ -6,10 +6,10 @@
 import { BoundedCache } from "../../base/bounded-cache.ts";
 import { memoryBudgets } from "../../base/memory-budgets.ts";
 import type { Coverage } from "../../base/pattern-set.ts";
-import { allUnder, enclosingIn, outermost } from "../../base/sorted-prefixes.ts";
 import { bucketOf } from "../../catalog/folders/folder.ts";
 import { compareNames } from "../../catalog/model/names.ts";
 import { type Action, actions, allRights, type Rights } from "../../catalog/model/rights.ts";
+import { allUnder, enclosingIn, outermost } from "../../catalog/model/sorted-prefixes.ts";
 import { actionsOfRight, factsOf, type S3Action, s3Actions } from "./actions.ts";
 import { decide, type Question, type Statement } from "./decide.ts";
 import { least, opposite } from "./patterns.ts";

@@ -3,6 +3,7 @@ import { test } from "node:test";
 import fc from "fast-check";
 import { hasCode } from "../../../node/base/errors.ts";
 import {
+  compareNames,
   hiddenName,
   levelOfName,
   maxNameBytes,
@@ -95,4 +96,14 @@ test("Names: hidden names and names that the first release did not support requi
   assert.equal(parseStoredName(hidden), hidden);
   assert.throws(() => parseFileName(hiddenName("a")), /control character/);
   assert.throws(() => parseStoredName("\u0001\u0001a"), /control character/);
+});
+
+test("compareNames: it agrees with the UTF-8 bytes, also for surrogates without a partner", () => {
+  const text = fc.string({
+    unit: fc.constantFrom("a", "b", "é", "\ud83d", "\ude00", "\ufffd", "\uffee"),
+    maxLength: 4,
+  });
+  const agrees = (one: string, other: string) =>
+    compareNames(one, other) === Buffer.compare(Buffer.from(one), Buffer.from(other));
+  fc.assert(fc.property(text, text, agrees), { numRuns: 3000, seed: 1 });
 });

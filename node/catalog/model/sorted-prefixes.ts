@@ -1,6 +1,6 @@
 /** Searches lists of prefixes in logarithmic time. They are in the order of `<`, which compares UTF-16. */
 
-import { partitionPoint } from "./partition-point.ts";
+import { partitionPoint } from "../../base/partition-point.ts";
 
 /** Drops each prefix that begins with another. It works on UTF-8 order too. */
 export function outermost(sorted: readonly string[]): readonly string[] {

@@ -1,0 +1,106 @@
+/** Bucket policies beyond the hundred that a client's row lists. */
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { tablesRange } from "../../../../node/catalog/salvage/remains.ts";
+import { table } from "../../../../node/catalog/tables/key-space.ts";
+import { indexRefusal } from "../../../../node/service/folders/bucket-policies.ts";
+import { readSecretRow } from "../../../../node/service/request/grant.ts";
+import { allow, deny, documentOf } from "../../../service/policy/statements.ts";
+import { openWithUser } from "../support/users.ts";
+
+const { replication, s3, as, owner, user, allow: giveRights } = await openWithUser();
+const toAll = (statement: object) => ({ ...statement, Principal: "*" });
+const toAlice = (statement: object) => ({ ...statement, Principal: { AWS: "arn:aws:iam:::user/alice" } });
+const from = (subnet: string) => ({ IpAddress: { "aws:SourceIp": subnet } });
+const textOf = (...statements: object[]) => JSON.stringify(documentOf(...statements));
+const setPolicy = (bucket: string, ...statements: object[]) =>
+  owner(`PUT /${bucket}?policy`, { body: textOf(...statements) });
+const statusOf = async (line: string) => (await user(line)).status;
+const indexRows = async () =>
+  (await replication.catalog.range({ ...tablesRange(table.policySubject), limit: 10 })).length;
+
+async function create(bucket: string, ...statements: object[]): Promise<void> {
+  await owner(`PUT /${bucket}`);
+  await owner(`PUT /${bucket}/a`);
+  await setPolicy(bucket, ...statements);
+}
+
+for (let count = 0; count < 100; count++)
+  await create(`listed-${count}`, toAll(deny("*", `listed-${count}/*`, from("192.0.2.0/24"))));
+
+test("Unlisted policy: its Deny and its Allow count from the next request, and end with it", async () => {
+  await giveRights({ "mine/": ["get"] });
+  await create("mine", toAll(deny("GetObject", "mine/*", from("192.0.2.0/24"))));
+  await create("lent", toAlice(allow("GetObject", "lent/*")));
+  const reads = async () => [await statusOf("GET /mine/a"), await statusOf("GET /lent/a")];
+  assert.deepEqual(await reads(), [200, 200]);
+  assert.match((await user("GET /")).text, /lent.*mine/);
+
+  await setPolicy("mine", toAll(deny("GetObject", "mine/*")));
+  await setPolicy("lent", toAlice(allow("PutObject", "lent/*")));
+  assert.deepEqual(await reads(), [403, 403]);
+
+  for (const bucket of ["mine", "lent"]) await owner(`DELETE /${bucket}?policy`);
+  assert.deepEqual([await reads(), await statusOf("PUT /lent/b"), await indexRows()], [[200, 403], 403, 0]);
+});
+
+test("Unlisted policy: a listing across buckets is whole unless a Deny applies to the request", async () => {
+  await giveRights({ "": ["list"] });
+  const list = async () => {
+    const { records, isPartial = false } = JSON.parse((await user("GET /v1/records?prefix=hid")).text);
+    return { names: records.map(({ name }: { name: string }) => name), partial: isPartial };
+  };
+  for (const bucket of ["hidden", "hideout"]) await create(bucket, toAll(deny("*", `${bucket}/*`, from("10.0.0.0/8"))));
+  assert.deepEqual(await list(), { names: ["hidden/a", "hideout/a"], partial: false });
+
+  for (const bucket of ["hidden", "hideout"]) await setPolicy(bucket, toAll(deny("ListBucket", bucket)));
+  await owner("DELETE /hideout?policy");
+  assert.deepEqual(await list(), { names: ["hideout/a"], partial: true });
+
+  await owner("DELETE /hidden?policy");
+  assert.deepEqual(await list(), { names: ["hidden/a", "hideout/a"], partial: false });
+});
+
+test("Unlisted policy: public writes are a problem until the bucket is unpublished", async () => {
+  const isReported = async () => (await owner("GET /v1/cluster")).text.includes('"public-writes"');
+  await create("inbox", toAll(allow("PutObject", "inbox/*")));
+  assert.deepEqual([(await s3.send("PUT", "/inbox/b")).status, await isReported()], [200, true]);
+
+  await owner("DELETE /v1/public-folders/inbox/");
+  assert.deepEqual([(await s3.send("PUT", "/inbox/b")).status, await isReported(), await indexRows()], [403, false, 0]);
+});
+
+test("Another bucket's policy makes a key compile nothing again, and read no other unlisted policy", async (t) => {
+  const principal = () => readSecretRow(replication.catalog, as.clientId, 0, undefined)?.principal;
+  await giveRights({ "own/": ["get"] });
+  await create("own", toAll(deny("PutObject", "own/*")));
+  const readsOfGet = async () => {
+    await user("GET /own/a");
+    const { mock } = t.mock.method(replication.catalog, "get");
+    assert.equal(await statusOf("GET /own/a"), 200);
+    const count = mock.callCount();
+    mock.restore();
+    return count;
+  };
+  const [before, reads] = [principal(), await readsOfGet()];
+
+  for (let count = 0; count < 10; count++) await create(`more-${count}`, toAll(deny("*", `more-${count}/private/*`)));
+
+  assert.equal(principal()?.statements, before?.statements);
+  assert.equal(await readsOfGet(), reads);
+});
+
+test("Unlisted policies: the index refuses a 501st kind of denial, but not a known one", () => {
+  const change = (subnet: string) => ({ bucketPolicy: textOf(toAll(deny("*", "b/*", from(subnet)))) });
+  const known = JSON.stringify({
+    Effect: "Deny",
+    Principal: "*",
+    Action: ["s3:*"],
+    Resource: ["arn:aws:s3:::*"],
+    Condition: from("10.0.0.0/8"),
+  });
+  const entries = () => [known, ...Array.from({ length: 499 }, (_, count) => String(count))];
+  assert.equal(indexRefusal("b/", change("10.0.0.0/8"), entries), undefined);
+  assert.match(indexRefusal("b/", change("10.0.0.0/9"), entries) ?? "", /500 denials/);
+});
