@@ -78,7 +78,7 @@ export function sendEmpty(exchange: Exchange, status: number, headers: OutgoingH
 /** How long an unread request body is drained after the response, so that the client can receive the response. */
 const maxDrainMs = 2000;
 /** A client that reads nothing of its response for this long is disconnected. */
-const responseIdleMs = 60_000;
+export const responseIdleMs = 60_000;
 
 type ResponseTarget = { readonly request: IncomingMessage; readonly response: ApiResponse; readonly clock: Clock };
 

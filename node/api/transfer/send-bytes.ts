@@ -4,6 +4,7 @@
  */
 
 import { once } from "node:events";
+import type { OutgoingHttpHeaders } from "node:http";
 import { DepositoError } from "../../base/errors.ts";
 import { unlessAborted } from "../../base/flow/abort.ts";
 import { invariant } from "../../base/invariant.ts";
@@ -148,4 +149,30 @@ export async function requireReadable(
   const disconnect = new AbortController();
   response.once("close", () => disconnect.abort(new DepositoError("upload-aborted", "the client disconnected")));
   for await (const _ of retrieval.readBlob({ start: 0, end: Math.min(1, sizeBytes) }, disconnect.signal)) return;
+}
+
+/**
+ * Streams the chunks with status 200 and backpressure. A failure after the first chunk aborts the connection, so that a part
+ * never appears complete.
+ */
+export async function sendChunks(
+  exchange: Exchange,
+  chunks: AsyncIterable<Uint8Array>,
+  headers: OutgoingHttpHeaders,
+  idleMs: number,
+): Promise<void> {
+  const { request, response } = exchange;
+  const disconnect = new AbortController();
+  response.once("close", () => disconnect.abort());
+  try {
+    for await (const chunk of chunks) {
+      if (response.destroyed) return;
+      if (!response.headersSent) startResponse(response, 200, headers);
+      if (request.method === "HEAD") break;
+      if (!response.write(chunk)) await waitForClient({ exchange, idleMs }, "drain", disconnect.signal);
+    }
+    response.end();
+  } catch (error) {
+    if (!disconnect.signal.aborted) throw error;
+  }
 }

@@ -112,6 +112,7 @@ const bookkeepingTypes: ReadonlySet<Command["type"]> = new Set([
   "note-delivered",
   "collection-fence",
   "count-files",
+  "index-access",
   "finish-remote-scan",
   "begin-object",
   "retire-objects",

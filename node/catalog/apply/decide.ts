@@ -4,7 +4,7 @@
  */
 
 import type { LogIndex } from "../../base/ids.ts";
-import { encodeFields } from "../codec/fields.ts";
+import { emptyValue, encodeFields } from "../codec/fields.ts";
 import { isFileCommand } from "../commands/command-layouts.ts";
 import type { Command, CommandOf } from "../commands/command-types.ts";
 import type { DecidedChange } from "../events/file-events.ts";
@@ -16,7 +16,7 @@ import type { Actor, DecisionContext, Outcome } from "../model/types.ts";
 import { memberInEpoch } from "../placement/members.ts";
 import { encodeRecount } from "../tables/bucket-totals.ts";
 import type { Draft } from "../tables/draft.ts";
-import { migrationKey, recountKey } from "../tables/keys.ts";
+import { accessIndexingKey, migrationKey, recountKey } from "../tables/keys.ts";
 import { readLevel, readMembers } from "../tables/read-rows.ts";
 import { decideAddKey, decideEditKey, decideNoteUses, decideRemoveKey } from "./access/decide-access-keys.ts";
 import {
@@ -27,6 +27,7 @@ import {
   decideSealSecret,
 } from "./access/decide-client.ts";
 import { decideRemoveGroup, decideSetGroup } from "./access/decide-groups.ts";
+import { decideIndexAccess } from "./access/decide-index-access.ts";
 import { decideRemoveLapsed, decideSetPerson } from "./access/decide-people.ts";
 import { decideSetRootKey } from "./access/decide-root-key.ts";
 import { decideEditUser, decideEndSessions, decideRemovePolicy, decideSetPolicy } from "./access/decide-users.ts";
@@ -114,6 +115,8 @@ function dispatch(draft: Draft, context: DecisionContext, command: SingleCommand
       return decideSetPerson(draft, command);
     case "remove-lapsed":
       return decideRemoveLapsed(draft, command);
+    case "index-access":
+      return decideIndexAccess(draft, command);
     case "end-sessions":
       return decideEndSessions(draft, command);
     case "set-root-key":
@@ -245,5 +248,6 @@ export function decideRaiseLevel(draft: Draft, index: LogIndex, { level }: Comma
     draft.write(migrationKey, encodeFields([index]));
   if (hasFeature(level, "bucketUsage") && !hasFeature(before, "bucketUsage"))
     draft.write(recountKey, encodeRecount({ since: index, through: undefined }));
+  if (hasFeature(level, "manyKeys") && !hasFeature(before, "manyKeys")) draft.write(accessIndexingKey, emptyValue);
   return { type: "done" };
 }

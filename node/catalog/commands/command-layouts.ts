@@ -70,7 +70,7 @@ import type { Command, Copy, FileCommand, Match, Preconditions, ReplicaReport } 
 import { setRootKeyLayout } from "./key-commands.ts";
 import { mirrorCommandLayouts } from "./mirror-commands.ts";
 import { remoteCommandLayouts, remoteEvidenceLayouts } from "./remote-commands.ts";
-import { editKeyLayout, personCommandLayouts, userCommandLayouts } from "./user-commands.ts";
+import { editKeyLayout, indexAccessLayout, personCommandLayouts, userCommandLayouts } from "./user-commands.ts";
 
 type Extras<C> = { readonly [Name in keyof C as object extends Pick<C, Name> ? Name : never]: C[Name] };
 
@@ -519,6 +519,7 @@ const layouts: { readonly [T in Command["type"]]: CommandLayout<Extract<Command,
   ...webhookCommandLayouts,
   "edit-key": editKeyLayout,
   ...mirrorCommandLayouts,
+  "index-access": indexAccessLayout,
 };
 export const commandTypes = Object.keys(layouts) as Command["type"][];
 

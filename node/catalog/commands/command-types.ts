@@ -34,7 +34,7 @@ import type { EntryRef } from "../versions/history-entries.ts";
 import type { SetRootKeyCommand } from "./key-commands.ts";
 import type { MirrorCommand } from "./mirror-commands.ts";
 import type { RemoteCommand } from "./remote-commands.ts";
-import type { PersonCommand, UserCommand } from "./user-commands.ts";
+import type { IndexAccessCommand, PersonCommand, UserCommand } from "./user-commands.ts";
 
 /** A copy of a blob that a node has made durable. */
 export interface Copy {
@@ -154,6 +154,7 @@ export type Command =
       >)
   | UserCommand
   | PersonCommand
+  | IndexAccessCommand
   | SetRootKeyCommand
   | RemoteCommand
   | MirrorCommand

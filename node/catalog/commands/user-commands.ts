@@ -2,7 +2,7 @@
 
 import type { ClientId, Sha256 } from "../../base/ids.ts";
 import { flagOf, idOf, sha256Field, sha256Of, textOf, uuidField } from "../codec/fields.ts";
-import { bool, type Field, integer, repeated, verbatim } from "../codec/layouts.ts";
+import { bool, type Field, integer, repeated, rowOf, verbatim } from "../codec/layouts.ts";
 import { featureLevels } from "../model/level.ts";
 import { maxLabelLength } from "../model/limits.ts";
 import { type Person, personField, tokenOriginFields } from "../model/people.ts";
@@ -104,6 +104,20 @@ export type PersonCommand =
     })
   | { readonly type: "remove-lapsed"; readonly keyIds: readonly KeyId[]; readonly at: WallMs };
 
+interface OwnedName {
+  readonly clientId: ClientId;
+  readonly name: string;
+}
+
+/** One page of the rows that the index lacks (`apply/access/decide-index-access.ts`). */
+export interface IndexAccessCommand {
+  readonly type: "index-access";
+  readonly keyIds: readonly KeyId[];
+  readonly groups: readonly OwnedName[];
+  readonly policies: readonly OwnedName[];
+  readonly isLast: boolean;
+}
+
 const level = featureLevels.users;
 const groupLevel = featureLevels.accounts;
 const id: Field<ClientId> = { write: uuidField, read: idOf };
@@ -193,5 +207,15 @@ export const editKeyLayout = {
     description: { ...userKeyFields.description, number: 10 },
     policyDocument: { number: 11, level, ...policyDocumentField },
     removesPolicy: { number: 12, ...flag },
+  },
+} as const;
+
+export const indexAccessLayout = {
+  level: featureLevels.manyKeys,
+  fields: {
+    keyIds: repeated(id),
+    groups: repeated(rowOf<OwnedName>({ clientId: id, name: groupNameField })),
+    policies: repeated(rowOf<OwnedName>({ clientId: id, name: policyNameField })),
+    isLast: bool,
   },
 } as const;

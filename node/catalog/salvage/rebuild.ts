@@ -4,6 +4,7 @@
  */
 
 import type { ClientId } from "../../base/ids.ts";
+import { putGroup, putPolicy } from "../access/access-index.ts";
 import { applyChange } from "../apply/apply.ts";
 import { putBacklog, readBacklog } from "../events/backlog.ts";
 import { readWebhooks } from "../events/webhooks.ts";
@@ -18,9 +19,11 @@ import { decodeAccessKey } from "../tables/access-keys.ts";
 import { DigestAccumulator } from "../tables/digest.ts";
 import type { Draft } from "../tables/draft.ts";
 import { parseOutboxKey } from "../tables/event-keys.ts";
+import { decodeGroup } from "../tables/groups.ts";
 import { table } from "../tables/key-space.ts";
 import { parseAccessKeyKey, parseBucketKey } from "../tables/keys.ts";
 import { readMeta } from "../tables/meta.ts";
+import { decodePolicy } from "../tables/policies.ts";
 import { rangePages } from "../tables/range-pages.ts";
 import {
   clientOfRow,
@@ -60,9 +63,9 @@ const steps: Readonly<Record<TableName, AddRow | undefined>> = {
   encryptionRun: copy,
   invitations: copy,
   remotes: addRemotes,
-  policy: copy,
+  policy: addPolicy,
   clientTombstone: copy,
-  group: copy,
+  group: addGroup,
   keptPeriods: copy,
   lastReport: copy,
   client: addClient,
@@ -76,6 +79,8 @@ const steps: Readonly<Record<TableName, AddRow | undefined>> = {
   commandJournal: copy,
   response: copy,
   responseJournal: copy,
+  accessIndexing: undefined,
+  accessIndex: undefined,
   migration: undefined,
   recount: undefined,
   remoteScan: undefined,
@@ -153,6 +158,16 @@ function addKey(draft: Draft, row: Row, context: Context): void {
   const key = decodeAccessKey(parseAccessKeyKey(row.key), row.value);
   if (key.isRoot) ensureClient(draft, key.clientId, context);
   draft.putAccessKey(key);
+}
+
+function addGroup(draft: Draft, { key, value }: Row): void {
+  const { clientId, bucket: name } = parseBucketKey(key);
+  putGroup(draft, clientId, name, decodeGroup(value));
+}
+
+function addPolicy(draft: Draft, { key, value }: Row): void {
+  const { clientId, bucket: name } = parseBucketKey(key);
+  putPolicy(draft, clientId, name, decodePolicy(value));
 }
 
 function addFolder(draft: Draft, { key, value }: Row, context: Context): void {

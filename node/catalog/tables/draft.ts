@@ -5,6 +5,7 @@
 
 import { type BlobId, type ClientId, logIndex, type NodeId } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
+import { changeEntries, entriesOfKey } from "../access/access-index.ts";
 import { emptyValue } from "../codec/fields.ts";
 import type { DecidedChange } from "../events/file-events.ts";
 import { hasFeature } from "../model/level.ts";
@@ -28,7 +29,7 @@ import { readWaitingSince } from "../remotes/read-remotes.ts";
 import { changeRemoteReplica } from "../remotes/write-remotes.ts";
 import { indexImportedId } from "../versions/imported-entries.ts";
 import { entryOf } from "../versions/read-history.ts";
-import { type AccessKey, encodeAccessKey, encodeKeyId } from "./access-keys.ts";
+import { type AccessKey, encodeAccessKey, encodeKeyId, readAccessKey } from "./access-keys.ts";
 import { isCounted, readRecount } from "./bucket-totals.ts";
 import {
   accessKeyKey,
@@ -125,6 +126,7 @@ export class Draft extends Overlay {
   }
 
   putAccessKey(key: AccessKey): void {
+    changeEntries(this, key.clientId, entriesOfKey(readAccessKey(this, key.keyId)), entriesOfKey(key));
     this.write(accessKeyKey(key.keyId), encodeAccessKey(key));
     this.#indexAccessKey(key, encodeKeyId(key.keyId));
   }
@@ -136,6 +138,7 @@ export class Draft extends Overlay {
   }
 
   removeAccessKey(key: AccessKey): void {
+    changeEntries(this, key.clientId, entriesOfKey(key), []);
     this.write(accessKeyKey(key.keyId), undefined);
     this.#indexAccessKey(key, undefined);
     // A person comes back under the same id, with another secret.

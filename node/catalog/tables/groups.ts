@@ -45,7 +45,12 @@ const decodeCache = new DecodeCache<StoredGroup>();
 
 export function readGroup(view: CatalogView, clientId: ClientId, name: string): StoredGroup | undefined {
   const value = view.get(groupKey(clientId, name));
-  return value && decodeCache.getOrDecode(value, () => decodeFields(value, "catalog-damaged", "a group", row.read));
+  return value && decodeCache.getOrDecode(value, () => decodeGroup(value));
+}
+
+/** @throws {DepositoError} `catalog-damaged` */
+export function decodeGroup(value: Uint8Array): StoredGroup {
+  return decodeFields(value, "catalog-damaged", "a group", row.read);
 }
 
 export function encodeGroup(group: StoredGroup): Uint8Array {

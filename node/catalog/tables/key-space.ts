@@ -4,6 +4,7 @@
  *
  *   key                                 value                          one row for
  *   10                                  members                        the cluster
+ *   11                                  nothing                        an unfinished index of keys, groups and policies
  *   12                                  clusterId, changes …           the stores that this one was restored from
  *   13                                  period for idle uploads        the store's settings, from level 6
  *   14                                  level                          the cluster, from level 2 on
@@ -41,6 +42,7 @@
  *   34 clientId:16 endedAt:6 id:16      nothing, or name and position  a noncurrent history entry (the expiry index)
  *   35 clientId:16 id:16 name:UTF-8     kind, position                 an entry with an imported S3 version id
  *   36 clientId:16 name 00 position:7 kind:1    id, time, …            a delete marker or a move
+ *   37 clientId:16 text:UTF-8           keyId, a count or nothing      an entry of `access-index.ts`, from level 10
  *   38 clientId:16 bucket:UTF-8         counts and sizes               a top-level folder with files, from level 6
  *   39 clientId:16 prefix:UTF-8         entries by initial             a folder with current files, from level 6
  *   3A depth:1 clientId:16 prefix:UTF-8 nothing                        the same folders, each next to its siblings
@@ -74,6 +76,7 @@ export interface KeyRange {
 
 export const table = {
   members: 0x10,
+  accessIndexing: 0x11,
   ancestors: 0x12,
   storeSettings: 0x13,
   level: 0x14,
@@ -111,6 +114,7 @@ export const table = {
   expiry: 0x34,
   importedId: 0x35,
   event: 0x36,
+  accessIndex: 0x37,
   bucketTotals: 0x38,
   folderEntries: 0x39,
   subfolder: 0x3a,

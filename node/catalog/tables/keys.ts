@@ -24,6 +24,7 @@ import {
 export const commandRows = 8192;
 
 export const membersKey: Uint8Array = Buffer.of(table.members);
+export const accessIndexingKey: Uint8Array = Buffer.of(table.accessIndexing);
 export const ancestorsKey: Uint8Array = Buffer.of(table.ancestors);
 export const storeSettingsKey: Uint8Array = Buffer.of(table.storeSettings);
 export const levelKey: Uint8Array = Buffer.of(table.level);
@@ -84,16 +85,27 @@ export function policyKey(clientId: ClientId, name: string): Uint8Array {
   return textKey(table.policy, clientId, name);
 }
 
-export function policyRange(clientId: ClientId): KeyRange {
-  return prefixRange(uuidKey(table.policy, clientId));
+/** Of one client, or of all. */
+export function policyRange(clientId: ClientId | undefined): KeyRange {
+  return prefixRange(clientId === undefined ? Buffer.of(table.policy) : uuidKey(table.policy, clientId));
 }
 
 export function groupKey(clientId: ClientId, name: string): Uint8Array {
   return textKey(table.group, clientId, name);
 }
 
-export function groupRange(clientId: ClientId): KeyRange {
-  return prefixRange(uuidKey(table.group, clientId));
+/** Of one client, or of all. */
+export function groupRange(clientId: ClientId | undefined): KeyRange {
+  return prefixRange(clientId === undefined ? Buffer.of(table.group) : uuidKey(table.group, clientId));
+}
+
+export function accessIndexKey(clientId: ClientId, text: string): Buffer {
+  return textKey(table.accessIndex, clientId, text);
+}
+
+/** The rows whose texts begin with `prefix`, and continue with something that sorts after `after`. */
+export function accessIndexRange(clientId: ClientId, prefix: string, after: string): KeyRange {
+  return rangeFrom(prefixRange(accessIndexKey(clientId, prefix)), keyAfter(accessIndexKey(clientId, prefix + after)));
 }
 
 export function clientTombstoneKey(clientId: ClientId): Uint8Array {

@@ -9,6 +9,7 @@
  *   nodes have joined a small cluster  ──► countGrowth                     ──► raise-counts
  *   rows have the format of level 3    ──► migration                       ──► migrate
  *   files are in no bucket's totals    ──► bucketCount                     ──► count-files
+ *   keys are in no index               ──► accessIndexing                  ──► index-access
  *   a rule names another remote        ──► remoteAssignment                ──► assign-remote
  *   folder rules are due               ──► LifecycleScanner, VersionExpiry ──► edit, remove
  *   a multipart upload has expired     ──► UploadExpiry                    ──► remove
@@ -32,6 +33,7 @@ import { clusterClock } from "../../consensus/cluster-clock.ts";
 import type { Replication } from "../../consensus/types.ts";
 import type { DesiredMembers, MembershipRefusal } from "../../raft/types.ts";
 import { findReplacements, type ListView } from "../health/listed-members.ts";
+import { accessIndexing } from "./access-indexing.ts";
 import { AwayDetector } from "./away-detector.ts";
 import { bucketCount } from "./bucket-count.ts";
 import { LevelWatch } from "./cluster-level.ts";
@@ -103,6 +105,7 @@ function createScans(options: SupervisorOptions): Scans {
       ["placement", () => placement.step()],
       ["count-growth", countGrowth(withClusterClock)],
       ["migration", migration({ ...options, markCappedCounts: () => markCappedCounts(withClusterClock) })],
+      ["access-indexing", accessIndexing(options)],
       ["version-expiry", unlessPaused(versions.step)],
       ["remote-assignment", remoteAssignment(options)],
       ["upload-expiry", unlessPaused(new UploadExpiry(withClusterClock).step)],

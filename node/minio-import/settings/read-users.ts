@@ -106,7 +106,11 @@ export async function readIdentities(
       checkKey(name, password);
       const { groups: ownGroups, ...attached } = attachmentsOf(name, shutOutBy !== undefined);
       users.set(name, { name, password, isDisabled: isOff(identity), ...attached });
-      for (const group of ownGroups) members.set(group, [...(members.get(group) ?? []), name]);
+      for (const group of ownGroups) {
+        const names = members.get(group) ?? [];
+        names.push(name);
+        members.set(group, names);
+      }
       if (shutOutBy !== undefined) report(shutOutProblem(name, shutOutBy));
     });
   }

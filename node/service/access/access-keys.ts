@@ -4,10 +4,12 @@
  */
 
 import { isDeepStrictEqual } from "node:util";
+import type { PageRequest } from "../../../client/wire/list-page.ts";
 import { DepositoError } from "../../base/errors.ts";
 import type { Throttle } from "../../base/flow/background-throttle.ts";
 import type { TickLimiter } from "../../base/flow/tick-limiter.ts";
 import { type ClientId, newClientId, parseClientId } from "../../base/ids.ts";
+import { type KeyList, positionOfKey } from "../../catalog/access/access-index.ts";
 import { canBeParent, maxMadeKeys } from "../../catalog/apply/prechecks.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import { hasFeature } from "../../catalog/model/level.ts";
@@ -15,7 +17,6 @@ import { type Action, presetActions, type Rights } from "../../catalog/model/rig
 import type { CatalogView, ClientRecord } from "../../catalog/model/types.ts";
 import {
   type AccessKey,
-  decodeKeyId,
   foldersOf,
   isFullAccess,
   publicIdOf,
@@ -24,7 +25,6 @@ import {
   readRootKey,
 } from "../../catalog/tables/access-keys.ts";
 import { attachedPolicies, readRights } from "../../catalog/tables/key-rights.ts";
-import { externalKeyRange, keyBySecretRange } from "../../catalog/tables/keys.ts";
 import { isClientIdTaken, readClient, readLevel } from "../../catalog/tables/read-rows.ts";
 import type { ServiceOptions } from "../options.ts";
 import { createKeyAction } from "../policy/actions.ts";
@@ -42,7 +42,8 @@ import type { RequestContext } from "../types.ts";
 import { clientOfId, newSecret, type RegisterClientContext, whyInactive } from "./authentication.ts";
 import { clientNotFound } from "./client-admin.ts";
 import { KeyUseRecorder } from "./key-use-recorder.ts";
-import { accessLimits, limitOf } from "./limits.ts";
+import { hasReached, limitOf } from "./limits.ts";
+import { AccessLists, type ListingOptions } from "./lists.ts";
 import {
   type ChosenCredentials,
   checkChosen,
@@ -50,6 +51,7 @@ import {
   normalizeFolders,
   secretFields,
 } from "./new-key.ts";
+import { maxPageBytes, type Page, pageOf, searchFor } from "./pages.ts";
 import { expiryOfKey, requireRoomForExternal } from "./people.ts";
 import { type RemoveClientContext, removeClient } from "./remove-client.ts";
 import { ensureRootKey, type RootCredentials } from "./root-key.ts";
@@ -92,7 +94,7 @@ export const usesRightsOnly = { can: "read", folder: "" } as const;
 export interface ListedKey extends AccessKey {
   /**
    * Only for a service account, and empty while its user is disabled. Programs expect all keys in one response, so this
-   * is left out once the listing has `maxListedRightsBytes`.
+   * is left out once a listing without a limit has `maxPageBytes`.
    */
   readonly effectiveRights?: Rights | undefined;
   /** Left out together with `effectiveRights`. Any key can have them, through the policy of a bucket. */
@@ -106,6 +108,11 @@ export interface ListedKey extends AccessKey {
   readonly userDisplayName?: string | undefined;
   /** Set for the service account of a key. */
   readonly parentKey?: string | undefined;
+}
+
+export interface KeySelection extends PageRequest {
+  /** Only the service accounts of this user. */
+  readonly user?: string | undefined;
 }
 
 /** Manages a client's access keys. A key with full access manages all, and a user its own service accounts. */
@@ -125,8 +132,10 @@ export function keyOperations(options: Options) {
     client: (clientId: ClientId) => getClient(options, clientId),
     removeClient: (clientId: ClientId, context?: RemoveClientContext) => removeClient(options, clientId, context),
     /** Lists the client's keys, oldest first, without its users. A restricted key sees only itself. */
-    keys: async (grant: Grant): Promise<readonly ListedKey[]> =>
-      (await listKeys(options, grant)).map((key) => uses.withPendingUse(key)),
+    keys: (grant: Grant): Promise<readonly ListedKey[]> => Array.fromAsync(listKeys(options, uses, grant, {})),
+    /** A part of `keys`, or without a limit all of it. */
+    keysPage: (grant: Grant, selection: KeySelection): Page<ListedKey> =>
+      pageOf(listKeys(options, uses, grant, selection), { limit: selection.limit, positionOf: positionOfKey, bytesOf }),
     /** Whether a client or a key signs in with this id, according to the local catalog. False if that is closed. */
     isKnownId: (id: string) => clientOfId(options, id) !== undefined,
     /** The client to which a known id belongs. */
@@ -171,32 +180,52 @@ export function keyOperations(options: Options) {
   };
 }
 
-export type ListingOptions = Pick<ServiceOptions, "replication" | "openid"> & { readonly ticks: TickLimiter };
-
-/** How much one response shows of the rights of users or service accounts, by `listedBytesOf`. */
-export const maxListedRightsBytes = 2 * 1024 * 1024;
-
 /** About the size of rights as JSON. */
 export function listedBytesOf(rights: Rights): number {
   return rights.reduce((sum, { prefix, actions }) => sum + Buffer.byteLength(prefix) + 25 + 8 * actions.length, 0);
 }
 
-async function listKeys(options: ListingOptions, grant: Grant): Promise<readonly ListedKey[]> {
-  const listed: ListedKey[] = [];
+function bytesOf({ effectiveRights = [], exceptions, denied }: ListedKey): number {
+  return listedBytesOf(effectiveRights) + JSON.stringify(exceptions ?? "").length + (denied?.join().length ?? 0);
+}
+
+async function* listKeys(
+  options: ListingOptions,
+  uses: KeyUseRecorder,
+  grant: Grant,
+  selection: KeySelection,
+): AsyncGenerator<ListedKey, void> {
+  const isFound = searchFor(selection.search);
   let bytes = 0;
-  for (const key of managesKeys(grant) ? await readManagedKeys(options, grant) : [grant.key]) {
-    if (key === undefined || key.isUser) continue;
+  for await (const key of selectedKeys(options, grant, selection)) {
+    if (!isFound(publicIdOf(key), key.label)) continue;
     await options.ticks.acquire();
-    const described = describeKey(options, grant, key);
-    bytes += listedBytesOf(described.effectiveRights ?? []) + JSON.stringify(described.exceptions ?? "").length;
-    bytes += described.denied?.join().length ?? 0;
-    listed.push(
-      bytes > maxListedRightsBytes
-        ? { ...described, effectiveRights: undefined, exceptions: undefined, denied: undefined }
-        : described,
-    );
+    const described = uses.withPendingUse(describeKey(options, grant, key));
+    if (selection.limit === undefined && bytes <= maxPageBytes) bytes += bytesOf(described);
+    yield bytes > maxPageBytes
+      ? { ...described, effectiveRights: undefined, exceptions: undefined, denied: undefined }
+      : described;
   }
-  return listed;
+}
+
+/** @throws {DepositoError} `forbidden`, `key-not-found` */
+function selectedKeys(
+  options: ListingOptions,
+  grant: Grant,
+  { after = "", user }: KeySelection,
+): AsyncIterable<AccessKey> | readonly AccessKey[] {
+  const { key, clientId } = grant;
+  const lists = new AccessLists(options, clientId);
+  if (user === undefined) {
+    if (managesKeys(grant)) return lists.keys(managedList(grant), after);
+    return key === undefined || key.isUser || positionOfKey(key) <= after ? [] : [key];
+  }
+  requireManagesKeys(grant);
+  if (user !== grant.publicId) requireFullAccess(grant, "list the service accounts of others");
+  const parent = readKeyByPublicId(options.replication.catalog, user);
+  if (parent?.clientId !== clientId || !parent.isUser)
+    throw new DepositoError("key-not-found", `there is no user ${user}`);
+  return lists.keys(`accounts,${parent.keyId}`, after);
 }
 
 function describeKey(
@@ -244,13 +273,9 @@ export function notOwnKey(id: string): DepositoError {
   return forbidden(`manage only its own keys, and ${id} is none of them: \`deposito key ls\` lists them`);
 }
 
-/** All keys and users for a key with full access, and its own service accounts for a user. */
-export async function readManagedKeys(options: ListingOptions, grant: Grant): Promise<readonly AccessKey[]> {
-  requireManagesKeys(grant);
-  if (grant.hasFullAccess) return await readKeys(options, grant.clientId, { withExternal: true });
-  if (grant.key?.isExternal)
-    return (grant.key.madeKeys ?? []).flatMap((id) => readAccessKey(options.replication.catalog, id) ?? []);
-  return (await readKeys(options, grant.clientId)).filter(({ parent }) => parent === grant.keyId);
+/** For a grant that `managesKeys`: all keys with full access, and its own service accounts for a user. */
+export function managedList(grant: Grant): KeyList {
+  return grant.hasFullAccess ? "keys" : `accounts,${grant.keyId}`;
 }
 
 function permissionLike(rights: Rights): AccessKey["can"] {
@@ -258,29 +283,6 @@ function permissionLike(rights: Rights): AccessKey["can"] {
     rights.every(({ actions }) => actions.every((action) => allowed.includes(action)));
   if (hasOnly("list", "get")) return "read";
   return hasOnly("list", "get", "add") ? "add" : "write";
-}
-
-/** A row may hold a whole policy. */
-const keysPerTick = 20;
-
-/** All keys of a client, with its users, oldest first. Concurrent requests may have passed the limit by a few. */
-export async function readKeys(
-  { replication, ticks }: ListingOptions,
-  clientId: ClientId,
-  { withExternal = false } = {},
-): Promise<readonly AccessKey[]> {
-  const { catalog } = replication;
-  const keys: AccessKey[] = [];
-  const local = await catalog.range({ ...keyBySecretRange(clientId), limit: 2 * accessLimits.keys });
-  const external = withExternal
-    ? await catalog.range({ ...externalKeyRange(clientId), limit: 2 * accessLimits.external })
-    : [];
-  for (const [at, { value }] of [...local, ...external].entries()) {
-    if (at > 0 && at % keysPerTick === 0) await ticks.acquire();
-    const key = readAccessKey(catalog, decodeKeyId(value));
-    if (key !== undefined) keys.push(key);
-  }
-  return keys.sort((one, other) => one.createdAt - other.createdAt);
 }
 
 type RoomOptions = ListingOptions & Pick<ServiceOptions, "clock">;
@@ -300,14 +302,15 @@ async function removeOneExpired(options: RoomOptions, grant: Grant, keys: readon
 export async function requireRoomForKey(options: RoomOptions, grant: Grant): Promise<void> {
   const { limit: maxKeys, orRaise } = limitOf(options.replication.catalog, "keys");
   const limit = grant.hasFullAccess ? maxKeys : maxKeys - keysKeptForOwner;
-  const hasRoom = async () =>
-    (await options.replication.catalog.range({ ...keyBySecretRange(grant.clientId), limit })).length < limit;
+  const hasRoom = async () => !(await hasReached(options.replication.catalog, grant.clientId, "keys", limit));
   if (await hasRoom()) return;
-  await removeOneExpired(
-    options,
-    grant,
-    (await readManagedKeys(options, grant)).filter((key) => !key.isExternal),
-  );
+  const candidates: AccessKey[] = [];
+  const lists = new AccessLists(options, grant.clientId);
+  for await (const key of lists.keys(grant.hasFullAccess ? "expiring" : managedList(grant))) {
+    candidates.push(key);
+    if (grant.hasFullAccess) break;
+  }
+  await removeOneExpired(options, grant, candidates);
   if (await hasRoom()) return;
   throw new DepositoError(
     "limit-reached",
@@ -446,8 +449,8 @@ export async function removeWithAccounts(
 ): Promise<void> {
   const { replication } = options;
   if (!key.isExternal && canBeParent(replication.catalog, key))
-    for (const each of await readKeys(options, key.clientId))
-      if (each.parent === key.keyId) await removeKeyRow(replication, grant, each, {});
+    for await (const each of new AccessLists(options, key.clientId).keys(`accounts,${key.keyId}`))
+      await removeKeyRow(replication, grant, each, {});
   await removeKeyRow(replication, grant, key, context);
 }
 

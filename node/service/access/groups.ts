@@ -1,30 +1,35 @@
 /** Service operations on a client's groups. A group gives its policies to the users who are its members. */
 
+import type { PageRequest } from "../../../client/wire/list-page.ts";
 import { DepositoError } from "../../base/errors.ts";
 import type { ClientId } from "../../base/ids.ts";
 import { changesAdministrator } from "../../catalog/apply/prechecks.ts";
 import type { SetGroupCommand } from "../../catalog/commands/user-commands.ts";
 import { type AccessKey, publicIdOf, readAccessKey } from "../../catalog/tables/access-keys.ts";
 import { groupNameRule, isGroupName, readGroup, type StoredGroup } from "../../catalog/tables/groups.ts";
-import { groupRange, textAfterClient } from "../../catalog/tables/keys.ts";
 import { maxAttachedPolicies } from "../../catalog/tables/policies.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
 import type { ServiceOptions } from "../options.ts";
 import type { Grant } from "../request/grant.ts";
 import { requireFullAccess } from "../request/permissions.ts";
 import { proposeOnce, proposeSetting, type SettingContext } from "../request/propose-once.ts";
-import { type ListingOptions, readKeys } from "./access-keys.ts";
 import { requireManagesAdministrators } from "./administrators.ts";
 import { logLastingKeys } from "./lasting-keys.ts";
-import { accessLimits, limitOf } from "./limits.ts";
+import { hasReached, limitOf } from "./limits.ts";
+import { AccessLists, type ListingOptions } from "./lists.ts";
+import { type Page, pageOf, searchFor } from "./pages.ts";
 import { checkPolicyName } from "./policies.ts";
 import { requireAccountsLevel } from "./user-input.ts";
 import { requireDone, requireUser, wasDone } from "./users.ts";
 
-export interface Group extends Omit<StoredGroup, "memberCount"> {
+export interface Group extends StoredGroup {
   readonly name: string;
-  /** The names of the users, sorted. */
+  /** The names of the users, sorted. With `maxMembers`, only the first. */
   readonly members: readonly string[];
+}
+
+interface Shown {
+  readonly maxMembers?: number | undefined;
 }
 
 /** Like the command, with the members by name. */
@@ -44,18 +49,20 @@ export function groupOperations(options: Options) {
   const { catalog } = replication;
   return {
     /** By name. */
-    async list(grant: Grant): Promise<readonly Group[]> {
+    page: (grant: Grant, request: PageRequest, shown: Shown = {}): Page<Group> =>
+      pageOf(listGroups(options, grant, request, shown), {
+        limit: request.limit,
+        positionOf: ({ name }) => name,
+        bytesOf: ({ members, policies }) => members.join().length + policies.join().length,
+      }),
+    async get(grant: Grant, name: string, shown: Shown = {}): Promise<Group> {
       requireFullAccess(grant, "manage groups");
-      const members = membersByGroup(await readKeys(options, grant.clientId));
-      return (await storedNames(options, grant.clientId)).flatMap((name) => {
-        const group = readGroup(catalog, grant.clientId, name);
-        return group === undefined ? [] : describeGroup(name, group, members);
-      });
-    },
-    async get(grant: Grant, name: string): Promise<Group> {
-      requireFullAccess(grant, "manage groups");
-      const group = requireGroup(options, grant, name);
-      return describeGroup(name, group, membersByGroup(await readKeys(options, grant.clientId)));
+      return await describeGroup(
+        new AccessLists(options, grant.clientId),
+        name,
+        requireGroup(options, grant, name),
+        shown,
+      );
     },
     /**
      * Changes a group, and creates it if `ifExists` allows that.
@@ -98,7 +105,7 @@ async function setGroup(
   if (exists && ifExists === false)
     throw new DepositoError("name-taken", `the group ${name} exists: change it, or choose another name`);
   const { limit, orRaise } = limitOf(catalog, "groups");
-  if (!exists && (await storedNames(options, clientId)).length >= limit)
+  if (!exists && (await hasReached(catalog, clientId, "groups", limit)))
     throw new DepositoError("limit-reached", `the client has ${limit} groups, the limit: remove some first${orRaise}`);
   refuseBoth(change.addMembers, change.removeMembers, "added and removed");
   refuseBoth(change.attach, change.detach, "attached and detached");
@@ -138,7 +145,7 @@ async function losingPromotion(
   const isReplaced = policies !== undefined && ![...policies, ...attach].includes("consoleAdmin");
   const losesPolicy = isReplaced || detach.includes("consoleAdmin");
   if (!losesPolicy && removeMembers.length === 0) return [];
-  return (await readKeys(options, clientId)).filter(
+  return (await readAdministrators(options, clientId)).filter(
     (key) => key.promotedThrough?.includes(group) && (losesPolicy || removeMembers.includes(publicIdOf(key))),
   );
 }
@@ -148,7 +155,13 @@ async function maySuspendAdministrator(options: Options, command: SetGroupComman
   const { clientId, group, isDisabled } = command;
   if (changesAdministrator(options.replication.catalog, command)) return true;
   if (isDisabled === undefined) return false;
-  return (await readKeys(options, clientId)).some((key) => key.isAdministrator && key.groups?.includes(group));
+  return (await readAdministrators(options, clientId)).some(
+    (key) => key.isAdministrator && key.groups?.includes(group),
+  );
+}
+
+function readAdministrators(options: Options, clientId: ClientId): Promise<readonly AccessKey[]> {
+  return Array.fromAsync(new AccessLists(options, clientId).keys("administrators"));
 }
 
 /** @throws {DepositoError} `invalid-body` */
@@ -174,18 +187,21 @@ function requireGroup({ replication }: Options, { clientId }: Grant, name: strin
   return group;
 }
 
-async function storedNames({ replication }: Options, clientId: ClientId): Promise<readonly string[]> {
-  const rows = await replication.catalog.range({ ...groupRange(clientId), limit: 2 * accessLimits.groups });
-  return rows.map(({ key }) => textAfterClient(key));
+async function* listGroups(
+  options: Options,
+  grant: Grant,
+  { after, search }: PageRequest,
+  shown: Shown,
+): AsyncGenerator<Group, void> {
+  requireFullAccess(grant, "manage groups");
+  const isFound = searchFor(search);
+  const lists = new AccessLists(options, grant.clientId);
+  for await (const name of lists.names("groups", after)) {
+    const group = isFound(name) ? readGroup(options.replication.catalog, grant.clientId, name) : undefined;
+    if (group !== undefined) yield await describeGroup(lists, name, group, shown);
+  }
 }
 
-type Members = ReadonlyMap<string, readonly { readonly user: string }[]>;
-
-function membersByGroup(keys: readonly AccessKey[]): Members {
-  const memberships = keys.flatMap((key) => (key.groups ?? []).map((group) => ({ group, user: publicIdOf(key) })));
-  return Map.groupBy(memberships, ({ group }) => group);
-}
-
-function describeGroup(name: string, { policies, isDisabled, updatedAt }: StoredGroup, members: Members): Group {
-  return { name, policies, isDisabled, updatedAt, members: (members.get(name) ?? []).map(({ user }) => user).sort() };
+async function describeGroup(lists: AccessLists, name: string, group: StoredGroup, shown: Shown): Promise<Group> {
+  return { ...group, name, members: await lists.firstNames(`members,${name}`, shown.maxMembers) };
 }

@@ -1,13 +1,13 @@
 /**
  * Records when each client and access key was last used. The catalog stores that time to the hour, so each node
- * collects the uses that the catalog lacks and proposes them in at most one command per minute.
+ * collects the uses that the catalog lacks and proposes them once a minute.
  */
 
 import type { Clock } from "../../base/clock.ts";
 import { steadyBackoff } from "../../base/flow/backoff.ts";
 import type { Job, Jobs } from "../../base/flow/job.ts";
+import { Pacer } from "../../base/flow/pacer.ts";
 import { levelOfCommand } from "../../catalog/commands/command-layouts.ts";
-import type { Command } from "../../catalog/commands/command-types.ts";
 import type { CatalogView, WallMs } from "../../catalog/model/types.ts";
 import { type AccessKey, type KeyId, readAccessKey } from "../../catalog/tables/access-keys.ts";
 import { readClient, readLevel } from "../../catalog/tables/read-rows.ts";
@@ -24,7 +24,8 @@ export interface KeyUseRecorderOptions {
 
 const hourMs = 3_600_000;
 const flushIntervalMs = 60_000;
-const maxUsesPerCommand = 1000;
+/** Kept small: every node applies a command in one step. */
+const maxUsesPerCommand = 250;
 
 export class KeyUseRecorder {
   readonly #options: KeyUseRecorderOptions;
@@ -62,17 +63,20 @@ export class KeyUseRecorder {
     this.#job.wake(flushIntervalMs);
   }
 
-  /** Uses that fail to commit or do not fit into one command stay pending for the next flush. */
+  /** Uses that fail to commit stay pending for the next flush. */
   async #flush(): Promise<undefined> {
-    const { replication } = this.#options;
+    const { replication, clock, closing } = this.#options;
     const { catalog } = replication;
-    // Other nodes may have recorded these uses in the meantime.
-    for (const [keyId, at] of this.#pending) if (lastUseOf(catalog, keyId) >= at) this.#pending.delete(keyId);
-    const uses = [...this.#pending].slice(0, maxUsesPerCommand).map(([keyId, at]) => ({ keyId, at }));
-    const command: Command = { type: "note-uses", uses };
-    if (uses.length === 0 || levelOfCommand(command) > readLevel(catalog)) return;
-    await replication.propose(command);
-    for (const { keyId, at } of uses) if (this.#pending.get(keyId) === at) this.#pending.delete(keyId);
+    if (levelOfCommand({ type: "note-uses", uses: [] }) > readLevel(catalog)) return;
+    const pending = Array.from(this.#pending, ([keyId, at]) => ({ keyId, at }));
+    const pacer = new Pacer(clock);
+    for (let from = 0; from < pending.length && !closing.aborted; from += maxUsesPerCommand) {
+      const page = pending.slice(from, from + maxUsesPerCommand);
+      // Other nodes may have recorded these uses in the meantime.
+      const uses = page.filter(({ keyId, at }) => lastUseOf(catalog, keyId) < at);
+      await (uses.length > 0 ? replication.propose({ type: "note-uses", uses }) : pacer.next());
+      for (const { keyId, at } of page) if (this.#pending.get(keyId) === at) this.#pending.delete(keyId);
+    }
   }
 }
 

@@ -8,15 +8,15 @@ import type { CatalogView } from "../../catalog/model/types.ts";
 import { type AccessKey, publicIdOf } from "../../catalog/tables/access-keys.ts";
 import type { ServiceOptions } from "../options.ts";
 import type { Grant } from "../request/grant.ts";
-import { type ListingOptions, readKeys, removeWithAccounts } from "./access-keys.ts";
+import { removeWithAccounts } from "./access-keys.ts";
+import { AccessLists, type ListingOptions } from "./lists.ts";
 import { requireAccountsLevel } from "./user-input.ts";
 
 const maxPasses = 5;
 
 /** Oldest first. */
-export async function readLastingKeys(options: ListingOptions, user: AccessKey): Promise<readonly AccessKey[]> {
-  const keys = await readKeys(options, user.clientId, { withExternal: true });
-  return keys.filter(({ madeBy, parent }) => madeBy?.keyId === user.keyId && parent !== user.keyId);
+export function readLastingKeys(options: ListingOptions, user: AccessKey): Promise<readonly AccessKey[]> {
+  return Array.fromAsync(new AccessLists(options, user.clientId).keys(`lasting,${user.keyId}`));
 }
 
 /** A caller that ended its own credentials halfway would leave the other keys. @throws {DepositoError} `forbidden` */

@@ -1,21 +1,43 @@
-/** Cuts a page out of a list of users, keys, groups or policies. */
+/** Cuts a page out of a list of users, keys, groups or policies, while that list is read. */
 
-import type { PageRequest } from "../../../client/wire/list-page.ts";
+/** About how many bytes of rights, documents or names end a page. */
+export const maxPageBytes = 2 * 1024 * 1024;
+
+export interface Page<Item> {
+  readonly items: AsyncIterable<Item>;
+  /** Once `items` has ended: the `after` of the next page, if there is one. */
+  readonly next: () => string | undefined;
+}
+
+export interface PageRule<Item> {
+  /** Undefined for the whole list, whatever its size. */
+  readonly limit: number | undefined;
+  readonly positionOf: (item: Item) => string;
+  readonly bytesOf: (item: Item) => number;
+}
+
+export function pageOf<Item>(all: AsyncIterable<Item>, { limit, positionOf, bytesOf }: PageRule<Item>): Page<Item> {
+  let next: string | undefined;
+  async function* first(maxCount: number): AsyncGenerator<Item, void> {
+    let count = 0;
+    let bytes = 0;
+    let last: Item | undefined;
+    for await (const item of all) {
+      if (last !== undefined && (count === maxCount || bytes >= maxPageBytes)) {
+        next = positionOf(last);
+        return;
+      }
+      count += 1;
+      bytes += bytesOf(item);
+      last = item;
+      yield item;
+    }
+  }
+  return { items: limit === undefined ? all : first(limit), next: () => next };
+}
 
 /** Returns a test of whether any of an entry's texts contains `search`. */
 export function searchFor(search = ""): (...texts: readonly (string | undefined)[]) => boolean {
   const wanted = search.toLowerCase();
   return (...texts) => texts.some((text) => text?.toLowerCase().includes(wanted));
-}
-
-/** `positionOf` gives the text that the list is sorted by. */
-export function pageOf<Item>(
-  all: readonly Item[],
-  { after = "", limit = all.length }: PageRequest,
-  positionOf: (item: Item) => string,
-): { readonly items: readonly Item[]; readonly next: string | undefined } {
-  const rest = all.filter((item) => positionOf(item) > after);
-  const items = rest.slice(0, limit);
-  const last = rest.length > limit ? items.at(-1) : undefined;
-  return { items, next: last && positionOf(last) };
 }

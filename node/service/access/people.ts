@@ -18,7 +18,6 @@ import { hasFeature } from "../../catalog/model/level.ts";
 import { isOlderToken, maxClaimValueBytes, type Person, personIdOf } from "../../catalog/model/people.ts";
 import type { CatalogReader, WallMs } from "../../catalog/model/types.ts";
 import { readAccessKey, readRootKey } from "../../catalog/tables/access-keys.ts";
-import { externalKeyRange } from "../../catalog/tables/keys.ts";
 import { isPolicyName, readPolicyRights } from "../../catalog/tables/policies.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
 import type { ServiceOptions } from "../options.ts";
@@ -28,7 +27,7 @@ import type { SessionLimits } from "../policy/session-limits.ts";
 import { Grant, hashSecret, readSecretRow } from "../request/grant.ts";
 import { requireLatestPolicies } from "../request/permissions.ts";
 import { newSecret } from "./authentication.ts";
-import { limitOf } from "./limits.ts";
+import { hasReached, limitOf } from "./limits.ts";
 import { requireAccountsLevel } from "./user-input.ts";
 
 /** What a provider has vouched for. */
@@ -193,7 +192,7 @@ export function expiryOfKey(grant: Grant, wanted: WallMs | undefined, nowMs: Wal
 /** Concurrent requests may pass the limit by a few. @throws {DepositoError} `limit-reached` */
 export async function requireRoomForExternal(catalog: CatalogReader, clientId: ClientId): Promise<void> {
   const { limit, orRaise } = limitOf(catalog, "external");
-  if ((await catalog.range({ ...externalKeyRange(clientId), limit })).length < limit) return;
+  if (!(await hasReached(catalog, clientId, "external", limit))) return;
   throw new DepositoError(
     "limit-reached",
     `there are ${limit} people from the provider and keys of theirs: ask the operator to remove some with \`deposito user remove\`${orRaise}`,

@@ -1,5 +1,6 @@
 /** Service operations on a client's policies: IAM documents that are attached to users. */
 
+import type { PageRequest } from "../../../client/wire/list-page.ts";
 import { DepositoError } from "../../base/errors.ts";
 import type { ClientId } from "../../base/ids.ts";
 import { refusePolicyRemoval } from "../../catalog/apply/prechecks.ts";
@@ -9,7 +10,6 @@ import { allFolders } from "../../catalog/folders/read-folders.ts";
 import { allRights, type Rights } from "../../catalog/model/rights.ts";
 import type { CatalogView, WallMs } from "../../catalog/model/types.ts";
 import { readRootKey } from "../../catalog/tables/access-keys.ts";
-import { policyRange, textAfterClient } from "../../catalog/tables/keys.ts";
 import {
   builtInRights,
   isPolicyName,
@@ -29,8 +29,9 @@ import { summaryOfPolicy } from "../policy/summary.ts";
 import type { Grant } from "../request/grant.ts";
 import { requireFullAccess } from "../request/permissions.ts";
 import { proposeSetting, type SettingContext } from "../request/propose-once.ts";
-import type { ListingOptions } from "./access-keys.ts";
-import { accessLimits, limitOf } from "./limits.ts";
+import { hasReached, limitOf } from "./limits.ts";
+import { AccessLists, type ListingOptions } from "./lists.ts";
+import { type Page, pageOf, searchFor } from "./pages.ts";
 import { requireAccountsLevel, requireUserLevel } from "./user-input.ts";
 
 export interface Policy {
@@ -47,6 +48,13 @@ export interface Policy {
   readonly updatedAt?: WallMs | undefined;
 }
 
+/** The names of those to whom a policy is attached directly, sorted. */
+export interface PolicyHolders {
+  /** Includes people from an identity provider. */
+  readonly users: readonly string[];
+  readonly groups: readonly string[];
+}
+
 /**
  * All operations except `exists`, `summarize` and `checkTemporaryKey` need a key with full access.
  * @throws {DepositoError} `forbidden`
@@ -60,12 +68,9 @@ const builtInActions: Readonly<Record<string, readonly string[]>> = {
   writeonly: ["s3:PutObject"],
 };
 
-export function policyOperations({ replication, clock, ticks, openid }: ServiceOptions & ListingOptions) {
+export function policyOperations(options: ServiceOptions & ListingOptions) {
+  const { replication, clock, ticks, openid } = options;
   const { catalog } = replication;
-  const storedNames = async (clientId: ClientId): Promise<readonly string[]> =>
-    (await catalog.range({ ...policyRange(clientId), limit: 2 * accessLimits.policies })).map(({ key }) =>
-      textAfterClient(key),
-    );
   /** Returns the fields of the command, or undefined if the policy stays as it is. */
   const checkSet = async (grant: Grant, name: string, document: string) => {
     requireFullAccess(grant, "manage policies");
@@ -82,7 +87,7 @@ export function policyOperations({ replication, clock, ticks, openid }: ServiceO
       at: clock.wallMs(),
     };
     const { limit, orRaise } = limitOf(catalog, "policies");
-    if (existing === undefined && (await storedNames(clientId)).length >= limit)
+    if (existing === undefined && (await hasReached(catalog, clientId, "policies", limit)))
       throw new DepositoError(
         "limit-reached",
         `the client has ${limit} policies, the limit: remove some first${orRaise}`,
@@ -104,16 +109,28 @@ export function policyOperations({ replication, clock, ticks, openid }: ServiceO
   };
   return {
     /** The built-in policies, and then the client's own by name. */
-    async list(grant: Grant): Promise<readonly Policy[]> {
+    page: (
+      grant: Grant,
+      request: PageRequest,
+      { maxHolders }: { readonly maxHolders?: number | undefined } = {},
+    ): Page<Policy & PolicyHolders> =>
+      pageOf(listPolicies(options, grant, request, maxHolders), {
+        limit: request.limit,
+        positionOf: ({ name }) => positionOf(name),
+        bytesOf: ({ document, users, groups }) => document.length + users.join().length + groups.join().length,
+      }),
+    async holders(grant: Grant, name: string): Promise<PolicyHolders> {
       requireFullAccess(grant, "manage policies");
-      const names = new Set([...builtInRights.keys(), ...(await storedNames(grant.clientId))]);
-      const policies: Policy[] = [];
-      for (const name of names) {
-        await ticks.acquire();
-        const policy = findPolicy(catalog, grant.clientId, name);
-        if (policy !== undefined) policies.push(policy);
-      }
-      return policies;
+      return await holdersOf(new AccessLists(options, grant.clientId), name, undefined);
+    },
+    /** Like `holders`, but `users` includes the members of the groups. */
+    async reach(grant: Grant, name: string): Promise<PolicyHolders> {
+      requireFullAccess(grant, "manage policies");
+      const lists = new AccessLists(options, grant.clientId);
+      const { users, groups } = await holdersOf(lists, name, undefined);
+      const all = new Set(users);
+      for (const group of groups) for await (const member of lists.names(`members,${group}`)) all.add(member);
+      return { users: [...all].sort(), groups };
     },
     async get(grant: Grant, name: string): Promise<Policy | undefined> {
       requireFullAccess(grant, "manage policies");
@@ -173,6 +190,41 @@ export function policyOperations({ replication, clock, ticks, openid }: ServiceO
       return withoutPrincipals(document);
     },
   };
+}
+
+/** The built-in policies come first, and no name begins with a space. */
+function positionOf(name: string): string {
+  return builtInRights.has(name) ? ` ${name}` : name;
+}
+
+async function* listPolicies(
+  options: ListingOptions,
+  grant: Grant,
+  { after = "", search }: PageRequest,
+  maxHolders: number | undefined,
+): AsyncGenerator<Policy & PolicyHolders, void> {
+  requireFullAccess(grant, "manage policies");
+  const isFound = searchFor(search);
+  const lists = new AccessLists(options, grant.clientId);
+  async function* names(): AsyncGenerator<string, void> {
+    const isAtStart = after === "" || after.startsWith(" ");
+    if (isAtStart) yield* builtInRights.keys().filter((name) => positionOf(name) > after);
+    for await (const name of lists.names("policies", isAtStart ? "" : after)) if (!builtInRights.has(name)) yield name;
+  }
+  for await (const name of names()) {
+    if (!isFound(name)) continue;
+    await options.ticks.acquire();
+    const policy = findPolicy(options.replication.catalog, grant.clientId, name);
+    if (policy !== undefined) yield { ...policy, ...(await holdersOf(lists, name, maxHolders)) };
+  }
+}
+
+async function holdersOf(lists: AccessLists, name: string, limit: number | undefined): Promise<PolicyHolders> {
+  const [users, groups] = await Promise.all([
+    lists.firstNames(`holders,${name}`, limit),
+    lists.firstNames(`attached,${name}`, limit),
+  ]);
+  return { users, groups };
 }
 
 /** Turns each variable into a text that names it, so that a summary shows `home/{aws:username}/`. */

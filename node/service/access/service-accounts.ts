@@ -24,14 +24,8 @@ import { requireHarmless, storedPolicy } from "../policy/stored-policy.ts";
 import type { Grant } from "../request/grant.ts";
 import { requireFullAccess } from "../request/permissions.ts";
 import { proposeOnce, type SettingContext } from "../request/propose-once.ts";
-import {
-  addKey,
-  auditKeyAs,
-  type ListingOptions,
-  readManagedKeys,
-  requireManagesKeys,
-  usesRightsOnly,
-} from "./access-keys.ts";
+import { addKey, auditKeyAs, managedList, requireManagesKeys, usesRightsOnly } from "./access-keys.ts";
+import { AccessLists, type ListingOptions } from "./lists.ts";
 import { type ChosenCredentials, type KeySecretOptions, passwordFields } from "./new-key.ts";
 import { markIfPublished, requireAccountsLevel, requireUserLevel } from "./user-input.ts";
 
@@ -105,12 +99,20 @@ export function serviceAccountOperations(options: Options) {
     editServiceAccount: (grant: Grant, id: string, edit: ServiceAccountEdit, context: SettingContext = {}) =>
       editAccount(options, grant, id, edit, context),
     /** Lists the service accounts of `parent`, or without `parent` all that the grant manages, oldest first. */
-    async serviceAccounts(grant: Grant, parent?: string): Promise<readonly ServiceAccount[]> {
+    async *serviceAccounts(grant: Grant, parent?: string): AsyncGenerator<ServiceAccount, void> {
       requireManagesKeys(grant);
-      const wanted = parent === undefined ? undefined : parentIdOf(catalog, grant, parent);
-      return (await readManagedKeys(options, grant))
-        .filter((key) => key.parent !== undefined && (wanted === undefined || key.parent === wanted))
-        .map((key) => ({ key, parent: parentNameOf(catalog, key) ?? "" }));
+      const list =
+        parent === undefined ? managedList(grant) : (`accounts,${parentIdOf(catalog, grant, parent)}` as const);
+      for await (const key of new AccessLists(options, grant.clientId).keys(list))
+        if (key.parent !== undefined) yield { key, parent: parentNameOf(catalog, key) ?? "" };
+    },
+    /** Undefined unless the grant manages a service account with this id. */
+    serviceAccount(grant: Grant, id: string): ServiceAccount | undefined {
+      requireManagesKeys(grant);
+      const key = readKeyByPublicId(catalog, id);
+      if (key?.clientId !== grant.clientId || key.parent === undefined) return undefined;
+      const isManaged = grant.hasFullAccess || key.parent === grant.keyId;
+      return isManaged ? { key, parent: parentNameOf(catalog, key) ?? "" } : undefined;
     },
   };
 }

@@ -6,6 +6,7 @@
 import type { PageRequest } from "../../../client/wire/list-page.ts";
 import { DepositoError } from "../../base/errors.ts";
 import { newClientId } from "../../base/ids.ts";
+import type { KeyList } from "../../catalog/access/access-index.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import type { UserChange } from "../../catalog/commands/user-commands.ts";
 import { hasFeature } from "../../catalog/model/level.ts";
@@ -22,22 +23,14 @@ import { type RightExceptions, summaryOf } from "../policy/summary.ts";
 import type { Grant } from "../request/grant.ts";
 import { forbidden, requireFullAccess } from "../request/permissions.ts";
 import { proposeOnce, proposeSetting, type SettingContext } from "../request/propose-once.ts";
-import {
-  auditKeyAs,
-  type ListingOptions,
-  listedBytesOf,
-  maxListedRightsBytes,
-  readKeys,
-  removeWithAccounts,
-  requireRoomForKey,
-  usesRightsOnly,
-} from "./access-keys.ts";
+import { auditKeyAs, listedBytesOf, removeWithAccounts, requireRoomForKey, usesRightsOnly } from "./access-keys.ts";
 import { requireManagesAdministrators } from "./administrators.ts";
 import { type AccessQuestion, checkAccess } from "./check-access.ts";
 import type { GuessLimit, Sender } from "./guess-limit.ts";
 import { logLastingKeys, readLastingKeys, removeLastingKeys, requireMayRemoveLastingKeys } from "./lasting-keys.ts";
+import { AccessLists, type ListingOptions } from "./lists.ts";
 import { type KeySecretOptions, passwordFields } from "./new-key.ts";
-import { searchFor } from "./pages.ts";
+import { type Page, pageOf, searchFor } from "./pages.ts";
 import { type ExternalSignIn, limitsOfSignIn, signInExternal, type Vouched } from "./people.ts";
 import { checkPolicyName } from "./policies.ts";
 import { serviceAccountOperations } from "./service-accounts.ts";
@@ -71,12 +64,7 @@ export interface UserSelection extends PageRequest {
   readonly group?: string | undefined;
   /** Only the users to whom this policy is attached directly. */
   readonly policy?: string | undefined;
-}
-
-export interface UserPage {
-  readonly users: readonly User[];
-  /** The `after` of the next page, if there is one. */
-  readonly next: string | undefined;
+  readonly isAdministrator?: boolean | undefined;
 }
 
 interface UserEdit extends UserChange {
@@ -108,35 +96,18 @@ export function userOperations(options: Options) {
   const { catalog } = replication;
   return {
     ...serviceAccountOperations(options),
-    /** By name. A user sees only itself, and another restricted key sees nobody. */
-    list: async (grant: Grant, { withExternal = false } = {}): Promise<readonly StoredUser[]> =>
-      (await readUsers(options, grant, { withExternal })).map(storedUser),
-    /**
-     * Lists the users whose names sort after `after`, including people from an identity provider. A page ends once it
-     * holds about `maxListedRightsBytes`.
-     */
-    async page(grant: Grant, { after = "", limit, search, group, policy }: UserSelection = {}): Promise<UserPage> {
-      const isFound = searchFor(search);
-      const users: User[] = [];
-      let bytes = 0;
-      for (const key of (await readUsers(options, grant, { withExternal: true })).filter(
-        (each) =>
-          publicIdOf(each) > after &&
-          isFound(publicIdOf(each), each.person?.displayName) &&
-          (group === undefined || each.groups?.includes(group)) &&
-          (policy === undefined || each.policies?.includes(policy)),
-      )) {
-        if (bytes >= maxListedRightsBytes || users.length === limit) return { users, next: users.at(-1)?.name };
-        await options.ticks.acquire();
-        const user = describeUser(options, grant, key);
-        bytes +=
-          listedBytesOf(user.rights) +
-          listedBytesOf(user.effectiveRights) +
-          JSON.stringify([user.person, user.exceptions]).length;
-        users.push(user);
-      }
-      return { users, next: undefined };
+    /** By name, without people from an identity provider. A user sees only itself, and another restricted key nobody. */
+    async *list(grant: Grant, selection: UserSelection = {}): AsyncGenerator<StoredUser, void> {
+      for await (const key of selectedUsers(options, grant, selection)) if (!key.isExternal) yield storedUser(key);
     },
+    /** Includes people from an identity provider. Even without a limit, a page ends at about `maxPageBytes` of rights. */
+    page: (grant: Grant, selection: UserSelection = {}): Page<User> =>
+      pageOf(describeUsers(options, grant, selection), {
+        limit: selection.limit ?? Number.POSITIVE_INFINITY,
+        positionOf: ({ name }) => name,
+        bytesOf: ({ rights, effectiveRights, person, exceptions }) =>
+          listedBytesOf(rights) + listedBytesOf(effectiveRights) + JSON.stringify([person, exceptions]).length,
+      }),
     /** A user may ask for itself. */
     async get(grant: Grant, name: string): Promise<User> {
       if (name !== grant.publicId) requireFullAccess(grant, "manage users");
@@ -357,14 +328,36 @@ export function requireDone(outcome: Outcome): void {
   throw outcome.code === "file-not-found" ? new DepositoError("invalid-body", outcome.detail) : refusalError(outcome);
 }
 
-async function readUsers(
+async function* selectedUsers(
   options: Options,
   grant: Grant,
-  which: { readonly withExternal: boolean },
-): Promise<readonly AccessKey[]> {
-  const keys = grant.hasFullAccess ? await readKeys(options, grant.clientId, which) : [grant.key];
-  const users = keys.flatMap((key) => (key?.isUser ? key : []));
-  return users.sort((one, other) => (publicIdOf(one) < publicIdOf(other) ? -1 : 1));
+  selection: UserSelection,
+): AsyncGenerator<AccessKey, void> {
+  const { after = "", search, group, policy, isAdministrator } = selection;
+  const isFound = searchFor(search);
+  if (group !== undefined || policy !== undefined) requireFullAccess(grant, "list the users of a group or a policy");
+  const keys = grant.hasFullAccess
+    ? new AccessLists(options, grant.clientId).keys(listOf(selection), after)
+    : [grant.key];
+  for await (const key of keys) {
+    if (!key?.isUser || publicIdOf(key) <= after || (isAdministrator && !key.isAdministrator)) continue;
+    if (group !== undefined && !key.groups?.includes(group)) continue;
+    if (policy !== undefined && !key.policies?.includes(policy)) continue;
+    if (isFound(publicIdOf(key), key.person?.displayName)) yield key;
+  }
+}
+
+function listOf({ group, policy, isAdministrator }: UserSelection): KeyList {
+  if (group !== undefined) return `members,${group}`;
+  if (policy !== undefined) return `holders,${policy}`;
+  return isAdministrator ? "administrators" : "users";
+}
+
+async function* describeUsers(options: Options, grant: Grant, selection: UserSelection): AsyncGenerator<User, void> {
+  for await (const key of selectedUsers(options, grant, selection)) {
+    await options.ticks.acquire();
+    yield describeUser(options, grant, key);
+  }
 }
 
 function storedUser(key: AccessKey): StoredUser {

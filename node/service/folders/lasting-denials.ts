@@ -11,11 +11,10 @@ import { readFolderRow } from "../../catalog/folders/read-folders.ts";
 import { noncurrentPrefixOf } from "../../catalog/model/names.ts";
 import type { CatalogReader, CatalogView } from "../../catalog/model/types.ts";
 import type { KeyRange } from "../../catalog/tables/key-space.ts";
-import { fileRange, policyRange } from "../../catalog/tables/keys.ts";
-import { decodePolicy } from "../../catalog/tables/policies.ts";
+import { fileRange } from "../../catalog/tables/keys.ts";
+import { readPolicy } from "../../catalog/tables/policies.ts";
 import { eventRange } from "../../catalog/tables/version-keys.ts";
-import { type ListingOptions, readKeys } from "../access/access-keys.ts";
-import { accessLimits } from "../access/limits.ts";
+import { AccessLists, type ListingOptions } from "../access/lists.ts";
 import { readBucketPolicy } from "../policy/bucket-policy.ts";
 import type { Condition } from "../policy/conditions.ts";
 import { anyVariable, type PolicyStatement, parsePolicy } from "../policy/parse-policy.ts";
@@ -97,14 +96,14 @@ function forAnyCaller(denial: PolicyStatement): PolicyStatement {
   return { ...denial, resources: denial.resources.map((resource) => resource.replaceAll(anyVariable, "*")) };
 }
 
-/** Leaves out the documents from before level 6, which are never evaluated. */
+/** Those that may have a `Deny`. Leaves out the documents from before level 6, which are never evaluated. */
 async function* userDocuments(options: ListingOptions, { clientId }: Grant): AsyncGenerator<string> {
-  const rows = await options.replication.catalog.range({ ...policyRange(clientId), limit: 2 * accessLimits.policies });
-  for (const { value } of rows) {
-    const { document, isExact } = decodePolicy(value);
-    if (isExact) yield document;
+  const lists = new AccessLists(options, clientId);
+  for await (const name of lists.names("denying-policies")) {
+    const policy = readPolicy(options.replication.catalog, clientId, name);
+    if (policy?.isExact) yield policy.document;
   }
-  for (const { policyDocument, isPolicyExact } of await readKeys(options, clientId, { withExternal: true }))
+  for await (const { policyDocument, isPolicyExact } of lists.keys("denying-keys"))
     if (isPolicyExact && policyDocument !== undefined) yield policyDocument;
 }
 

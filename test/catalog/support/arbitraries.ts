@@ -528,6 +528,13 @@ const commandsFromLevel4: readonly fc.Arbitrary<Command>[] = [
     files: fc.array(record({ clientId: anyClientId, name: anyName }), { maxLength: 3 }),
     isLast: fc.boolean(),
   }),
+  record({
+    type: fc.constant("index-access" as const),
+    keyIds: fc.array(anyClientId, { maxLength: 3 }),
+    groups: fc.array(record({ clientId: anyClientId, name: fc.constant("équipe") }), { maxLength: 2 }),
+    policies: fc.array(record({ clientId: anyClientId, name: fc.constant("read all") }), { maxLength: 2 }),
+    isLast: fc.boolean(),
+  }),
   record({ type: fc.constant("forget-periods" as const), clientId: anyClientId, periods: fc.array(anyKeptPeriod) }),
   record({
     type: fc.constant("use-invitation" as const),

@@ -52,6 +52,7 @@ import {
 } from "../../../node/catalog/versions/history-entries.ts";
 import { ownImportedId, readImported } from "../../../node/catalog/versions/imported-entries.ts";
 import { isMigrated } from "../../../node/catalog/versions/legacy-versions.ts";
+import { checkAccessIndex } from "./access-invariants.ts";
 import { bucketTotalsRange, checkBucketTotals } from "./bucket-invariants.ts";
 import type { TestCatalog } from "./fixture.ts";
 import { checkFolderEntries, folderRowsRange } from "./folder-invariants.ts";
@@ -79,6 +80,7 @@ export function checkCatalog(catalog: TestCatalog, isUnsettled = false): void {
   );
   checkRecentCommands(catalog);
   checkBacklogs(catalog);
+  checkAccessIndex(catalog);
 }
 
 function checkBacklogs(catalog: TestCatalog): void {

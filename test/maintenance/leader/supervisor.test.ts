@@ -301,7 +301,7 @@ describe("membership supervisor", () => {
     await cluster.pass(2);
     assert.deepEqual(cluster.proposed, [], "the nodes have not been up long enough");
     await cluster.pass(10);
-    assert.deepEqual(cluster.proposed, ["raise-level", "finish-migration", "count-files"]);
+    assert.deepEqual(cluster.proposed, ["raise-level", "finish-migration", "index-access", "count-files"]);
     assert.equal(readLevel(cluster.replication.catalog), currentLevel);
     await cluster.supervisor.stop();
   });
@@ -315,7 +315,7 @@ describe("membership supervisor", () => {
     cluster.gossipOf = (node) => ({ status: nodeStatus(node, { wallMs }), lastSeenWallMs: 0, alive: true });
     cluster.supervisor.start();
     await cluster.pass(2);
-    assert.deepEqual(cluster.proposed.slice(4), ["batch", "count-files"]);
+    assert.deepEqual(cluster.proposed.slice(4), ["index-access", "batch", "count-files"]);
     await cluster.supervisor.stop();
   });
 
@@ -329,7 +329,7 @@ describe("membership supervisor", () => {
       cluster.replication.setLeader(leader);
       await cluster.pass(3);
     }
-    assert.deepEqual(cluster.proposed, ["raise-level", "finish-migration", "count-files"]);
+    assert.deepEqual(cluster.proposed, ["raise-level", "finish-migration", "index-access", "count-files"]);
     await cluster.supervisor.stop();
   });
 

@@ -63,7 +63,7 @@ const ofAccount: Ways = {
     return await s3.request("PUT", `${admin}/add-service-account`, { body });
   },
   async get({ service, grant }, name) {
-    const accounts = await service.users.serviceAccounts(grant);
+    const accounts = await Array.fromAsync(service.users.serviceAccounts(grant));
     return accounts.filter(({ key }) => key.label === name).map(({ key }) => key.policyDocument);
   },
 };

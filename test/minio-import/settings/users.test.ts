@@ -146,7 +146,7 @@ test("Import: an administrator depends on a group only if consoleAdmin came from
     ),
   );
   assert.deepEqual(
-    (await service.users.list(grant)).map((each) => each.promotedThrough),
+    (await Array.fromAsync(service.users.list(grant))).map((each) => each.promotedThrough),
     [undefined, ["admins"]],
   );
 });

@@ -75,7 +75,7 @@ test("Groups: a refused change changes nothing", async () => {
 test("Groups: they belong to one client, and are removed with it", async () => {
   const { client, secret } = await service.registerClient(undefined);
   const stranger = await signIn(client.clientId, secret);
-  assert.deepEqual(await groups.list(stranger), []);
+  assert.deepEqual(await Array.fromAsync(groups.page(stranger, {}).items), []);
   await users.add(stranger, { name: "emil", password });
   await assert.rejects(groups.set(owner, "foreign", { addMembers: ["emil"] }), { code: "key-not-found" });
   await policies.set(stranger, policyFor("docs"));

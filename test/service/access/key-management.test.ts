@@ -4,7 +4,6 @@ import { maxMadeKeys } from "../../../node/catalog/apply/access/service-accounts
 import { noExpiry } from "../../../node/catalog/commands/user-commands.ts";
 import { presetActions } from "../../../node/catalog/model/rights.ts";
 import { publicIdOf } from "../../../node/catalog/tables/access-keys.ts";
-import { keyBySecretRange } from "../../../node/catalog/tables/keys.ts";
 import type { NewKey } from "../../../node/service/access/access-keys.ts";
 import { accessLimits } from "../../../node/service/access/limits.ts";
 import type { ServiceAccountEdit } from "../../../node/service/access/service-accounts.ts";
@@ -12,6 +11,7 @@ import type { Grant } from "../../../node/service/request/grant.ts";
 import { proposeAs } from "../../../node/service/request/propose.ts";
 import { useCheapKeyDerivation } from "../../support/cheap-key-derivation.ts";
 import { InProcessCluster } from "../../support/in-process-cluster.ts";
+import { pretendCount } from "../../support/pretend-count.ts";
 
 useCheapKeyDerivation();
 
@@ -156,9 +156,7 @@ test("Keys: a service account ends with the key that is its parent", async () =>
 
 test("Keys: the last places are kept for the owner", async (t) => {
   const emil = await newUser("emil");
-  const { catalog } = replication;
-  const [row] = await catalog.range({ ...keyBySecretRange(owner.clientId), limit: 1 });
-  t.mock.method(catalog, "range", async () => Array.from({ length: accessLimits.keys - 100 }, () => row));
+  pretendCount(t, replication.catalog, owner.clientId, "keys", accessLimits.keys - 100);
   await assert.rejects(service.addKey(emil, writer), { code: "limit-reached", message: /kept for the owner/ });
   await service.addKey(owner, writer);
 });

@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { newClientId } from "../../../node/base/ids.ts";
+import { systemRandom } from "../../../node/base/random-source.ts";
 import { currentLevel } from "../../../node/catalog/model/level.ts";
 import { readAccessKey } from "../../../node/catalog/tables/access-keys.ts";
 import { readClient } from "../../../node/catalog/tables/read-rows.ts";
@@ -57,4 +59,15 @@ test("Keys: a closed service records no more uses", async () => {
     replication.proposed.filter(({ type }) => type === "note-uses"),
     [],
   );
+});
+
+test("Keys: one flush records the uses of any number of keys", async () => {
+  const cluster = await InProcessCluster.start({ nodes: 1 });
+  const { service, replication } = cluster.node(0);
+  const { client } = cluster.grant;
+  for (let count = 0; count < 1100; count += 1)
+    service.recordUse({ client: { ...client, clientId: newClientId(systemRandom) } } as typeof cluster.grant);
+  cluster.clock.advance(minuteMs);
+  const proposed = () => replication.proposed.flatMap((command) => (command.type === "note-uses" ? command.uses : []));
+  await cluster.until(async () => proposed().length === 1100, "all uses are proposed");
 });

@@ -3,13 +3,14 @@ import { test } from "node:test";
 import { noExpiry } from "../../../node/catalog/commands/user-commands.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
 import { decodeAccessKey, encodeAccessKey, readAccessKey } from "../../../node/catalog/tables/access-keys.ts";
-import { clientTombstoneKey, externalKeyRange } from "../../../node/catalog/tables/keys.ts";
+import { clientTombstoneKey } from "../../../node/catalog/tables/keys.ts";
 import { lapsedPeople } from "../../../node/maintenance/leader/lapsed-people.ts";
 import { accessLimits } from "../../../node/service/access/limits.ts";
 import { type ExternalSignIn } from "../../../node/service/access/people.ts";
 import type { SessionLimits } from "../../../node/service/policy/session-limits.ts";
 import { type Grant } from "../../../node/service/request/grant.ts";
 import { InProcessCluster, someBytes } from "../../support/in-process-cluster.ts";
+import { pretendCount } from "../../support/pretend-count.ts";
 
 const cluster = await InProcessCluster.start({ nodes: 1, clusterSecret: "the secret of the cluster" });
 const { service, replication } = cluster.node(0);
@@ -95,7 +96,7 @@ test("People: unknown policies are dropped, nobody gets a row without one, and a
     message: /^nobody has no policy.*"policy".*do not exist, "unknown"/,
   });
   await assert.rejects(signIn("nobody", [], { roles: ["a"] }), /expected in the claim "policy".*the claims "roles"/);
-  assert.ok((await users.page(root)).users.every(({ person }) => person?.subject !== "nobody"));
+  assert.ok((await Array.fromAsync(users.page(root).items)).every(({ person }) => person?.subject !== "nobody"));
   await assert.rejects(signIn("large", ["readonly"], { groups: ["g".repeat(9000)] }), /at most 8192 bytes/);
 });
 
@@ -228,7 +229,7 @@ test("People: their keys expire within 30 days, and follow the latest sign-in, e
   await assert.rejects(makeKey(person, cluster.clock.wallMs() + 31 * dayMs), /at most 30 days/);
   const byOwner = await users.addServiceAccount(root, { parent: person.publicId });
   assert.notEqual(byOwner.key.endsAt, undefined);
-  assert.equal((await users.serviceAccounts(await resume(person))).length, 2);
+  assert.equal((await Array.fromAsync(users.serviceAccounts(await resume(person)))).length, 2);
   assert.equal((await service.keys(root)).find(({ keyId }) => keyId === key.keyId)?.userDisplayName, "dora");
   await signIn("dora", ["readonly"]);
   assert.deepEqual((await use()).rights, [{ prefix: "", actions: ["get"] }]);
@@ -280,11 +281,7 @@ test("People: lapsed rows go without a trace, except while a key lasts or the pe
 
 test("People: ever new subjects meet a limit of their own, which shuts out neither known people nor users", async (t) => {
   await signIn("known");
-  const range = catalog.range.bind(catalog);
-  const { from } = externalKeyRange(root.clientId);
-  t.mock.method(catalog, "range", async (bounds: Parameters<typeof range>[0]) =>
-    Buffer.compare(bounds.from, from) === 0 ? Array.from({ length: accessLimits.external }) : range(bounds),
-  );
+  pretendCount(t, catalog, root.clientId, "external", accessLimits.external);
   await assert.rejects(signIn("new"), { code: "limit-reached" });
   await signIn("known");
   await service.addKey(root, { label: undefined, can: "read", folder: "", endsAt: undefined });

@@ -75,7 +75,7 @@ test("Users: another client neither sees nor changes them", async () => {
   await newUser("private");
   const { client, secret } = await service.registerClient(undefined);
   const stranger = await signIn(client.clientId, secret);
-  assert.deepEqual(await users.list(stranger), []);
+  assert.deepEqual(await Array.fromAsync(users.list(stranger)), []);
   for (const attempt of [
     () => users.set(stranger, "private", { rights: allRights }),
     () => users.remove(stranger, "private"),
@@ -94,12 +94,12 @@ test("Users: one with all rights manages no user, group, policy or foreign key, 
     () => users.remove(grant, "victim"),
     () => users.addServiceAccount(grant, { parent: "victim" }),
     () => service.groups.set(grant, "own", { addMembers: ["mighty"] }),
-    () => policies.list(grant),
+    () => Array.fromAsync(policies.page(grant, {}).items),
     () => service.addKey(grant, { label: undefined, can: "write", folder: "", endsAt: undefined, isAdmin: true }),
   ])
     await assert.rejects(attempt, { code: "forbidden" });
   assert.deepEqual(
-    (await users.list(grant)).map(({ name }) => name),
+    (await Array.fromAsync(users.list(grant))).map(({ name }) => name),
     ["mighty"],
   );
   const { clientId } = grant;
@@ -222,7 +222,7 @@ test("Service accounts: they follow their user, within their own policy, and go 
   assert.deepEqual((await signIn("child", secret)).rights, [{ prefix: "a/", actions: ["get"] }]);
   await users.set(cluster.grant, "parent", { rights: reads("b/") });
   assert.deepEqual((await signIn("child", secret)).rights, [{ prefix: "b/", actions: ["get"] }]);
-  assert.deepEqual(await users.serviceAccounts(cluster.grant, "parent"), [{ key, parent: "parent" }]);
+  assert.deepEqual(await Array.fromAsync(users.serviceAccounts(cluster.grant, "parent")), [{ key, parent: "parent" }]);
   await users.set(cluster.grant, "parent", { isDisabled: true });
   await assert.rejects(signIn("child", secret), unauthenticated);
   await users.remove(cluster.grant, "parent");

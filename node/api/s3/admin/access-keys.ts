@@ -4,7 +4,7 @@ import { z } from "zod";
 import { hasCode } from "../../../base/errors.ts";
 import { invalidArgument } from "../../../s3-format/admin/errors.ts";
 import { S3Error } from "../../../s3-format/errors.ts";
-import type { ServiceAccount } from "../../../service/access/service-accounts.ts";
+import { jsonObject } from "../../transfer/long-json.ts";
 import { type AdminCalls, type AdminRequest, adminCall, nameField, namesField, optionalText } from "./call.ts";
 import { accountDetails, accountJson } from "./service-accounts.ts";
 
@@ -22,18 +22,16 @@ export const accessKeyCalls: AdminCalls = {
       throw new S3Error("NotImplemented", `accesskey ls --temp-only is not supported: ${temporaryKeysAdvice}`);
     if (all && users.length > 0) throw invalidArgument("either name users or ask for all");
     const found = await (all ? accountsOfAll(request) : accountsOf(request, users));
-    return Object.fromEntries(
-      found
-        .entries()
-        .filter(([, accounts]) => listType !== "svcacc-only" || accounts.length > 0)
-        .map(([name, accounts]) => {
-          const isShown = listType !== "users-only" && accounts.length > 0;
-          return [name, { serviceAccounts: isShown ? accounts.map(accountJson) : null }];
-        }),
+    return jsonObject(
+      found.entries().filter(([, accounts]) => listType !== "svcacc-only" || accounts.length > 0),
+      ([name, accounts]) => [
+        name,
+        { serviceAccounts: listType !== "users-only" && accounts.length > 0 ? accounts : null },
+      ],
     );
   }),
   "GET info-access-key": adminCall({ query: { accessKey: nameField }, ...form }, async (request, { accessKey }) => ({
-    ...(await accountDetails(request, accessKey)),
+    ...accountDetails(request, accessKey),
     userType: "Service Account",
     userProvider: "builtin",
   })),
@@ -51,24 +49,30 @@ export const accessKeyCalls: AdminCalls = {
   ),
 };
 
-type AccountsByParent = ReadonlyMap<string, readonly ServiceAccount[]>;
+/** Holds each account as its JSON, because its row may have a whole policy. */
+type AccountsByParent = ReadonlyMap<string, readonly object[]>;
 
 async function accountsOfAll({ options, grant }: AdminRequest): Promise<AccountsByParent> {
   // After exactly this message, mc asks again for the caller's own keys.
   if (!grant.hasFullAccess) throw new S3Error("AccessDenied", "Access Denied.");
   const { users } = options.service;
-  const found = Map.groupBy(await users.serviceAccounts(grant), ({ parent }) => parent);
-  for (const { name } of [{ name: grant.publicId }, ...(await users.list(grant))])
-    if (!found.has(name)) found.set(name, []);
+  const found = new Map<string, object[]>();
+  for await (const account of users.serviceAccounts(grant)) {
+    const accounts = found.get(account.parent) ?? [];
+    accounts.push(accountJson(account));
+    found.set(account.parent, accounts);
+  }
+  if (!found.has(grant.publicId)) found.set(grant.publicId, []);
+  for await (const { name } of users.list(grant)) if (!found.has(name)) found.set(name, []);
   return found;
 }
 
 /** As in MinIO, no name means the caller, and a name that nobody has is left out. */
 async function accountsOf({ options, grant }: AdminRequest, names: readonly string[]): Promise<AccountsByParent> {
-  const found = new Map<string, readonly ServiceAccount[]>();
+  const found = new Map<string, readonly object[]>();
   for (const name of names.length === 0 ? [grant.publicId] : names) {
     try {
-      found.set(name, await options.service.users.serviceAccounts(grant, name));
+      found.set(name, await Array.fromAsync(options.service.users.serviceAccounts(grant, name), accountJson));
     } catch (error) {
       if (!hasCode(error, "key-not-found")) throw error;
     }

@@ -18,6 +18,7 @@ import { parseQuery } from "../../request-target.ts";
 import { send } from "../../response.ts";
 import type { EventStreams } from "../../transfer/event-streams.ts";
 import { documentBody } from "../../transfer/file-body.ts";
+import { jsonChunks, sendLongJson } from "../../transfer/long-json.ts";
 import { hasBody } from "../../transfer/unused-body.ts";
 import { extraDigests, ObjectBody } from "../body/object-body.ts";
 import { bucketExists, type S3Exchange, type S3Options } from "../exchange.ts";
@@ -132,13 +133,12 @@ export class AdminApi {
     const json = await run({ options: this.#options, grant, context, body, serveStream });
     if (call.isStream) return;
     if (json === undefined) return sendEmpty(exchange, call.status ?? 200);
-    const plain = Buffer.from(JSON.stringify(json));
     const type = call.encryptsResponse ? "application/octet-stream" : "application/json";
-    send(exchange, {
-      status: 200,
-      headers: { "Content-Type": type, "Cache-Control": "no-store", ...requestIdHeader(exchange) },
-      body: call.encryptsResponse ? await this.#envelopes.seal(plain, caller) : plain,
-    });
+    const headers = { "Content-Type": type, "Cache-Control": "no-store", ...requestIdHeader(exchange) };
+    const sendWhole = (whole: Buffer): void => send(exchange, { status: 200, headers, body: whole });
+    if (!call.encryptsResponse) return await sendLongJson(exchange, json, headers, sendWhole);
+    const plain = Buffer.concat(await Array.fromAsync(jsonChunks(exchange.clock, json)));
+    sendWhole(await this.#envelopes.seal(plain, caller));
   }
 }
 

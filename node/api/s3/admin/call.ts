@@ -34,7 +34,7 @@ export interface CallForm {
   readonly status?: 204;
 }
 
-/** Resolves to the JSON of the response, if it has one. */
+/** Resolves to the JSON of the response, if it has one. It may have long lists (`long-json.ts`). */
 type Run = (request: AdminRequest) => Promise<unknown>;
 
 export interface AdminCall extends CallForm {

@@ -5,6 +5,7 @@ import { hasCode } from "../../../base/errors.ts";
 import { AdminError, invalidArgument } from "../../../s3-format/admin/errors.ts";
 import type { Group } from "../../../service/access/groups.ts";
 import { isoTime } from "../../iso-time.ts";
+import { jsonArray } from "../../transfer/long-json.ts";
 import { type AdminCalls, type AdminRequest, adminCall, nameField, parseBody, statusField } from "./call.ts";
 
 const membersChange = z.strictObject({
@@ -18,10 +19,14 @@ const query = { group: nameField };
 export const groupCalls: AdminCalls = {
   "PUT update-group-members": adminCall({ query: {}, body: "plain" }, updateMembers),
   "GET groups": adminCall({ query: {} }, async ({ options, grant }) =>
-    (await options.service.groups.list(grant)).map(({ name }) => name),
+    jsonArray(options.service.groups.page(grant, {}, { maxMembers: 0 }).items, ({ name }) => name),
   ),
   "GET group": adminCall({ query }, async (request, { group }) => {
-    const { name, isDisabled, members, policies, updatedAt } = await requireGroup(request, group);
+    const { name, isDisabled, members, policies, updatedAt } = await requireGroup(
+      request,
+      group,
+      Number.POSITIVE_INFINITY,
+    );
     const status = isDisabled ? "disabled" : "enabled";
     return { name, status, members, policy: policies.join(","), updatedAt: isoTime(updatedAt) };
   }),
@@ -53,8 +58,8 @@ async function updateMembers(request: AdminRequest): Promise<void> {
 }
 
 /** @throws {AdminError} `XMinioAdminNoSuchGroup` */
-export function requireGroup({ options, grant }: AdminRequest, name: string): Promise<Group> {
-  return options.service.groups.get(grant, name).catch((error: unknown) => {
+export function requireGroup({ options, grant }: AdminRequest, name: string, maxMembers = 0): Promise<Group> {
+  return options.service.groups.get(grant, name, { maxMembers }).catch((error: unknown) => {
     if (!hasCode(error, "key-not-found")) throw error;
     throw new AdminError("XMinioAdminNoSuchGroup", `${error.message}: mc admin group ls lists them`);
   });

@@ -8,6 +8,7 @@ import { parseStrictJson, withoutByteOrderMark } from "../../../s3-format/strict
 import type { GroupChange } from "../../../service/access/groups.ts";
 import type { Policy } from "../../../service/access/policies.ts";
 import { isoTime } from "../../iso-time.ts";
+import { jsonObject } from "../../transfer/long-json.ts";
 import { type AdminCalls, type AdminRequest, adminCall, nameField, optionalText, parseBody } from "./call.ts";
 import { requireGroup } from "./groups.ts";
 import { shownPolicies } from "./users.ts";
@@ -57,8 +58,8 @@ export const policyCalls: AdminCalls = {
     },
   ),
   "GET list-canned-policies": adminCall({ query: {} }, async ({ options, grant }) => {
-    const policies = await options.service.policies.list(grant);
-    return Object.fromEntries(policies.map(({ name, document }) => [name, JSON.parse(document)]));
+    const { items } = options.service.policies.page(grant, {}, { maxHolders: 0 });
+    return jsonObject(items, ({ name, document }) => [name, JSON.parse(document)]);
   }),
   "DELETE remove-canned-policy": adminCall({ query }, (request, { name }) => removePolicy(request, name)),
   "POST idp/builtin/policy/attach": adminCall(attachmentForm, (request) => changeAttachments(request, "attach")),

@@ -9,6 +9,7 @@ import { isBlankPolicy, readEmbeddedPolicy } from "../../../s3-format/admin/poli
 import { notOwnKey } from "../../../service/access/access-keys.ts";
 import type { ServiceAccount } from "../../../service/access/service-accounts.ts";
 import { isoTime } from "../../iso-time.ts";
+import { jsonArray } from "../../transfer/long-json.ts";
 import { type AdminCalls, type AdminRequest, adminCall, nameField, optionalText, parseBody } from "./call.ts";
 
 /** The protocol's expiry of an account that does not expire. */
@@ -58,21 +59,20 @@ export const serviceAccountCalls: AdminCalls = {
   "POST update-service-account": adminCall({ query, body: "encrypted", status: 204 }, (request, { accessKey }) =>
     editAccount(request, accessKey),
   ),
-  "GET info-service-account": adminCall({ query, ...form }, (request, { accessKey }) =>
+  "GET info-service-account": adminCall({ query, ...form }, async (request, { accessKey }) =>
     accountDetails(request, accessKey),
   ),
   "GET list-service-accounts": adminCall(
     { query: { user: optionalText }, ...form },
-    async ({ options, grant }, { user = grant.publicId }) => {
-      const accounts = await options.service.users.serviceAccounts(grant, user);
-      return { accounts: accounts.map(accountJson) };
-    },
+    async ({ options, grant }, { user = grant.publicId }) => ({
+      accounts: jsonArray(options.service.users.serviceAccounts(grant, user), accountJson),
+    }),
   ),
   "DELETE delete-service-account": adminCall(
     { query, status: 204, isForUsers: true },
     async (request, { accessKey }) => {
       // Otherwise this call would remove any key.
-      await requireAccount(request, accessKey, noAccount);
+      requireAccount(request, accessKey, noAccount);
       await request.options.service.removeKey(request.grant, accessKey, request.context);
     },
   ),
@@ -112,7 +112,7 @@ async function addAccount(request: AdminRequest): Promise<object> {
 
 async function editAccount(request: AdminRequest, id: string): Promise<void> {
   const body = parseBody(request, accountEdit);
-  await requireAccount(request, id);
+  requireAccount(request, id);
   const policy = policyOf(body.newPolicy);
   const edit = {
     secret: body.newSecretKey,
@@ -134,20 +134,19 @@ function policyOf(json: unknown): string | undefined {
   return isBlankPolicy(json) ? undefined : readEmbeddedPolicy(json);
 }
 
-export async function accountDetails(request: AdminRequest, id: string): Promise<object> {
-  const account = await requireAccount(request, id);
+export function accountDetails(request: AdminRequest, id: string): object {
+  const account = requireAccount(request, id);
   const { endsAt, policyDocument = "" } = account.key;
   // Only here does `mc` take 1970 for a date, and not for "never".
   return { ...accountJson(account), ...(endsAt === undefined && { expiration: undefined }), policy: policyDocument };
 }
 
-async function requireAccount(
+function requireAccount(
   { options, grant }: AdminRequest,
   id: string,
   message = `${noAccount} (Specified service account does not exist)`,
-): Promise<ServiceAccount> {
-  const accounts = await options.service.users.serviceAccounts(grant);
-  const account = accounts.find(({ key }) => publicIdOf(key) === id);
+): ServiceAccount {
+  const account = options.service.users.serviceAccount(grant, id);
   if (account !== undefined) return account;
   if (!grant.hasFullAccess) throw notOwnKey(id);
   throw new AdminError("XMinioInvalidIAMCredentials", message);

@@ -3,6 +3,7 @@
 import { z } from "zod";
 import { hasCode } from "../../../base/errors.ts";
 import type { StoredUser } from "../../../service/access/users.ts";
+import { jsonArray, jsonObject } from "../../transfer/long-json.ts";
 import { type AdminCalls, type AdminRequest, adminCall, nameField, parseBody, statusField } from "./call.ts";
 
 const newUser = z.strictObject({
@@ -19,17 +20,19 @@ export const userCalls: AdminCalls = {
     // MinIO has no `rights`. A user's own rights stay out of `policyName`, which programs read and then write back.
     return { ...userJson(user), ...(user.rights.length > 0 && { rights: user.rights }) };
   }),
-  "GET list-users": adminCall({ query: {}, encryptsResponse: true }, async ({ options, grant }) => {
-    const users = await options.service.users.list(grant);
-    return Object.fromEntries(users.map((user) => [user.name, userJson(user)]));
-  }),
+  "GET list-users": adminCall({ query: {}, encryptsResponse: true }, async ({ options, grant }) =>
+    jsonObject(options.service.users.list(grant), (user) => [user.name, userJson(user)]),
+  ),
   // MinIO has no such call. The image's `mc` compares its answers before and after a change. It warns if a user may now
   // list fewer files, because a tool that mirrors with that user's key would take the hidden files for deleted.
   "GET deposito-user-rights": adminCall(
     { query: { after: z.string().optional() } },
     async ({ options, grant }, { after }) => {
-      const { users, next = null } = await options.service.users.page(grant, { after });
-      return { users: users.map(({ name, effectiveRights }) => ({ name, effectiveRights })), next };
+      const { items, next } = options.service.users.page(grant, { after });
+      return {
+        users: jsonArray(items, ({ name, effectiveRights }) => ({ name, effectiveRights })),
+        next: () => next() ?? null,
+      };
     },
   ),
   "PUT set-user-status": adminCall(

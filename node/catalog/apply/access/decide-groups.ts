@@ -1,5 +1,6 @@
 /** Decides the commands that change groups of users. */
 
+import { putGroup } from "../../access/access-index.ts";
 import type { CommandOf } from "../../commands/command-types.ts";
 import type { SetGroupCommand } from "../../commands/user-commands.ts";
 import {
@@ -13,8 +14,7 @@ import {
 import type { Outcome } from "../../model/types.ts";
 import { type AccessKey, publicIdOf } from "../../tables/access-keys.ts";
 import type { Draft } from "../../tables/draft.ts";
-import { encodeGroup, maxGroupsOfUser, readGroup } from "../../tables/groups.ts";
-import { groupKey } from "../../tables/keys.ts";
+import { maxGroupsOfUser, readGroup } from "../../tables/groups.ts";
 import { maxAttachedPolicies } from "../../tables/policies.ts";
 import { readClient } from "../../tables/read-rows.ts";
 import { refuseByClient } from "./decide-client.ts";
@@ -50,7 +50,7 @@ export function decideSetGroup(draft: Draft, command: SetGroupCommand): Outcome 
   for (const user of changedUsers) draft.putAccessKey(user);
   endPromotions(draft, command);
   const isDisabled = command.isDisabled ?? before?.isDisabled ?? false;
-  draft.write(groupKey(clientId, name), encodeGroup({ policies, isDisabled, memberCount, updatedAt: command.at }));
+  putGroup(draft, clientId, name, { policies, isDisabled, memberCount, updatedAt: command.at });
   countAttachments(draft, clientId, { before: before?.policies, after: policies });
   return { type: "done" };
 }
@@ -76,7 +76,7 @@ export function decideRemoveGroup(draft: Draft, command: CommandOf<"remove-group
   const group = readGroup(draft, clientId, name);
   if (group === undefined) return { type: "done" };
   if (group.memberCount > 0) return refuseGroupWithMembers(name);
-  draft.write(groupKey(clientId, name), undefined);
+  putGroup(draft, clientId, name, undefined);
   countAttachments(draft, clientId, { before: group.policies });
   return { type: "done" };
 }
@@ -85,7 +85,6 @@ export function decideRemoveGroup(draft: Draft, command: CommandOf<"remove-group
 export function leaveGroups(draft: Draft, { clientId, groups = [] }: AccessKey): void {
   for (const name of groups) {
     const group = readGroup(draft, clientId, name);
-    if (group !== undefined)
-      draft.write(groupKey(clientId, name), encodeGroup({ ...group, memberCount: group.memberCount - 1 }));
+    if (group !== undefined) putGroup(draft, clientId, name, { ...group, memberCount: group.memberCount - 1 });
   }
 }

@@ -2,6 +2,7 @@
 
 import { isDeepStrictEqual } from "node:util";
 import type { ClientId } from "../../../base/ids.ts";
+import { putPolicy } from "../../access/access-index.ts";
 import type { CommandOf } from "../../commands/command-types.ts";
 import type { EditUserCommand, UserChange } from "../../commands/user-commands.ts";
 import { hasFeature } from "../../model/level.ts";
@@ -17,14 +18,7 @@ import {
 import type { CatalogView, Outcome } from "../../model/types.ts";
 import { type AccessKey, type KeyId, readAccessKey } from "../../tables/access-keys.ts";
 import type { Draft } from "../../tables/draft.ts";
-import { policyKey } from "../../tables/keys.ts";
-import {
-  builtInRights,
-  encodePolicy,
-  maxAttachedPolicies,
-  readPolicy,
-  readPolicyRights,
-} from "../../tables/policies.ts";
+import { builtInRights, maxAttachedPolicies, readPolicy, readPolicyRights } from "../../tables/policies.ts";
 import { readClient } from "../../tables/read-rows.ts";
 import { refuseByClient } from "./decide-client.ts";
 
@@ -130,10 +124,7 @@ export function decideSetPolicy(draft: Draft, command: CommandOf<"set-policy">):
   if (builtInRights.has(name) && !hasFeature(draft.cluster.level, "exactPolicies"))
     return refuseBuiltIn(draft.cluster.level, name);
   const userCount = readPolicy(draft, clientId, name)?.userCount ?? 0;
-  draft.write(
-    policyKey(clientId, name),
-    encodePolicy({ document, rights, isExact: command.isExact, updatedAt, userCount }),
-  );
+  putPolicy(draft, clientId, name, { document, rights, isExact: command.isExact, updatedAt, userCount });
   return { type: "done" };
 }
 
@@ -147,7 +138,7 @@ export function decideRemovePolicy(draft: Draft, command: CommandOf<"remove-poli
     refuseByClient(readClient(draft, clientId), command) ??
     refusePolicyRemoval(draft, draft.cluster.level, clientId, name);
   if (refusal !== undefined) return refusal;
-  if (readPolicy(draft, clientId, name) !== undefined) draft.write(policyKey(clientId, name), undefined);
+  if (readPolicy(draft, clientId, name) !== undefined) putPolicy(draft, clientId, name, undefined);
   return { type: "done" };
 }
 
@@ -201,7 +192,6 @@ export function countAttachments(
   for (const name of new Set([...before, ...after])) {
     const change = Number(after.includes(name)) - Number(before.includes(name));
     const policy = change === 0 || builtInRights.has(name) ? undefined : readPolicy(draft, clientId, name);
-    if (policy !== undefined)
-      draft.write(policyKey(clientId, name), encodePolicy({ ...policy, userCount: policy.userCount + change }));
+    if (policy !== undefined) putPolicy(draft, clientId, name, { ...policy, userCount: policy.userCount + change });
   }
 }

@@ -4,12 +4,12 @@ import { maxNamesInPage, pageQuery } from "../../../../../client/wire/list-page.
 import { type Group as GroupJson, group, groupEdit, groupList, newGroup } from "../../../../../client/wire/user.ts";
 import type { FileName } from "../../../../catalog/model/names.ts";
 import type { Group, GroupChange } from "../../../../service/access/groups.ts";
-import { pageOf, searchFor } from "../../../../service/access/pages.ts";
 import type { Grant } from "../../../../service/request/grant.ts";
 import type { RequestContext } from "../../../../service/types.ts";
 import type { Exchange } from "../../../exchange.ts";
 import type { ApiOptions } from "../../../options.ts";
 import { requestContextOf } from "../../../request-context.ts";
+import { jsonArray } from "../../../transfer/long-json.ts";
 import { clientRoute } from "../../declare-route.ts";
 import { idempotencyHeader } from "../../openapi/common-schemas.ts";
 import { restOfPath } from "../../path-parameters.ts";
@@ -28,16 +28,14 @@ export function groupRoutes({ service, config }: ApiOptions): readonly Route[] {
       .describe("List the client's groups by name, with their members and policies")
       .problems("forbidden")
       .query(pageQuery)
-      .largeJson("The groups", groupList, async ({ grant, query }) => {
-        const isFound = searchFor(query.search);
-        const found = (await service.groups.list(grant)).filter(({ name }) => isFound(name)).map(groupJson);
-        const { items, next } = pageOf(found, query, ({ name }) => name);
-        const shorten = (each: GroupJson) => ({
-          ...each,
-          members: each.members.slice(0, maxNamesInPage),
-          memberCount: each.members.length,
+      .longJson("The groups", groupList, ({ grant, query }) => {
+        const isPage = query.limit !== undefined;
+        const { items, next } = service.groups.page(grant, query, isPage ? { maxMembers: maxNamesInPage } : {});
+        const jsonOf = (each: Group): GroupJson => ({
+          ...groupJson(each),
+          ...(isPage && { memberCount: each.memberCount }),
         });
-        return { groups: query.limit === undefined ? [...items] : items.map(shorten), next };
+        return { groups: jsonArray(items, jsonOf), next };
       }),
     clientRoute("readGroup", "get", `${path}/{name}`, [])
       .describe("Get a group, with all its members")

@@ -18,11 +18,11 @@ import { prefixesOf } from "../../../../catalog/model/rights.ts";
 import { type AccessKey, foldersOf, isFullAccess, publicIdOf } from "../../../../catalog/tables/access-keys.ts";
 import { type ListedKey, type NewKey, usesRightsOnly } from "../../../../service/access/access-keys.ts";
 import { deriveKeyCredentials } from "../../../../service/access/derived-credentials.ts";
-import { pageOf, searchFor } from "../../../../service/access/pages.ts";
 import { idempotencyKeyOf } from "../../../headers/idempotency-key.ts";
 import { isoTime } from "../../../iso-time.ts";
 import type { ApiOptions } from "../../../options.ts";
 import { requestContextOf } from "../../../request-context.ts";
+import { jsonArray } from "../../../transfer/long-json.ts";
 import { clientRoute } from "../../declare-route.ts";
 import { lastUseJson } from "../../json/last-use-json.ts";
 import { idempotencyHeader, secretIdempotencyHeader } from "../../openapi/common-schemas.ts";
@@ -38,15 +38,11 @@ export function keyRoutes({ service, config, clock }: ApiOptions): readonly Rout
       .describe(
         "List the client's access keys and service accounts, oldest first. A user sees its own service accounts, and another key without full access only itself",
       )
+      .problems("key-not-found")
       .query(keysQuery)
-      .largeJson("The keys, without their secrets", clientKeys, async ({ grant, query }) => {
-        const isFound = searchFor(query.search);
-        const positionOf = (key: ListedKey) => `${key.createdAt}${publicIdOf(key)}`;
-        const found = (await service.keys(grant))
-          .filter((key) => isFound(publicIdOf(key), key.label) && key.user === (query.user ?? key.user))
-          .sort((one, other) => (positionOf(one) < positionOf(other) ? -1 : 1));
-        const { items, next } = pageOf(found, query, positionOf);
-        return { keys: items.map(listedKeyJson), next };
+      .longJson("The keys, without their secrets", clientKeys, ({ grant, query }) => {
+        const { items, next } = service.keysPage(grant, query);
+        return { keys: jsonArray(items, listedKeyJson), next };
       }),
     clientRoute("makeKey", "post", path, [])
       .describe(

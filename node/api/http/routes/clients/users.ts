@@ -18,6 +18,7 @@ import type { Exchange } from "../../../exchange.ts";
 import { isoTime } from "../../../iso-time.ts";
 import type { ApiOptions } from "../../../options.ts";
 import { requestContextOf } from "../../../request-context.ts";
+import { jsonArray } from "../../../transfer/long-json.ts";
 import { clientRoute } from "../../declare-route.ts";
 import { lastUseJson } from "../../json/last-use-json.ts";
 import { idempotencyHeader } from "../../openapi/common-schemas.ts";
@@ -38,9 +39,9 @@ export function userRoutes({ service, config }: ApiOptions): readonly Route[] {
     clientRoute("listUsers", "get", path, [])
       .describe("List the client's users by name. A user sees only itself, and a restricted key sees nobody")
       .query(usersQuery)
-      .largeJson("One page of users", userList, async ({ grant, query }) => {
-        const { users, next } = await service.users.page(grant, query);
-        return { users: users.map(withLastUse), next };
+      .longJson("One page of users", userList, ({ grant, query }) => {
+        const { items, next } = service.users.page(grant, query);
+        return { users: jsonArray(items, withLastUse), next };
       }),
     clientRoute("addUser", "post", path, [])
       .describe("Add a user, who shares the client's files and quota. Without rights or policies, it may do nothing")

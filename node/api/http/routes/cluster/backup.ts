@@ -4,10 +4,8 @@
  */
 
 import { z } from "zod";
-import type { Exchange } from "../../../exchange.ts";
 import type { ApiOptions } from "../../../options.ts";
-import { startResponse } from "../../../response.ts";
-import { waitForClient } from "../../../transfer/send-bytes.ts";
+import { sendChunks } from "../../../transfer/send-bytes.ts";
 import { operatorRoute } from "../../declare-route.ts";
 import type { Route } from "../../route.ts";
 
@@ -22,7 +20,7 @@ export function backupRoute({ backup, limits }: Pick<ApiOptions, "backup" | "lim
           content: { "application/octet-stream": { schema: { type: "string", format: "binary" } } },
         },
       },
-      ({ exchange }) => sendChunks(exchange, backup(), limits.downloadIdleMs),
+      ({ exchange }) => sendChunks(exchange, backup(), headers, limits.downloadIdleMs),
     );
 }
 
@@ -36,27 +34,6 @@ export function confirmBackupRoute({ confirmBackup, config }: Pick<ApiOptions, "
     .problems("precondition-failed")
     .body(confirmation, config.limits)
     .empty("The backup is recorded", ({ body }) => confirmBackup(body.index));
-}
-
-/**
- * Streams the chunks with backpressure. A failure after the first chunk aborts the connection, so that a partial backup
- * never appears complete.
- */
-async function sendChunks(exchange: Exchange, chunks: AsyncIterable<Uint8Array>, idleMs: number): Promise<void> {
-  const { request, response } = exchange;
-  const disconnect = new AbortController();
-  response.once("close", () => disconnect.abort());
-  try {
-    for await (const chunk of chunks) {
-      if (response.destroyed) return;
-      if (!response.headersSent) startResponse(response, 200, headers);
-      if (request.method === "HEAD") break;
-      if (!response.write(chunk)) await waitForClient({ exchange, idleMs }, "drain", disconnect.signal);
-    }
-    response.end();
-  } catch (error) {
-    if (!disconnect.signal.aborted) throw error;
-  }
 }
 
 const headers = {

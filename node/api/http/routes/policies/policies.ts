@@ -1,18 +1,16 @@
 /** HTTP routes to manage the policies of users and groups. */
 
-import { pageQuery } from "../../../../../client/wire/list-page.ts";
+import { maxNamesInPage, pageQuery } from "../../../../../client/wire/list-page.ts";
 import { type Policy as PolicyJson, policy, policyContent, policyList } from "../../../../../client/wire/policy.ts";
 import { DepositoError } from "../../../../base/errors.ts";
 import type { FileName } from "../../../../catalog/model/names.ts";
-import { builtInRights } from "../../../../catalog/tables/policies.ts";
-import { pageOf, searchFor } from "../../../../service/access/pages.ts";
-import type { Policy } from "../../../../service/access/policies.ts";
-import type { Grant } from "../../../../service/request/grant.ts";
+import type { Policy, PolicyHolders } from "../../../../service/access/policies.ts";
 import { requireFullAccess } from "../../../../service/request/permissions.ts";
 import type { Service } from "../../../../service/service.ts";
 import type { RequestContext } from "../../../../service/types.ts";
 import type { ApiOptions } from "../../../options.ts";
 import { requestContextOf } from "../../../request-context.ts";
+import { jsonArray } from "../../../transfer/long-json.ts";
 import { type ClientCall, clientRoute } from "../../declare-route.ts";
 import { idempotencyHeader } from "../../openapi/common-schemas.ts";
 import { restOfPath } from "../../path-parameters.ts";
@@ -31,12 +29,10 @@ export function policyRoutes({ service, config }: ApiOptions): readonly Route[] 
       .describe("List the built-in policies, and then the client's own by name")
       .problems("forbidden")
       .query(pageQuery)
-      .largeJson("The policies", policyList, async ({ grant, query }) => {
-        const jsonOf = await describer(service, grant);
-        const isFound = searchFor(query.search);
-        const found = (await service.policies.list(grant)).filter(({ name }) => isFound(name));
-        const { items, next } = pageOf(found, query, ({ name }) => `${builtInRights.has(name) ? 0 : 1}${name}`);
-        return { policies: await Array.fromAsync(items, jsonOf), next };
+      .longJson("The policies", policyList, ({ grant, query }) => {
+        const isPage = query.limit !== undefined;
+        const { items, next } = service.policies.page(grant, query, isPage ? { maxHolders: maxNamesInPage + 1 } : {});
+        return { policies: jsonArray(items, (each) => policyJson(service, isPage ? shortened(each) : each)), next };
       }),
     clientRoute("readPolicy", "get", `${path}/{name}`, [])
       .describe("Get a policy, with the users and groups that have it")
@@ -45,7 +41,7 @@ export function policyRoutes({ service, config }: ApiOptions): readonly Route[] 
       .json(200, "The policy", policy, async ({ grant, name }) => {
         const found = await service.policies.get(grant, name);
         if (found === undefined) throw new DepositoError("key-not-found", `there is no policy ${name}`);
-        return await (await describer(service, grant))(found);
+        return await policyJson(service, { ...found, ...(await service.policies.holders(grant, name)) });
       }),
     clientRoute("setPolicy", "put", `${path}/{name}`, [])
       .describe("Create or replace a policy, from a document or from folders")
@@ -78,22 +74,16 @@ export function contextOf({ exchange, grant }: ClientCall, document?: string): R
   return requestContextOf(exchange, grant, { name, operation: "set", fingerprint: document });
 }
 
-/** Reads the users and groups once, and returns a function that gives those to which a policy is attached. */
-export async function readHolders(service: Service, grant: Grant) {
-  const groups = await service.groups.list(grant);
-  const users = await service.users.list(grant, { withExternal: true });
-  return (name: string) => ({
-    users: users.filter(({ policies }) => policies.includes(name)),
-    groups: groups.filter(({ policies }) => policies.includes(name)),
-  });
+type HeldPolicy = Policy & PolicyHolders & Pick<PolicyJson, "hasMoreHolders">;
+
+function shortened(found: HeldPolicy): HeldPolicy {
+  const { users, groups } = found;
+  const hasMoreHolders = Math.max(users.length, groups.length) > maxNamesInPage;
+  return { ...found, users: users.slice(0, maxNamesInPage), groups: groups.slice(0, maxNamesInPage), hasMoreHolders };
 }
 
-async function describer(service: Service, grant: Grant): Promise<(found: Policy) => Promise<PolicyJson>> {
-  const holdersOf = await readHolders(service, grant);
-  return async (found) => {
-    const { name, document, isBuiltIn: builtIn, isTranslated: translated } = found;
-    const { users, groups } = holdersOf(name);
-    const holders = { users: users.map((user) => user.name), groups: groups.map((group) => group.name) };
-    return { name, document, ...(await service.policies.summarize(found)), builtIn, translated, ...holders };
-  };
+async function policyJson(service: Service, found: HeldPolicy): Promise<PolicyJson> {
+  const { name, document, isBuiltIn: builtIn, isTranslated: translated, users, groups, hasMoreHolders } = found;
+  const summary = await service.policies.summarize(found);
+  return { name, document, ...summary, builtIn, translated, users, groups, hasMoreHolders };
 }

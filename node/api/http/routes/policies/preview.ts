@@ -12,7 +12,7 @@ import { clientRoute } from "../../declare-route.ts";
 import type { Route } from "../../route.ts";
 import { checkBucketPolicy, readBucketRow } from "./bucket-policies.ts";
 import { documentIn, errorJson } from "./documents.ts";
-import { readHolders, requirePolicyManager } from "./policies.ts";
+import { requirePolicyManager } from "./policies.ts";
 
 const nobody = { users: [], groups: [], affectsAllKeys: false, becomesPublic: false };
 const refusals = ["invalid-body", "limit-reached", "precondition-failed", "forbidden"] as const;
@@ -32,12 +32,10 @@ export function policyPreviewRoute({ service, config }: ApiOptions): Route {
 }
 
 async function previewNamed(service: Service, grant: Grant, name: string, draft: PolicyDraft): Promise<PolicyPreview> {
-  const { users, groups } = (await readHolders(service, grant))(name);
   return {
     ...nobody,
     current: (await service.policies.get(grant, name))?.document ?? null,
-    users: [...new Set([...users.map((user) => user.name), ...groups.flatMap(({ members }) => members)])].sort(),
-    groups: groups.map((group) => group.name),
+    ...(await service.policies.reach(grant, name)),
     ...(await checked(draft, async (document) => {
       await service.policies.check(grant, name, document);
       return { folders: document === undefined ? undefined : foldersOfDocument(document) };
