@@ -105,6 +105,9 @@ export async function applySettings(context: Context, settings: Settings): Promi
   }
 }
 
+/** A log entry is limited in size, and a group is not. */
+const membersPerCommand = 1000;
+
 async function addIdentities({ service, grant }: Context, identities: Identities): Promise<void> {
   for (const policy of identities.policies) await service.policies.set(grant, policy);
   // After the others, because these would count against their limit.
@@ -113,8 +116,9 @@ async function addIdentities({ service, grant }: Context, identities: Identities
       await service.policies.set(grant, { name, document: documentAllowing(actions) });
   // One command creates each key whole, so one that exists is from an interrupted run.
   for (const user of identities.users) if (!service.isKnownId(user.name)) await service.users.add(grant, user);
-  for (const { name, members: addMembers, ...group } of identities.groups)
-    await service.groups.set(grant, name, { ...group, addMembers });
+  for (const { name, members, ...group } of identities.groups)
+    for (let from = 0; from === 0 || from < members.length; from += membersPerCommand)
+      await service.groups.set(grant, name, { ...group, addMembers: members.slice(from, from + membersPerCommand) });
   for (const { parent = grant.clientId, ...account } of identities.serviceAccounts) {
     if (service.isKnownId(account.id)) continue;
     await service.users.addServiceAccount(grant, { ...account, parent }).catch((error: unknown) => {

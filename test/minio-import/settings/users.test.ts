@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { allRights } from "../../../node/catalog/model/rights.ts";
+import { accessLimits } from "../../../node/service/access/limits.ts";
 import { factsOf, s3Actions } from "../../../node/service/policy/actions.ts";
 import { useCheapKeyDerivation } from "../../support/cheap-key-derivation.ts";
 import { root } from "../support/s3-port.ts";
@@ -289,8 +290,9 @@ test("Import: users and service accounts that cannot be kept are reported, witho
   assert.doesNotMatch(JSON.stringify(problems), /a-secret/);
 });
 
-test("Import: what exceeds the limits on keys and policies is reported, whatever the order of the files", async () => {
-  const numbers = Array.from({ length: 1001 }, (_, at) => String(1000 + at));
+test("Import: what exceeds the limits on keys and policies is reported, whatever the order of the files", async (t) => {
+  for (const what of ["keys", "policies"] as const) t.mock.property(accessLimits, what, 20);
+  const numbers = Array.from({ length: 21 }, (_, at) => String(1000 + at));
   const files = [
     ...numbers.map((number) => policy(number, `${number}/*`)),
     ...numbers.slice(2).map((number) => user(number)),
@@ -298,9 +300,9 @@ test("Import: what exceeds the limits on keys and policies is reported, whatever
   ];
   const { settings, reported } = await read(volumeOf(...files));
   assert.deepEqual(reported, [
-    "user-policy: policy 2000",
+    "user-policy: policy 1020",
     "user-rights: policies of user 1001",
-    "local-user: user 2000",
+    "local-user: user 1020",
   ]);
   assert.equal(JSON.stringify((await read(volumeOf(...files.toReversed()))).settings), JSON.stringify(settings));
 });
@@ -336,10 +338,11 @@ test("Import: a policy keeps any name that MinIO allows, because a provider's cl
   assert.deepEqual([reported, names.filter((name) => service.policies.exists(grant, name))], [[], names]);
 });
 
-test("Import: at the limit on policies those with a Deny come first, and losing one needs a consent of its own", async () => {
-  const denying = Array.from({ length: 1001 }, (_, at) => policy(`z${1000 + at}`, "secret/*", { Effect: "Deny" }));
+test("Import: at the limit on policies those with a Deny come first, and losing one needs a consent of its own", async (t) => {
+  t.mock.property(accessLimits, "policies", 20);
+  const denying = Array.from({ length: 21 }, (_, at) => policy(`z${1000 + at}`, "secret/*", { Effect: "Deny" }));
   const { reported } = await read(volumeOf(policy("allow", "docs/*"), ...denying));
-  assert.deepEqual(reported, ["user-policy: policy allow", "lost-denial: policy z2000"]);
+  assert.deepEqual(reported, ["user-policy: policy allow", "lost-denial: policy z1020"]);
 });
 
 test("Import: a warning names each policy that tests the caller's address", async () => {
