@@ -117,7 +117,8 @@ export class GuessLimit {
   trustedPrograms(): readonly string[] {
     if (this.#trustedPrograms !== undefined) return this.#trustedPrograms;
     const programs: string[] = [];
-    const turns = [...this.#ofKeys.values()].map(({ trusted }) => [...trusted]);
+    const trusting = this.#ofKeys.values().filter(({ trusted }) => trusted.size > 0);
+    const turns = Array.from(trusting.take(maxReportedPrograms), ({ trusted }) => [...trusted]);
     for (const remaining of turns) {
       const program = remaining.pop();
       if (program === undefined) continue;

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
+import { readAccessCount } from "../../../node/catalog/access/access-index.ts";
 import { encodeFolder } from "../../../node/catalog/folders/folder.ts";
 import { readFolderRow } from "../../../node/catalog/folders/read-folders.ts";
 import { checkFiles } from "../../../node/catalog/salvage/check-files.ts";
@@ -13,6 +14,7 @@ import { readMeta } from "../../../node/catalog/tables/meta.ts";
 import { type Row, readClient } from "../../../node/catalog/tables/read-rows.ts";
 import { encodeFile } from "../../../node/catalog/tables/row-codec.ts";
 import { examples } from "../../support/long-form.ts";
+import { addTenants } from "../../support/tenants.ts";
 import { ann, bob, founding, id, remove, sha, TestCatalog } from "../support/fixture.ts";
 import { put, setRules } from "../support/history-fixture.ts";
 import { allEvents, allFiles, checkCatalog } from "../support/invariant-checker.ts";
@@ -104,4 +106,14 @@ test("Salvage: closing access replaces a client's secret, and keeps only the den
   assert.equal(await dependsOnTags(writable(catalog)), true);
   assert.equal(readFolderRow(catalog, ann, "a/")?.policy, JSON.stringify({ Statement: [denial] }));
   assert.equal(readClient(catalog, ann)?.secretHash, random.newHash());
+});
+
+test("Salvage: a rebuild makes the index of keys, groups and policies anew", async () => {
+  const catalog = new TestCatalog(undefined, [ann]);
+  await addTenants({ propose: async (command) => catalog.apply(command) }, ann, [1, 2]);
+  const target = await rebuilt([...catalog.rows.values()].filter(({ key }) => key[0] !== table.accessIndex));
+  assert.deepEqual(
+    (["keys", "groups", "policies"] as const).map((what) => readAccessCount(target, ann, what)),
+    [4, 3, 2],
+  );
 });
