@@ -23,6 +23,8 @@ export interface RemoteTuning {
   readonly objectionMs: number;
   /** How often the object rows are scanned for objects to delete, scrub or repack. */
   readonly scanEveryMs: number;
+  /** In a large store, a recurring scan instead pauses this long for each file or object, up to `listEveryMs`. */
+  readonly pausePerItemMs: number;
   /** How long a dead object is kept for the reads that started before it died. */
   readonly readerGraceMs: number;
   /** How often the inventory compares the remote's listing with the catalog. */
@@ -53,6 +55,7 @@ export const defaultRemoteTuning: RemoteTuning = {
   probeEveryMs: 50_000,
   objectionMs: 150_000,
   scanEveryMs: 5 * minuteMs,
+  pausePerItemMs: 10,
   readerGraceMs: 60 * minuteMs,
   listEveryMs: dayMs,
   drainWaitMs: 60 * minuteMs,

@@ -20,7 +20,7 @@ import { rangePages } from "../../catalog/tables/range-pages.ts";
 import { clientOfRow, readFile, readLevel } from "../../catalog/tables/read-rows.ts";
 import type { AgeClock } from "../../consensus/cluster-clock.ts";
 import type { Replication } from "../../consensus/types.ts";
-import { type ConfirmOptions, confirmUnused } from "../confirm-unused.ts";
+import { type ConfirmOptions, confirmUnused, maxSuspects } from "../confirm-unused.ts";
 import { proposeInBatches } from "../propose-batch.ts";
 import { inSteps, type ScanStep } from "./in-steps.ts";
 
@@ -67,20 +67,22 @@ export class UploadExpiry {
     this.#rows = 0;
     const earlier = this.#suspects;
     this.#suspects = new Set();
+    const lasting: FileRecord[] = [];
     for await (const rows of rangePages(cluster, clientRange(undefined))) {
       this.#rows += rows.length;
       for (const { clientId, files } of rows.map(clientOfRow)) {
         if (files === 0) continue;
         yield* this.#removeExpiredUploads(clientId);
-        const orphans = yield* this.#findOrphans(clientId);
-        for (const { blob } of orphans) this.#suspects.add(blob.blobId);
-        const lasting = orphans.filter(({ blob }) => earlier.has(blob.blobId));
-        // Not throttled, because the leader's other scans wait for this step.
-        for (const part of await confirmUnused({ ...this.#options, throttle: unthrottled }, lasting, isOrphan))
-          yield* this.#removeParts(clientId, uploadOfPart(part));
+        for (const part of yield* this.#findOrphans(clientId)) {
+          this.#suspects.add(part.blob.blobId);
+          if (earlier.has(part.blob.blobId) && lasting.length < maxSuspects) lasting.push(part);
+        }
       }
       yield;
     }
+    // Not throttled, because the leader's other scans wait for this step.
+    for (const part of await confirmUnused({ ...this.#options, throttle: unthrottled }, lasting, isOrphan))
+      yield* this.#removeParts(part.clientId, uploadOfPart(part));
     pause.ms = Math.min(pauses.maxMs, Math.max(pauses.minMs, pauses.perRowMs * this.#rows));
   }
 

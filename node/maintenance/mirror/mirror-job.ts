@@ -9,7 +9,7 @@
 
 import { asExpectedError, hasCode } from "../../base/errors.ts";
 import { waitForAbort } from "../../base/flow/abort.ts";
-import type { MirrorId, RemoteBackup } from "../../catalog/model/remote-types.ts";
+import type { MirrorId, ObjectId, RemoteBackup } from "../../catalog/model/remote-types.ts";
 import { isFinished, isPoint } from "../../catalog/remotes/backups.ts";
 import { type FoundMirror, uncopiedBackups } from "../../catalog/remotes/mirrors.ts";
 import { isBackupDamage, isReadable } from "../../remote/backups/backup-object.ts";
@@ -64,6 +64,8 @@ class MirrorJob {
   #comparedMs = Number.NEGATIVE_INFINITY;
   #lastRoundTookMs = Number.POSITIVE_INFINITY;
   #needsCollection = true;
+  /** The surplus that is confirmed and not yet deleted. A retry takes it, and so needs no new check of the catalog. */
+  #surplus: readonly ObjectId[] = [];
   #hasFailed = true;
   /** The backup has returned the cover of a point from before its late uploads, and may go on doing so. */
   #hasStaleCover = false;
@@ -182,10 +184,11 @@ class MirrorJob {
       await this.#findLoss(target);
       if (this.#copier.needsComparison) await this.#compare(target);
       const isCollecting = (collects || this.#needsCollection) && mayPrune(context, this.#id);
-      const surplus = isCollecting ? await findSurplus(context, target.store) : [];
+      if (collects) this.#surplus = [];
+      const surplus = isCollecting ? await this.#findSurplus(target) : [];
       const ids = expiredIds(this.#found);
       if (!(await this.#copyBackups(target))) return false;
-      if (!(await deleteFreed(context, this.#id, { ids, surplus }))) return true;
+      if (!(await this.#deleteFreed(ids, surplus))) return true;
       if (isCollecting) await abortAbandoned(context, target.store);
       if (isCollecting) this.#needsCollection = surplus.length >= maxSuspects;
       return !this.#needsCollection;
@@ -208,14 +211,25 @@ class MirrorJob {
     await this.#copier.compare(target);
     this.#comparedMs = startedMs;
     this.#needsCollection = true;
+    this.#surplus = [];
+  }
+
+  async #findSurplus(target: OpenRemote): Promise<readonly ObjectId[]> {
+    if (this.#surplus.length === 0) this.#surplus = await findSurplus(this.#context, target.store);
+    return this.#surplus;
+  }
+
+  async #deleteFreed(ids: readonly string[], surplus: readonly ObjectId[]): Promise<boolean> {
+    const isDeleted = await deleteFreed(this.#context, this.#id, { ids, surplus });
+    if (isDeleted) this.#surplus = [];
+    return isDeleted;
   }
 
   /** Deletes before the new backups are there, so the mirror falls back to an older one for a while. */
   async #makeRoom(target: OpenRemote): Promise<void> {
-    const context = this.#context;
-    if (!mayPrune(context, this.#id)) return;
-    const surplus = await findSurplus(context, target.store);
-    await deleteFreed(context, this.#id, { ids: expiredIds(this.#found), surplus });
+    if (!mayPrune(this.#context, this.#id)) return;
+    const surplus = await this.#findSurplus(target);
+    await this.#deleteFreed(expiredIds(this.#found), surplus);
   }
 
   async #copyBackups(target: OpenRemote): Promise<boolean> {

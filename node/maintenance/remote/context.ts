@@ -156,6 +156,12 @@ export class RemoteContext {
     return confirmUnused({ ...this.options, throttle, signal: this.signal }, suspects, isUnused);
   }
 
+  /** The pause after a scan of `count` files or objects. It grows with the scan, so that the work of a day does not. */
+  pauseAfterScanMs(count: number, minMs: number): number {
+    const { pausePerItemMs, listEveryMs } = this.tuning;
+    return Math.max(minMs, Math.min(count * pausePerItemMs, listEveryMs));
+  }
+
   /** See `ClientPacer`. */
   pace(bytes: number): Promise<void> {
     return this.#pacer.pace(bytes, this.signal);

@@ -9,6 +9,9 @@
  *
  * A hold keeps a dead object on the remote for a reader that the catalog does not track: a backup that the catalog does
  * not list, or a copy of this cluster that uses the same remote.
+ *
+ * An object goes only after a check of the whole catalog has shown it as retired. One check serves all objects that
+ * were retired before it, so the larger the catalog is, the longer the objects gather.
  */
 
 import type { ObjectId, RemoteObject } from "../../catalog/model/remote-types.ts";
@@ -29,6 +32,8 @@ interface Pass {
   readonly isEmptying: boolean;
   /** The pass removes only rows, and deletes nothing on the remote. */
   readonly keepsBytes: boolean;
+  /** Otherwise the pass deletes only the objects that the last check of the catalog has confirmed. */
+  readonly mayCheck: boolean;
 }
 
 export class ObjectCollector {
@@ -36,8 +41,9 @@ export class ObjectCollector {
   /** The applied index at recent scans, oldest first. It tells how long ago an object died, without a wall clock. */
   #scans: { readonly atMs: number; readonly index: number }[] = [];
   #lastPass: Promise<unknown> = Promise.resolve();
-  /** The end of the last pass that had something to delete, and did not fail. */
-  #deletedMs = Number.NEGATIVE_INFINITY;
+  /** A pass that fails leaves `#passDueMs` as it is, so it is retried before the next check is due. */
+  #passDueMs = Number.NEGATIVE_INFINITY;
+  #checkDueMs = Number.NEGATIVE_INFINITY;
   /** The applied index at which a file or a backup needed every object. Until it changes, no row is read. */
   #settledAt: number | undefined;
   /** The last objects that a verified catalog showed as retired, so that a retry needs no new verification. */
@@ -52,10 +58,10 @@ export class ObjectCollector {
     const { clock, tuning } = this.#context;
     const diedByIndex = this.#graceIndex();
     if (this.#settledAt === this.#context.options.replication.applied) return tuning.scanEveryMs;
-    // A deletion takes three listings, however many objects it has. So they gather, unless the remote needs their room.
-    const isDue = clock.monotonicMs() - this.#deletedMs >= tuning.readerGraceMs / 2;
-    if (isDue || (await this.#wasFullLately()))
-      await this.#queuePass({ diedByIndex, isEmptying: false, keepsBytes: false });
+    const nowMs = clock.monotonicMs();
+    const mayCheck = nowMs >= Math.max(this.#passDueMs, this.#checkDueMs) || (await this.#wasFullLately());
+    if (mayCheck || nowMs >= this.#passDueMs)
+      await this.#queuePass({ diedByIndex, isEmptying: false, keepsBytes: false, mayCheck });
     return tuning.scanEveryMs;
   }
 
@@ -67,7 +73,7 @@ export class ObjectCollector {
 
   /** Empties the remote, without the grace period for readers. With `keepsBytes`, only the rows are removed. */
   collectAll({ keepsBytes }: { readonly keepsBytes: boolean }): Promise<void> {
-    return this.#queuePass({ diedByIndex: Number.POSITIVE_INFINITY, isEmptying: true, keepsBytes });
+    return this.#queuePass({ diedByIndex: Number.POSITIVE_INFINITY, isEmptying: true, keepsBytes, mayCheck: true });
   }
 
   /**
@@ -114,15 +120,22 @@ export class ObjectCollector {
       retiredCount = 0;
     }
     await this.#forget(retiredPages, how);
-    if (hasDeleted) this.#deletedMs = context.clock.monotonicMs();
+    const pauseMs = context.pauseAfterScanMs(context.totals().objects, hasDeleted ? this.#minGatherMs : 0);
+    this.#passDueMs = Math.max(context.clock.monotonicMs() + pauseMs, this.#checkDueMs);
     if (isSettled) this.#settledAt = applied;
   }
 
+  /** A deletion takes three listings, however many objects it has. So they gather, unless the remote needs their room. */
+  get #minGatherMs(): number {
+    return this.#context.tuning.readerGraceMs / 2;
+  }
+
   /** Damage that hides a row shows its earlier value, in which a stored object looks like an abandoned upload. */
-  async #forget(pages: readonly (readonly RemoteObject[])[], { isEmptying, keepsBytes }: Pass): Promise<void> {
+  async #forget(pages: readonly (readonly RemoteObject[])[], how: Pass): Promise<void> {
+    const { isEmptying, keepsBytes, mayCheck } = how;
     const context = this.#context;
     const suspects = pages.flat().map(({ objectId }) => objectId);
-    if (!suspects.every((objectId) => this.#confirmed.has(objectId)))
+    if (mayCheck && !suspects.every((objectId) => this.#confirmed.has(objectId))) {
       this.#confirmed = new Set(
         await context.confirmUnused(
           suspects,
@@ -131,6 +144,9 @@ export class ObjectCollector {
             readRemote(view, context.id) !== undefined && readObject(view, context.id, objectId)?.state === "deleting",
         ),
       );
+      const { files } = context.options.replication.totals();
+      this.#checkDueMs = context.clock.monotonicMs() + context.pauseAfterScanMs(files, this.#minGatherMs);
+    }
     for (const page of pages) {
       if (!isEmptying && !context.isActive) return;
       const retired = page.filter(({ objectId }) => this.#confirmed.has(objectId));

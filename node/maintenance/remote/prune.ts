@@ -10,11 +10,16 @@ import { readObject, readRemote } from "../../catalog/remotes/read-remotes.ts";
 import { backupKey, isBackupDamage, readBackupObject } from "../../remote/backups/backup-object.ts";
 import { dataPrefix } from "../../remote/layout.ts";
 import type { OpenRemote } from "../../remote/open-remote.ts";
+import type { RemoteStore } from "../../remote/types.ts";
+import { maxSuspects } from "../confirm-unused.ts";
 import type { MaintenanceOptions } from "../options.ts";
 import { lacksProof } from "../remote-ownership.ts";
 import { RemoteContext } from "./context.ts";
 import { noteUnknown } from "./inventory.ts";
-import { currentHolds, idInKey, readDataPage, unknownBackups, unknownUploads } from "./unknown.ts";
+import { currentHolds, type DataPage, idInKey, readDataPage, unknownBackups, unknownUploads } from "./unknown.ts";
+
+/** Ends a request, also on a store that invents keys. */
+const maxListings = 256;
 
 export interface PruneRequest {
   readonly isDryRun: boolean;
@@ -62,7 +67,7 @@ export async function pruneRemote(
   await remove(stored);
   if (!isDryRun) await noteUnknown(context, since, { objects: 0, bytes: 0, ...record.unknown, backups: 0 });
 
-  const { unknown, next } = await readDataPage(context, remote.store, after);
+  const { unknown, next } = await gatherUnknown(context, remote.store, after);
   const uploads = next === undefined ? await unknownUploads(context, remote.store) : [];
   const holds = unknown.length + uploads.length > 0 ? await currentHolds(context) : [];
   const keptFor = holds.map(({ name }) => name).filter((name) => name !== record.name);
@@ -76,6 +81,21 @@ export async function pruneRemote(
   if (!isDryRun && next === undefined) await noteUnknown(context, since, { objects: 0, bytes: 0, backups: 0 });
   const bytes = unknown.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
   return { ...page, objects: unknown.length + uploads.length, bytes, keptFor: [], next };
+}
+
+/** Each deletion checks the whole catalog, so one takes the unknown objects of many listings. */
+async function gatherUnknown(
+  context: RemoteContext,
+  store: RemoteStore,
+  after: string | undefined,
+): Promise<Pick<DataPage, "unknown" | "next">> {
+  const unknown: DataPage["unknown"][number][] = [];
+  for (let listings = 1, from = after; ; listings++) {
+    const { unknown: found, next } = await readDataPage(context, store, from);
+    if (unknown.push(...found) >= maxSuspects || next === undefined || listings === maxListings)
+      return { unknown, next };
+    from = next;
+  }
 }
 
 function isUnknown(view: CatalogView, { id }: RemoteRecord, key: string): boolean {

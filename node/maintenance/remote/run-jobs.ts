@@ -177,7 +177,7 @@ async function repack(context: RemoteContext): Promise<number> {
       liveBytes += object.liveBytes;
     }
   if (items.length > 0) await writePack(context, items);
-  return tuning.scanEveryMs;
+  return context.pauseAfterScanMs(context.totals().objects, tuning.scanEveryMs);
 }
 
 function isSparse({ liveBlobs, liveBytes, sizeBytes }: RemoteObject): boolean {

@@ -67,7 +67,7 @@ export class RemoteScrub {
       if (objectId === undefined) {
         this.#creditMs = 0;
         this.#history = undefined;
-        return context.tuning.scanEveryMs;
+        return context.pauseAfterScanMs(context.totals().objects, context.tuning.scanEveryMs);
       }
       this.#owed = sum(this.#owed, this.#lookups);
       this.#lookups = noTraffic;

@@ -170,12 +170,14 @@ export class UploadQueue {
       yield* this.#awaitedBatches();
       let batch: BlobIdentity[] = [];
       let batchBytes = 0;
-      let scanned = 0;
+      let [scanned, ofOtherSizes] = [0, 0];
       const mayHaveWork = context.isActive && context.totals().missingBytes >= minBytes;
       for await (const tasks of mayHaveWork ? context.tasks("missing") : []) {
         scanned += tasks.length;
         for (const blob of tasks) {
-          if (blob.sizeBytes < minBytes || blob.sizeBytes > maxBytes || !this.#isDue(blob.blobId)) continue;
+          const fits = blob.sizeBytes >= minBytes && blob.sizeBytes <= maxBytes;
+          if (!fits) ofOtherSizes += 1;
+          if (!fits || !this.#isDue(blob.blobId)) continue;
           batch.push(blob);
           batchBytes += blob.sizeBytes;
           if (batch.length < maxBlobs && batchBytes < tuning.packBytes) continue;
@@ -198,7 +200,23 @@ export class UploadQueue {
           yield this.#claim(batch);
         }
       }
-      await sleep(clock, Math.min(tuning.pollMs * (1 + Math.floor(scanned / tasksPerPoll)), tuning.maxRetryMs), signal);
+      const pauseMs = (tasks: number) => tuning.pollMs * (1 + Math.floor(tasks / tasksPerPoll));
+      const untilMs = clock.monotonicMs() + pauseMs(ofOtherSizes);
+      await sleep(clock, Math.min(pauseMs(scanned), tuning.maxRetryMs), signal);
+      if (waiting === undefined) yield* this.#waitForOtherSizes(ofOtherSizes, untilMs);
+    }
+  }
+
+  /**
+   * Waits until `untilMs`, or until half of these tasks are done. At a fixed interval, the passes over the backlog of
+   * another class would cost the square of that backlog.
+   */
+  async *#waitForOtherSizes(tasks: number, untilMs: number): AsyncGenerator<Batch, void> {
+    const context = this.#context;
+    const { clock, tuning, signal } = context;
+    while (!signal.aborted && clock.monotonicMs() < untilMs && 2 * context.totals().missingFiles > tasks) {
+      yield* this.#awaitedBatches();
+      await sleep(clock, tuning.pollMs, signal);
     }
   }
 
