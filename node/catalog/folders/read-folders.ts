@@ -130,6 +130,9 @@ export async function* folderPages(
     const outer = enclosingRows(catalog, clientId, prefix).filter(isNew);
     last = outer.at(-1)?.prefix ?? last;
     yield outer;
+    // The index is in memory, and usually spares the range.
+    const bucket = bucketOf(prefix);
+    if (bucket !== "" && readPrefixes(catalog, clientId, bucket).every((each) => prefix.startsWith(each))) continue;
     const inside = folderRange(clientId, prefix);
     const range = last === undefined ? inside : rangeFrom(inside, keyAfter(folderKey(clientId, last)));
     if (Buffer.compare(range.from, range.before) >= 0) continue;
@@ -148,11 +151,6 @@ export async function foldersAlong(
   prefixes: readonly string[],
 ): Promise<readonly Folder[]> {
   return (await Array.fromAsync(folderPages(catalog, clientId, prefixes))).flat();
-}
-
-/** All configured folders of a client, sorted by prefix. */
-export function allFolders(catalog: CatalogReader, clientId: ClientId): Promise<readonly Folder[]> {
-  return foldersAlong(catalog, clientId, [""]);
 }
 
 /** Extracts the rules from the given folders. */

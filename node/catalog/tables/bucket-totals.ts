@@ -49,7 +49,7 @@ export interface BucketTotals extends CountsByKind {
 
 const noFiles: FileCount = { files: 0, bytes: 0 };
 const noCounts: CountsByKind = { current: noFiles, versions: noFiles, trash: noFiles, uploads: noFiles };
-const noBucketTotals: BucketTotals = { ...noCounts, replicaBytes: 0, folderMarkers: 0 };
+export const noBucketTotals: BucketTotals = { ...noCounts, replicaBytes: 0, folderMarkers: 0 };
 const kinds = Object.keys(noCounts) as readonly FileKind[];
 
 /** The bucket in which a stored name counts, with its `/`. */

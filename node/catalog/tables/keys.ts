@@ -150,11 +150,11 @@ export const bucketTotalsKey = withRecentKeys<string>((clientId, bucket) =>
   textKey(table.bucketTotals, clientId, bucket),
 );
 
-/** The rows of the top-level folders that have files, and of those that have settings: of one client, or of all. */
-export function bucketRanges(clientId: ClientId | undefined): readonly KeyRange[] {
-  return [table.bucketTotals, table.folderIndex].map((tableByte) =>
-    prefixRange(clientId === undefined ? Buffer.of(tableByte) : uuidKey(tableByte, clientId)),
-  );
+/** The totals of the top-level folders that have files, and the rows of configured folders: of one client, or of all. */
+export function bucketRanges(clientId: ClientId | undefined): Readonly<Record<"totals" | "folders", KeyRange>> {
+  const rangeOf = (tableByte: number) =>
+    prefixRange(clientId === undefined ? Buffer.of(tableByte) : uuidKey(tableByte, clientId));
+  return { totals: rangeOf(table.bucketTotals), folders: rangeOf(table.folder) };
 }
 
 /** Parses a key of `bucketRanges`. */

@@ -16,7 +16,7 @@ import { dueRuleAction, type RuleAction } from "../../catalog/folders/rule-actio
 import { isLocked } from "../../catalog/model/locks.ts";
 import { contentTag, recordTag } from "../../catalog/model/preconditions.ts";
 import { ageStartOf } from "../../catalog/model/record-updates.ts";
-import type { FileRecord, WallMs } from "../../catalog/model/types.ts";
+import type { CatalogReader, FileRecord, WallMs } from "../../catalog/model/types.ts";
 import { presentNodes } from "../../catalog/placement/holders.ts";
 import { placementMembers, storingMembers } from "../../catalog/placement/members.ts";
 import { nodeReplicaCount } from "../../catalog/placement/remote-replica.ts";
@@ -45,6 +45,10 @@ export interface LifecycleScannerOptions extends DiskFillOptions {
 /** Rules are measured in days, so hourly scans suffice. Rule changes are checked often, since a user may be waiting. */
 const fileScanIntervalMs = 3_600_000;
 const ruleCheckIntervalMs = 10_000;
+
+/** Each step makes the supervisor ask all other scans for work, so one step takes several small folders. */
+const foldersPerStep = 32;
+const smallFolderFiles = 8;
 
 /** The pause before a scan for files that awaited their upload, as a multiple of the last scan's duration. */
 const uploadPauseFactor = 10;
@@ -104,37 +108,20 @@ export class LifecycleScanner {
     const pending = hasArrived ? undefined : awaited;
     const uploads = pending?.uploads ?? this.#uploadsFingerprint();
     const waiting = new Set(pending?.folders);
-    yield* this.#eachFolder(clientId, prefixes, actsOnFiles, (folder) => this.#scanFolder(clientId, folder, waiting));
+    const folders = yield* findFolders(cluster.catalog, clientId, prefixes);
+    for (const [at, folder] of folders.files.entries()) {
+      if (yield* this.#scanFolder(clientId, folder)) waiting.add(folder);
+      if ((at + 1) % foldersPerStep === 0) yield;
+    }
     const notBeforeMs = pending?.notBeforeMs ?? nowMs + (clock.monotonicMs() - nowMs) * uploadPauseFactor;
-    yield* this.#eachFolder(clientId, prefixes, countsVersions, async function* (folder) {
+    for (const folder of folders.versions) {
       const rules = rulesIn(await foldersAlong(cluster.catalog, clientId, [folder]));
       yield* expireSurplusVersions(cluster, { clientId, folder, rules, nowMs: clock.wallMs() });
-    });
+    }
     this.#lastScans.set(clientId, {
       atMs: recent?.atMs ?? nowMs,
       awaited: waiting.size > 0 ? { folders: [...waiting], uploads, notBeforeMs } : undefined,
     });
-  }
-
-  /** Scans the outermost parts of the prefixes whose rules need the scan. That covers the nested folders. */
-  async *#eachFolder(
-    clientId: ClientId,
-    prefixes: readonly string[],
-    needsScan: (rules: FolderRules) => boolean,
-    scan: (folder: string) => AsyncGenerator<void, void>,
-  ): AsyncGenerator<void, void> {
-    for (const prefix of prefixes) {
-      let last: string | undefined;
-      for await (const rows of folderPages(this.#options.cluster.catalog, clientId, [prefix])) {
-        for (const { folder } of rulesIn(rows).filter(needsScan)) {
-          const part = folder.length < prefix.length ? prefix : folder;
-          if (last !== undefined && part.startsWith(last)) continue;
-          last = part;
-          yield* scan(part);
-        }
-        if (rows.length > 0) yield;
-      }
-    }
   }
 
   #uploadsFingerprint(): string {
@@ -144,9 +131,10 @@ export class LifecycleScanner {
       .join();
   }
 
-  /** Adds the folder to `waiting` if a file's count can be lowered only after its upload to a remote. */
-  async *#scanFolder(clientId: ClientId, folder: string, waiting: Set<string>): AsyncGenerator<void, void> {
+  /** Returns whether a file's count can be lowered only after its upload to a remote. */
+  async *#scanFolder(clientId: ClientId, folder: string): AsyncGenerator<void, boolean> {
     const { clock, cluster } = this.#options;
+    let isWaiting = false;
     for await (const rows of rangePages(cluster, fileRange(clientId, folder, undefined))) {
       const client = readClient(cluster.catalog, clientId);
       const nowMs = clock.wallMs();
@@ -158,12 +146,13 @@ export class LifecycleScanner {
         const isLowered = work?.type === "recount" && work.replicas < file.replicas;
         if (!isLowered || remote === undefined || (file.remote?.id === remote && file.remote.state === "present"))
           return (work && this.#commandFor(file, work, nowMs)) ?? [];
-        waiting.add(folder);
+        isWaiting = true;
         return [];
       });
       yield* proposeInBatches(cluster, commands);
-      yield;
+      if (rows.length >= smallFolderFiles) yield;
     }
+    return isWaiting;
   }
 
   /** Returns undefined if there is nothing to do, or the action must wait for free space or for a lock to expire. */
@@ -198,4 +187,24 @@ function actsOnFiles({ replicas, later, removeAfterMs, filtered = [] }: FolderRu
 
 function countsVersions({ filtered = [] }: FolderRules): boolean {
   return filtered.some(({ keepsNewest }) => keepsNewest !== undefined);
+}
+
+/** The outermost parts of the prefixes whose rules need each scan. Scanning them covers the nested folders. */
+async function* findFolders(
+  catalog: CatalogReader,
+  clientId: ClientId,
+  prefixes: readonly string[],
+): AsyncGenerator<void, Readonly<Record<"files" | "versions", readonly string[]>>> {
+  const [files, versions]: [string[], string[]] = [[], []];
+  let pages = 0;
+  for (const prefix of prefixes)
+    for await (const rows of folderPages(catalog, clientId, [prefix])) {
+      for (const rules of rulesIn(rows)) {
+        const part = rules.folder.length < prefix.length ? prefix : rules.folder;
+        if (actsOnFiles(rules)) files.push(part);
+        if (countsVersions(rules)) versions.push(part);
+      }
+      if (++pages % foldersPerStep === 0) yield;
+    }
+  return { files: outermost(files), versions: outermost(versions) };
 }

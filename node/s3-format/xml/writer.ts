@@ -16,11 +16,11 @@ export function xmlDocument(root: string, fields: XmlFields): string {
 
 /** Returns the start of a document, for callers that write further elements themselves. `xmlEnd` finishes it. */
 export function xmlBegin(root: string, fields: XmlFields): string {
-  return `${xmlDeclaration}<${root} xmlns="${namespace}">${elements(fields)}`;
+  return `${xmlDeclaration}<${root} xmlns="${namespace}">${xmlElements(fields)}`;
 }
 
 export function xmlEnd(root: string, fields: XmlFields): string {
-  return `${elements(fields)}</${root}>`;
+  return `${xmlElements(fields)}</${root}>`;
 }
 
 /**
@@ -31,7 +31,8 @@ export function xmlDocumentWithoutNamespace(root: string, fields: XmlFields): st
   return xmlDeclaration + element(root, fields).replace(/&#x(?!d;)[0-9a-f]+;/g, "\ufffd");
 }
 
-function elements(fields: XmlFields): string {
+/** The fields as elements, for the part between `xmlBegin` and `xmlEnd`. */
+export function xmlElements(fields: XmlFields): string {
   let text = "";
   for (const [name, content] of Object.entries(fields)) {
     if (content === undefined) continue;
@@ -45,7 +46,7 @@ function elements(fields: XmlFields): string {
 function element(name: string, content: string | number | boolean | XmlFields): string {
   const end = name.indexOf(" ");
   const tag = end === -1 ? name : name.slice(0, end);
-  return `<${name}>${typeof content === "object" ? elements(content) : escapeXml(String(content))}</${tag}>`;
+  return `<${name}>${typeof content === "object" ? xmlElements(content) : escapeXml(String(content))}</${tag}>`;
 }
 
 function isList(content: XmlContent): content is readonly (string | number | XmlFields)[] {

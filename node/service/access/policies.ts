@@ -6,7 +6,7 @@ import type { ClientId } from "../../base/ids.ts";
 import { refusePolicyRemoval } from "../../catalog/apply/prechecks.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import { bucketOf, type Folder } from "../../catalog/folders/folder.ts";
-import { allFolders } from "../../catalog/folders/read-folders.ts";
+import { folderPages } from "../../catalog/folders/read-folders.ts";
 import { allRights, type Rights } from "../../catalog/model/rights.ts";
 import type { CatalogView, WallMs } from "../../catalog/model/types.ts";
 import { readRootKey } from "../../catalog/tables/access-keys.ts";
@@ -170,10 +170,13 @@ export function policyOperations(options: ServiceOptions & ListingOptions) {
       const sets = [parsePolicy(JSON.parse(document), "user").map(bindForAnybody)];
       return { ...summaryOfPolicy(new Principal({ sets, hasDocuments: true })), folders: foldersOfDocument(document) };
     },
-    /** The rows of the buckets that have settings, such as a policy. */
+    /** The rows of the buckets that are public or have a policy. */
     async bucketRows(grant: Grant): Promise<readonly Folder[]> {
       requireFullAccess(grant, "manage policies");
-      return (await allFolders(catalog, grant.clientId)).filter(({ prefix }) => prefix === bucketOf(prefix));
+      const found: Folder[] = [];
+      for await (const rows of folderPages(catalog, grant.clientId, [""]))
+        found.push(...rows.filter((row) => row.prefix === bucketOf(row.prefix) && (row.policy ?? row.publication)));
+      return found;
     },
     exists: ({ clientId }: Grant, name: string): boolean => findPolicy(catalog, clientId, name) !== undefined,
     /**

@@ -10,7 +10,7 @@ import type { NodeId } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import { levelOfCommand } from "../../catalog/commands/command-layouts.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
-import { allFolders } from "../../catalog/folders/read-folders.ts";
+import { folderPages } from "../../catalog/folders/read-folders.ts";
 import { currentLevel, firstLevel, hasFeature } from "../../catalog/model/level.ts";
 import type { Address, CatalogReader, MemberRecord } from "../../catalog/model/types.ts";
 import { machineOf } from "../../catalog/placement/machines.ts";
@@ -179,7 +179,8 @@ function refuseSetAside({ gossip }: ServiceOptions, nodes: readonly NodeId[]): v
 async function hasLocks(catalog: CatalogReader): Promise<boolean> {
   for await (const rows of rangePages({ catalog }, clientRange(undefined), clientsPerRead))
     for (const { clientId } of rows.map(clientOfRow))
-      if ((await allFolders(catalog, clientId)).some(({ rules }) => rules?.hasLocks === true)) return true;
+      for await (const folders of folderPages(catalog, clientId, [""]))
+        if (folders.some(({ rules }) => rules?.hasLocks === true)) return true;
   return false;
 }
 

@@ -4,9 +4,15 @@
  */
 
 import type { ClientId } from "../../base/ids.ts";
-import { isConfigured, readFolder } from "../../catalog/folders/read-folders.ts";
+import { bucketOf, decodeFolder } from "../../catalog/folders/folder.ts";
 import type { CatalogReader, CatalogView } from "../../catalog/model/types.ts";
-import { areBucketsCounted, type BucketTotals, readBucketTotals } from "../../catalog/tables/bucket-totals.ts";
+import {
+  areBucketsCounted,
+  type BucketTotals,
+  decodeBucketTotals,
+  noBucketTotals,
+  readBucketTotals,
+} from "../../catalog/tables/bucket-totals.ts";
 import { bucketRanges, parseBucketKey } from "../../catalog/tables/keys.ts";
 import { rangePages } from "../../catalog/tables/range-pages.ts";
 import type { Grant } from "../request/grant.ts";
@@ -39,16 +45,25 @@ export async function allBucketUsage(
 ): Promise<readonly BucketUsage[] | undefined> {
   if (!areBucketsCounted(catalog)) return undefined;
   const found = new Map<string, BucketUsage>();
-  for (const range of bucketRanges(request.clientId))
-    for await (const rows of rangePages({ catalog }, range))
-      for (const { clientId, bucket } of rows.map(({ key }) => parseBucketKey(key))) {
-        const name = bucket.slice(0, -1);
-        if (!request.isWanted(name)) continue;
-        const totals = readBucketTotals(catalog, clientId, bucket);
-        // The trash of a deleted bucket outlives it.
-        if (totals.current.files === 0 && !isConfigured(catalog, clientId, bucket)) continue;
-        const quotaBytes = readFolder(catalog, clientId, bucket)?.settings?.quotaBytes;
-        found.set(`${clientId} ${name}`, { clientId, name, quotaBytes, ...totals });
-      }
+  const { totals: totalsRange, folders } = bucketRanges(request.clientId);
+  // Only ranges: reading each bucket's rows by key takes several times as long, and empties the cache of rows.
+  for await (const rows of rangePages({ catalog }, folders))
+    for (const { key, value } of rows) {
+      const { clientId, bucket: prefix } = parseBucketKey(key);
+      const name = bucketOf(prefix).slice(0, -1);
+      // A bucket's own row comes before those of its subfolders.
+      if (!prefix.includes("/") || !request.isWanted(name) || found.has(`${clientId} ${name}`)) continue;
+      const quotaBytes = decodeFolder(prefix, value).settings?.quotaBytes;
+      found.set(`${clientId} ${name}`, { clientId, name, quotaBytes, ...noBucketTotals });
+    }
+  for await (const rows of rangePages({ catalog }, totalsRange))
+    for (const { key, value } of rows) {
+      const { clientId, bucket } = parseBucketKey(key);
+      const name = bucket.slice(0, -1);
+      const [configured, totals] = [found.get(`${clientId} ${name}`), decodeBucketTotals(value)];
+      // The trash of a deleted bucket outlives it.
+      if (configured === undefined && (totals.current.files === 0 || !request.isWanted(name))) continue;
+      found.set(`${clientId} ${name}`, { clientId, name, quotaBytes: configured?.quotaBytes, ...totals });
+    }
   return [...found.values()];
 }

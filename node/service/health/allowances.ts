@@ -1,6 +1,7 @@
 /** Reads what owners have allowed their programs, and what can therefore run out: quotas, and keys with an end. */
 
 import type { ClientId } from "../../base/ids.ts";
+import { decodeFolder } from "../../catalog/folders/folder.ts";
 import type { CatalogReader } from "../../catalog/model/types.ts";
 import {
   type AccessKey,
@@ -9,10 +10,16 @@ import {
   publicIdOf,
   readAccessKey,
 } from "../../catalog/tables/access-keys.ts";
-import { accessKeyRange, clientRange, parseAccessKeyKey } from "../../catalog/tables/keys.ts";
+import { areBucketsCounted, readBucketTotals } from "../../catalog/tables/bucket-totals.ts";
+import {
+  accessKeyRange,
+  bucketRanges,
+  clientRange,
+  parseAccessKeyKey,
+  parseBucketKey,
+} from "../../catalog/tables/keys.ts";
 import { rangePages } from "../../catalog/tables/range-pages.ts";
-import { clientOfRow } from "../../catalog/tables/read-rows.ts";
-import { allBucketUsage } from "../folders/bucket-usage.ts";
+import { clientOfRow, type Row } from "../../catalog/tables/read-rows.ts";
 
 export interface QuotaUse {
   readonly clientId: ClientId;
@@ -44,11 +51,12 @@ export interface Allowances {
 export const noAllowances: Allowances = { quotas: [], endingKeys: [], restrictedClients: [], rowCount: 0 };
 
 export async function readAllowances(catalog: CatalogReader, nowMs: number): Promise<Allowances> {
-  const buckets = (await allBucketUsage(catalog, { clientId: undefined, isWanted: () => true })) ?? [];
-  const quotas = buckets.flatMap(({ clientId, name: bucket, quotaBytes, current, versions }): QuotaUse[] =>
-    quotaBytes === undefined ? [] : [{ clientId, bucket, quotaBytes, usedBytes: current.bytes + versions.bytes }],
-  );
-  let rowCount = buckets.length;
+  const quotas: QuotaUse[] = [];
+  let rowCount = 0;
+  for await (const rows of rangePages({ catalog }, bucketRanges(undefined).folders)) {
+    rowCount += rows.length;
+    if (areBucketsCounted(catalog)) quotas.push(...rows.flatMap((row) => bucketQuotaOf(catalog, row) ?? []));
+  }
   const endingKeys: EndingKey[] = [];
   const restricted = new Set<ClientId>();
   for await (const rows of rangePages({ catalog }, accessKeyRange(undefined))) {
@@ -75,4 +83,12 @@ export async function readAllowances(catalog: CatalogReader, nowMs: number): Pro
 
 function isRestrictedWriter(key: AccessKey): boolean {
   return hasChangingRights(key) ? key.isAdministrator === undefined : key.can !== "read" && !isFullAccess(key);
+}
+
+function bucketQuotaOf(catalog: CatalogReader, { key, value }: Row): QuotaUse | undefined {
+  const { clientId, bucket } = parseBucketKey(key);
+  const quotaBytes = decodeFolder(bucket, value).settings?.quotaBytes;
+  if (quotaBytes === undefined) return undefined;
+  const { current, versions } = readBucketTotals(catalog, clientId, bucket);
+  return { clientId, bucket: bucket.slice(0, -1), quotaBytes, usedBytes: current.bytes + versions.bytes };
 }

@@ -104,6 +104,17 @@ test("S3: ListBuckets pages through each bucket once and omits all-files", async
   assert.equal((await send("GET", "/?max-buckets=0", { as })).status, 400);
 });
 
+test("S3: ListBuckets without max-buckets has all buckets, however many reads that takes", async () => {
+  const many = await startS3Server();
+  const { service } = many.cluster.node(0);
+  const names = Array.from({ length: 1001 }, (_, at) => `bucket-${1000 + at}`);
+  for (const name of names) await service.buckets.create(many.cluster.grant, `${name}/`, {});
+  const list = async (query: string) => (await many.s3.request("GET", `/${query}`)).text;
+  const [whole, page] = [await list(""), await list("?max-buckets=1000")];
+  assert.deepEqual([elements(whole, "Name"), elements(whole, "ContinuationToken")], [names, []]);
+  assert.deepEqual([elements(page, "Name").length, elements(page, "ContinuationToken").length], [1000, 1]);
+});
+
 test("S3: a write with If-Match succeeds only while the ETag matches", async () => {
   const { headers } = await send("PUT", "/photos/seen", { body: "1" });
   const ifMatch = { "if-match": String(headers.etag) };

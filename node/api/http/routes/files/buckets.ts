@@ -29,6 +29,7 @@ import { creationTimeOf, type ListedBucket, listBucketPage } from "../../../buck
 import { isoTime } from "../../../iso-time.ts";
 import type { ApiOptions } from "../../../options.ts";
 import { requestContextOf } from "../../../request-context.ts";
+import { jsonArray } from "../../../transfer/long-json.ts";
 import { clientRoute } from "../../declare-route.ts";
 import { backupField } from "../../json/backup-json.ts";
 import { partialMark } from "../../json/partial-mark.ts";
@@ -58,11 +59,11 @@ function listRoute({ service }: ApiOptions): Route {
   return clientRoute("listBuckets", "get", path, ["s3:ListBucket"])
     .describe("List the buckets: the top-level folders that S3 lists")
     .query(bucketsQuery)
-    .largeJson("One page of buckets", bucketPage, async ({ grant, query }) => {
+    .longJson("One page of buckets", bucketPage, async ({ grant, query }) => {
       const { search, after, limit } = query;
       const { buckets, next } = await listBucketPage(service, grant, { prefix: "", search, after, limit });
       return {
-        buckets: buckets.map((each) => bucketJson(service, grant, each)),
+        buckets: jsonArray(buckets, (each) => bucketJson(service, grant, each)),
         next: next ?? null,
         ...partialMark(grant.ofBucketNames(), ""),
       };

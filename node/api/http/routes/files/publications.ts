@@ -7,7 +7,6 @@ import { z } from "zod";
 import { foldersQuery } from "../../../../../client/wire/list-page.ts";
 import { type PublicFolderJson, publicFolder, publicFolders, publishing } from "../../../../../client/wire/publish.ts";
 import { DepositoError, hasCode } from "../../../../base/errors.ts";
-import { Pacer } from "../../../../base/flow/pacer.ts";
 import { bucketOf } from "../../../../catalog/folders/folder.ts";
 import { readableFiles } from "../../../../catalog/folders/public-access.ts";
 import { type FileName, type PublicName, parseFileName } from "../../../../catalog/model/names.ts";
@@ -18,6 +17,7 @@ import type { Service } from "../../../../service/service.ts";
 import type { Exchange } from "../../../exchange.ts";
 import type { ApiOptions } from "../../../options.ts";
 import { requestContextOf } from "../../../request-context.ts";
+import { jsonArray } from "../../../transfer/long-json.ts";
 import { clientRoute } from "../../declare-route.ts";
 import { idempotencyHeader } from "../../openapi/common-schemas.ts";
 import { restOfPath } from "../../path-parameters.ts";
@@ -55,20 +55,13 @@ export function publicationRoutes(options: ApiOptions): readonly Route[] {
     clientRoute("listPublicFolders", "get", path, ["s3:PutBucketPolicy"])
       .describe("List the public folders")
       .query(foldersQuery)
-      .json(
-        200,
+      .longJson(
         "The public folders that reach any name on which the caller has a right, ordered by name. One that the caller may not change has only the patterns and prefixes that reach those names, and no pages",
         publicFolders,
         async ({ exchange, grant, query }) => {
           const { entries, next } = await service.publications.list(grant, query);
-          const folders: PublicFolderJson[] = [];
-          const pacer = grant.pacer ?? new Pacer(options.clock);
-          for (const publication of entries) {
-            await pacer.next();
-            folders.push(await jsonOf(exchange, grant, publication));
-          }
           return {
-            folders,
+            folders: jsonArray(entries, (publication) => jsonOf(exchange, grant, publication)),
             next,
             ...(!grant.knowsAllFolders && { isPartial: true }),
           };

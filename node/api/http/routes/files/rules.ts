@@ -47,6 +47,7 @@ import type { Grant } from "../../../../service/request/grant.ts";
 import type { ApiOptions } from "../../../options.ts";
 import { requestContextOf } from "../../../request-context.ts";
 import { sendJson } from "../../../response.ts";
+import { jsonArray } from "../../../transfer/long-json.ts";
 import { sendJsonWithKeepAlive } from "../../../transfer/slow-response.ts";
 import { clientRoute, operatorRoute } from "../../declare-route.ts";
 import { idempotencyHeader, jsonResponse } from "../../openapi/common-schemas.ts";
@@ -72,15 +73,20 @@ export function rulesRoutes({ service, config }: ApiOptions): readonly Route[] {
     clientRoute("listRules", "get", path, ["s3:GetLifecycleConfiguration"])
       .describe("List the rules of the client's folders")
       .query(foldersQuery)
-      .json(
-        200,
+      .longJson(
         "Every folder that has rules. A restricted key gets those that reach its folders",
         allRules,
         async ({ grant, query }) => {
           const { entries, next } = await service.rules.visibleTo(grant, query, (rules) => listed(grant, rules));
           return {
-            folders: entries.flatMap(({ folder }) => folder ?? []),
-            buckets: entries.flatMap(({ bucket }) => bucket ?? []),
+            folders: jsonArray(
+              entries.flatMap(({ folder }) => folder ?? []),
+              (json) => json,
+            ),
+            buckets: jsonArray(
+              entries.flatMap(({ bucket }) => bucket ?? []),
+              (json) => json,
+            ),
             next,
             defaultReplicas: service.rules.defaultReplicas(),
             defaultEncryption: encryptionJson(service.rules.defaultEncryption()),

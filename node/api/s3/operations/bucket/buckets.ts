@@ -5,7 +5,7 @@
 
 import { allFilesBucket } from "../../../../../client/base/bucket-names.ts";
 import { S3Error } from "../../../../s3-format/errors.ts";
-import { escapeXml, xmlBegin, xmlEnd } from "../../../../s3-format/xml/writer.ts";
+import { escapeXml, xmlBegin, xmlElements, xmlEnd } from "../../../../s3-format/xml/writer.ts";
 import { prefixOf } from "../../../../service/folders/object-names.ts";
 import { removeUploadsTo } from "../../../../service/multipart/upload-store.ts";
 import { listBucketPage } from "../../../bucket-listing.ts";
@@ -15,11 +15,13 @@ import { clientUploads } from "../../multipart/requested-upload.ts";
 import { ownerOf } from "../../object/info.ts";
 import { idempotentBucketContext } from "../../request/idempotency.ts";
 import { decodeContinuationToken, encodeContinuationToken, parseNumberParam } from "../../request/pagination.ts";
-import { sendEmpty, sendXml, sendXmlBytes } from "../../response/send.ts";
+import { sendEmpty, sendXmlBytes } from "../../response/send.ts";
 import { asBucketStateError } from "./versioning.ts";
 
 const defaultRegion = "us-east-1";
 const maxBucketsPerPage = 10_000;
+/** One less than a page of the listing underneath, which also has to show whether more follow. */
+const bucketsPerRead = 999;
 
 /** ListBuckets. Lists the top-level folders whose names are valid bucket names. */
 export async function listBuckets(options: S3Options, exchange: S3Exchange): Promise<void> {
@@ -29,14 +31,23 @@ export async function listBuckets(options: S3Options, exchange: S3Exchange): Pro
   if (max < 1 || max > maxBucketsPerPage)
     throw new S3Error("InvalidArgument", `max-buckets must be a number from 1 to ${maxBucketsPerPage}`);
   const token = query.get("continuation-token");
-  const after = token && decodeContinuationToken(token);
-  const { buckets, next } = await listBucketPage(options.service, grant, { prefix, after, limit: max });
-  sendXml(exchange, "ListAllMyBucketsResult", {
-    Owner: ownerOf(grant),
-    Buckets: { Bucket: buckets.map(({ name, createdAt }) => ({ Name: name, CreationDate: isoTime(createdAt) })) },
-    ContinuationToken: next && encodeContinuationToken(next),
+  let after = token && decodeContinuationToken(token);
+  // A client that asks for no pages would take the first for the whole list.
+  let left = query.has("max-buckets") ? max : Number.POSITIVE_INFINITY;
+  const root = "ListAllMyBucketsResult";
+  const parts = [Buffer.from(`${xmlBegin(root, { Owner: ownerOf(grant) })}<Buckets>`)];
+  do {
+    const page = await listBucketPage(options.service, grant, { prefix, after, limit: Math.min(left, bucketsPerRead) });
+    const Bucket = page.buckets.map(({ name, createdAt }) => ({ Name: name, CreationDate: isoTime(createdAt) }));
+    parts.push(Buffer.from(xmlElements({ Bucket })));
+    left -= Bucket.length;
+    after = page.next;
+  } while (after !== undefined && left > 0);
+  const end = {
+    ContinuationToken: after && encodeContinuationToken(after),
     Prefix: prefix === "" ? undefined : prefix,
-  });
+  };
+  sendXmlBytes(exchange, Buffer.concat([...parts, Buffer.from(`</Buckets>${xmlEnd(root, end)}`)]));
 }
 
 export async function headBucket(options: S3Options, exchange: S3Exchange): Promise<void> {
