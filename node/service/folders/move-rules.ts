@@ -13,7 +13,7 @@ import { bucketOf } from "../../catalog/folders/folder.ts";
 import { earlierExpiries } from "../../catalog/folders/periods.ts";
 import { hasFeature } from "../../catalog/model/level.ts";
 import { uploadOutcomeOf, uploadTargetName } from "../../catalog/model/multipart-names.ts";
-import { noncurrentPrefixOf, parseFileName } from "../../catalog/model/names.ts";
+import { compareNames, noncurrentPrefixOf, parseFileName } from "../../catalog/model/names.ts";
 import type { CatalogView } from "../../catalog/model/types.ts";
 import { remoteByRule } from "../../catalog/remotes/read-remotes.ts";
 import { fileRange, rangeFrom } from "../../catalog/tables/keys.ts";
@@ -231,7 +231,10 @@ function conflicts(all: readonly FolderRules[], row: FolderRules, { from, to }: 
 }
 
 function withRows(rules: readonly FolderRules[], rows: readonly FolderRules[]): readonly FolderRules[] {
-  return rows.reduce((changed, { folder, ...row }) => patchRules(changed, folder, row), rules);
+  // Each row is patched alone, because patching the whole list for each takes quadratic time.
+  const byFolder = Map.groupBy(rules, ({ folder }) => folder);
+  for (const { folder, ...row } of rows) byFolder.set(folder, [...patchRules(byFolder.get(folder) ?? [], folder, row)]);
+  return [...byFolder.values()].flat().sort((one, other) => compareNames(one.folder, other.folder));
 }
 
 /** Whether the row holds a part of its bucket's versioning, lock, lifecycle configuration or default encryption. */
