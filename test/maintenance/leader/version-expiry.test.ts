@@ -209,10 +209,10 @@ test("Noncurrent versions: a shorter period makes the leader read only the histo
   const harness = await ExpiryHarness.start({});
   const { cluster } = harness;
   const { service, replication } = cluster.node(0);
-  for (const folder of ["other/", "own/"]) await service.rules.set(cluster.grant, folder, { s3VersionsMs: 99 * dayMs });
+  for (const folder of ["other/", "own/"]) await service.rules.set(cluster.grant, folder, { restorableMs: 99 * dayMs });
   await harness.replace(...Array.from({ length: 40 }, () => "other/file"), "own/file", "own/file", "other/file");
   assert.deepEqual(await harness.round(), []);
-  await service.rules.set(cluster.grant, "own/", { s3VersionsMs: 1000 });
+  await service.rules.set(cluster.grant, "own/", { restorableMs: 1000 });
   const before = replication.catalog.rowsRead;
   assert.deepEqual(await harness.round(), ["own/file"]);
   assert.ok(replication.catalog.rowsRead - before < 10, `${replication.catalog.rowsRead - before} rows`);
