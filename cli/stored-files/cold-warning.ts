@@ -2,6 +2,7 @@
 
 import { remotesOf } from "../../client/display/folder-rules.ts";
 import { activeRemotes } from "../../client/display/remote-status.ts";
+import { rulesAround } from "../../client/operations/lists.ts";
 import type { Session } from "../session.ts";
 
 /** The remotes that the rules give to these files or folders (`remotesOf`), except those that are being removed. */
@@ -11,7 +12,8 @@ export async function readRemotesOf(session: Session, names: readonly string[]):
   const active = activeRemotes(remotes);
   // Rules matter only if there is a remote, and older nodes have neither.
   if (active.length === 0) return [];
-  return remotesOf(await session.client().rules.list({ signal }), names).filter((name) => active.includes(name));
+  const { folders } = await rulesAround(session.client(), names, { signal });
+  return remotesOf(folders, names).filter((name) => active.includes(name));
 }
 
 /** Prints one warning for each remote that would hold the only replica of these files or folders. */

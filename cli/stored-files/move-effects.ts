@@ -5,15 +5,18 @@ import { describeFilteredRule, filteredRuleLabels, filteredRulesIn } from "../..
 import { ruleFor } from "../../client/display/folder-rules.ts";
 import { becomesListed, publicChangeOf } from "../../client/display/public-parts.ts";
 import type { FolderRulesJson, PublicFolderJson } from "../../client/index.ts";
+import { publicationsAround, rulesAround } from "../../client/operations/lists.ts";
 import type { Session } from "../session.ts";
 import { isForbidden } from "./resolve-name.ts";
 
-export function readPublications(session: Session): Promise<readonly PublicFolderJson[]> {
-  return unlessHidden(session.client().publicFolders({ signal: session.signal }));
+/** Those that reach `names`. */
+export function readPublications(session: Session, names: readonly string[]): Promise<readonly PublicFolderJson[]> {
+  return unlessHidden(publicationsAround(session.client(), names, { signal: session.signal }));
 }
 
-export function readRules(session: Session): Promise<readonly FolderRulesJson[]> {
-  const overview = session.client().rules.overview({ signal: session.signal });
+/** Those that reach `names`. */
+export function readRules(session: Session, names: readonly string[]): Promise<readonly FolderRulesJson[]> {
+  const overview = rulesAround(session.client(), names, { signal: session.signal });
   return unlessHidden(overview.then(({ folders }) => folders));
 }
 

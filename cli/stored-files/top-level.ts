@@ -2,6 +2,7 @@
 
 import { shellQuote } from "../../client/display/shell-quote.ts";
 import { type Bucket, isBucketName, suggestBucketName } from "../../client/index.ts";
+import { bucketList, readAll } from "../../client/operations/lists.ts";
 import type { Session } from "../session.ts";
 import { unlessHidden } from "./move-effects.ts";
 
@@ -10,7 +11,9 @@ const maxRenames = 5;
 /** Whether the prefix is a bucket, which exists even while it is empty. */
 export async function isBucket(session: Session, prefix: string): Promise<boolean> {
   if (!prefix.endsWith("/") || isMissingFromS3(prefix)) return false;
-  return (await bucketsByFolder(session)).has(prefix);
+  const search = prefix.slice(0, -1);
+  const found = await unlessHidden(readAll(bucketList(session.client()), { search, signal: session.signal }));
+  return found.some(({ name }) => name === search);
 }
 
 /** Empty if the node is too old to list buckets, or the key may not. */

@@ -1,13 +1,18 @@
 /** The calls behind `DepositoClient.space`. */
 
 import type { Abortable, Connection } from "../connection/connection.ts";
-import { collect, markOf, pagesOf } from "../connection/paging.ts";
+import { markOf, pagesOf, queryOf } from "../connection/paging.ts";
 import { cleanupStep, spacePage } from "../connection/response-checks.ts";
 import type { CleanupStep, SpacePage } from "../wire/bucket.ts";
 import { onNewerNode } from "./newer-routes.ts";
 
 export type SpaceReport = Omit<SpacePage, "next">;
 export type CleanupSums = Omit<CleanupStep, "next" | "asOf">;
+
+interface FolderRange {
+  readonly after?: string | undefined;
+  readonly last?: string | undefined;
+}
 
 export interface CleanupTarget {
   /** Earlier versions, including the trash, or unfinished S3 multipart uploads. */
@@ -37,12 +42,26 @@ export class Space {
   }
 
   /** The totals of every top-level folder and, for an operator, what else the disks hold. */
-  async read({ signal }: Abortable = {}): Promise<SpaceReport> {
-    const request = { method: "GET", path: "/v1/space", signal };
-    const pages = await onNewerNode(ability, collect(this.#connection.pages(request, { limit: 1000 }, spacePage)));
+  read(options: Abortable = {}): Promise<SpaceReport> {
+    return this.readRange({}, options);
+  }
+
+  /** @internal Like `read`, for the folders whose names follow `after`, up to and including `last`. */
+  async readRange({ after, last }: FolderRange, { signal }: Abortable = {}): Promise<SpaceReport> {
+    const limit = last === undefined ? 1000 : 100;
+    const readPage = (from: string | undefined) => {
+      const request = { method: "GET", path: `/v1/space${queryOf({ limit, after: from })}`, signal };
+      return onNewerNode(ability, this.#connection.requestJson(request, spacePage));
+    };
+    const isInRange = (folder: string) => last === undefined || folder <= last;
+    const pages: SpacePage[] = [];
+    for await (const page of pagesOf(readPage, after)) {
+      pages.push(page);
+      if (!isInRange(page.next ?? "")) break;
+    }
     const disks = pages.at(-1)?.disks;
     return {
-      folders: pages.flatMap(({ folders }) => folders),
+      folders: pages.flatMap(({ folders }) => folders).filter(({ folder }) => isInRange(folder)),
       isCounted: pages.every(({ isCounted }) => isCounted),
       ...(disks && { disks }),
       ...markOf(pages.find(({ isPartial }) => isPartial) ?? {}),

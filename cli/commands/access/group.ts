@@ -2,9 +2,11 @@
 
 import type { Command } from "commander";
 import type { Group } from "../../../client/index.ts";
+import { groupList, readAll } from "../../../client/operations/lists.ts";
 import { clusterCommand, type Hints } from "../../cluster-command.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import { repeated } from "../../options/right-options.ts";
+import { type SearchOptions, searchOption } from "../../options/search-option.ts";
 import type { Output } from "../../output/output.ts";
 import type { CommonOptions, Session } from "../../session.ts";
 import { warnOfNarrowed } from "./narrowed.ts";
@@ -48,7 +50,12 @@ export function addGroup(program: Command): void {
     await print(session.output, [await session.client().addGroup(wanted, { signal: session.signal })]);
   }, hints);
   clusterCommand(
-    group.command("ls").summary("list the groups").description("Lists the groups, their members and their policies."),
+    group
+      .command("ls")
+      .summary("list the groups")
+      .description("Lists the groups, their members and their policies.")
+      .addOption(searchOption("groups whose name")),
+    { "--search": "always" },
   ).run(list, hints);
   clusterCommand(
     withAddOptions(group.command("set <group>"))
@@ -84,11 +91,15 @@ function withAddOptions(command: Command): Command {
     .option("--policy <policy>", "attach this policy, such as readwrite; repeat it for several", names);
 }
 
-async function list(session: Session): Promise<void> {
+async function list(session: Session, { search }: SearchOptions): Promise<void> {
   const { output, signal } = session;
-  const groups = await session.client().groups({ signal });
+  const client = session.client();
+  const groups: Group[] = [];
+  // A page names only the first members of a large group.
+  for (const { memberCount = 0, ...group } of await readAll(groupList(client), { search, signal }))
+    groups.push(memberCount > group.members.length ? await client.group(group.name, { signal }) : group);
   await print(output, groups);
-  if (groups.length === 0) output.note(output.texts.groups.none);
+  if (groups.length === 0 && search === undefined) output.note(output.texts.groups.none);
 }
 
 async function set(session: Session, name: string, options: SetOptions): Promise<void> {
@@ -103,7 +114,9 @@ async function set(session: Session, name: string, options: SetOptions): Promise
   if (Object.values(edit).every((value) => value === undefined))
     throw new CommandError("usage", output.texts.users.nothingToChange, output.texts.groups.nothingToChangeHint);
   const client = session.client();
-  await warnOfNarrowed(session, async () => print(output, [await client.setGroup(name, edit, { signal })]));
+  await warnOfNarrowed(session, { users: options.member ?? [], groups: [name] }, async () =>
+    print(output, [await client.setGroup(name, edit, { signal })]),
+  );
 }
 
 function print(output: Output, groups: readonly Group[]): Promise<void> {

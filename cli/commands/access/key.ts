@@ -5,9 +5,11 @@
 import { type Command, Option } from "commander";
 import { timeText } from "../../../client/display/format.ts";
 import type { ClientKey, NewKey } from "../../../client/index.ts";
+import { keyList, readAll } from "../../../client/operations/lists.ts";
 import { clusterCommand } from "../../cluster-command.ts";
 import { toFolderPrefix } from "../../options/common-options.ts";
 import { durationParser } from "../../options/duration.ts";
+import { type SearchOptions, searchOption } from "../../options/search-option.ts";
 import { readChosenSecret } from "../../options/secret-input.ts";
 import type { CommonOptions } from "../../session.ts";
 import { warnOfLeftBehind } from "./left-behind.ts";
@@ -101,10 +103,12 @@ export function addKey(program: Command): void {
       .summary("list the keys")
       .description(
         "Lists the client's keys, without their secrets. A user sees their own keys. A key that is not an administrator's key sees only its own rights.",
-      ),
-  ).run(async (session) => {
+      )
+      .addOption(searchOption("keys whose id or label")),
+    { "--search": "always" },
+  ).run(async (session, { search }: SearchOptions) => {
     const { output, signal } = session;
-    const keys = await session.client().keys({ signal });
+    const keys = await readAll(keyList(session.client()), { search, signal });
     const hasServiceAccounts = keys.some(({ user }) => user !== undefined);
     const hasExceptions = keys.some(({ exceptions }) => exceptions !== undefined);
     const hasParentKeys = keys.some(({ parentKey }) => parentKey !== undefined);

@@ -5,7 +5,8 @@ import { addAbortSignal } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import type { Command } from "commander";
 import { actions } from "../../../client/base/rights.ts";
-import type { PolicyContent, PolicyPreview, RightExceptions } from "../../../client/index.ts";
+import type { Policy, PolicyContent, PolicyPreview, RightExceptions } from "../../../client/index.ts";
+import { bucketPolicyList, policyList, readAll } from "../../../client/operations/lists.ts";
 import { clusterCommand, type Hints } from "../../cluster-command.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import { openReadStream } from "../../fs/local-files.ts";
@@ -17,6 +18,7 @@ import {
   repeated,
   withRightOptions,
 } from "../../options/right-options.ts";
+import { type SearchOptions, searchOption } from "../../options/search-option.ts";
 import type { Output } from "../../output/output.ts";
 import type { CommonOptions, Session } from "../../session.ts";
 import { warnOfNarrowed } from "./narrowed.ts";
@@ -47,8 +49,9 @@ export function addPolicy(program: Command): void {
       .command("ls")
       .summary("list the policies")
       .description("Lists the policies, who has them, and what they allow.")
-      .option("--bucket", "list the buckets that have a policy"),
-    { "--bucket": "always" },
+      .option("--bucket", "list the buckets that have a policy")
+      .addOption(searchOption("policies or buckets whose name")),
+    { "--bucket": "always", "--search": "always" },
   ).run(list, hints);
   clusterCommand(
     policy
@@ -93,14 +96,17 @@ export function addPolicy(program: Command): void {
   ).run((session, name: string, options: Options) => change(session, name, undefined, options), hints);
 }
 
-async function list(session: Session, options: Options): Promise<void> {
+async function list(session: Session, { bucket, search }: Options & SearchOptions): Promise<void> {
   const { output, signal } = session;
-  const { policies } = session.client();
-  if (options.bucket) {
-    for (const each of await policies.listForBuckets({ signal })) output.result(each, each.bucket);
+  const client = session.client();
+  if (bucket) {
+    for (const each of (await bucketPolicyList(client)({ search, signal })).entries) output.result(each, each.bucket);
     return;
   }
-  await output.list(await policies.list({ signal }), ({ name, users, groups, rights, exceptions, folders }) => {
+  const policies: Policy[] = [];
+  for (const { hasMoreHolders, ...policy } of await readAll(policyList(client), { search, signal }))
+    policies.push(hasMoreHolders ? await client.policies.get(policy.name, { signal }) : policy);
+  await output.list(policies, ({ name, users, groups, rights, exceptions, folders }) => {
     const limits = folders
       ? { denied: folders.denied.map((prefix) => ({ prefix, actions })), limited: [] }
       : exceptions;
@@ -169,7 +175,8 @@ async function change(
       return bucket ? policies.removeForBucket(name, { signal }) : policies.remove(name, { signal });
     return bucket ? policies.setForBucket(name, document, { signal }) : policies.set(name, { document }, { signal });
   };
-  if (!dryRun) await warnOfNarrowed(session, apply);
+  if (!dryRun)
+    await warnOfNarrowed(session, preview.affectsAllKeys ? "all" : { users: preview.users, groups: [] }, apply);
   const outcome = document === undefined ? `${outcomes.removed}  ${name}` : texts.saved(name);
   output.result({ ...target, ...preview, dryRun }, [dryRun ? texts.dryRun : outcome, ...effectsOf(output, preview)]);
 }
@@ -202,7 +209,8 @@ async function changeHolder(
   if (verb === "detach" && !(user === undefined ? groups : users).includes(holder))
     throw new CommandError("conflict", texts.notAttached(name, holder), texts.listHint);
   const edit = { [verb]: [name] };
-  await warnOfNarrowed(session, () =>
+  const affected = user === undefined ? { users: [], groups: [holder] } : { users: [holder], groups: [] };
+  await warnOfNarrowed(session, affected, () =>
     user === undefined ? client.setGroup(holder, edit, { signal }) : client.setUser(holder, edit, { signal }),
   );
   output.result({ name, user, group, attached: verb === "attach" }, texts[`${verb}ed`](name, holder));

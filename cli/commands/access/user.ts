@@ -5,6 +5,7 @@ import { actions, allows, narrowedFolders } from "../../../client/base/rights.ts
 import { timeText } from "../../../client/display/format.ts";
 import { shellQuote } from "../../../client/display/shell-quote.ts";
 import type { Right, User } from "../../../client/index.ts";
+import { readAll, userList } from "../../../client/operations/lists.ts";
 import { clusterCommand, type Hints } from "../../cluster-command.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import {
@@ -16,6 +17,7 @@ import {
   withoutFolders,
   withRightOptions,
 } from "../../options/right-options.ts";
+import { type SearchOptions, searchOption } from "../../options/search-option.ts";
 import {
   type NewPassword,
   type PasswordOptions,
@@ -79,7 +81,9 @@ export function addUser(program: Command): void {
       .summary("list the users")
       .description(
         "Lists the users and their rights. A person from the identity provider has a generated id, and their name as its label. A user sees no others.",
-      ),
+      )
+      .addOption(searchOption("users whose name or label")),
+    { "--search": "always" },
   ).run(list, hints);
   addUserCan(user);
   clusterCommand(
@@ -145,12 +149,12 @@ function readablePrefixes(rights: readonly Right[]): readonly string[] {
   return rights.filter((right) => right.actions.includes("get")).map(({ prefix }) => prefix);
 }
 
-async function list(session: Session): Promise<void> {
+async function list(session: Session, { search }: SearchOptions): Promise<void> {
   const { output, signal } = session;
-  const users = await session.client().users({ signal });
+  const users = await readAll(userList(session.client()), { search, signal });
   const hasPeople = users.some(({ person }) => person !== undefined);
   await output.list(users, (user) => cellsOf(output, user, hasPeople));
-  if (users.length === 0) output.note(output.texts.users.none);
+  if (users.length === 0 && search === undefined) output.note(output.texts.users.none);
 }
 
 async function set(session: Session, name: string, options: SetOptions): Promise<void> {

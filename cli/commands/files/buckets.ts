@@ -5,10 +5,12 @@ import { ageText } from "../../../client/display/format.ts";
 import { shellQuote } from "../../../client/display/shell-quote.ts";
 import { sizeText } from "../../../client/display/sizes.ts";
 import { type BucketDetails, isBucketName, suggestBucketName } from "../../../client/index.ts";
+import { bucketList, readAll } from "../../../client/operations/lists.ts";
 import { clusterCommand } from "../../cluster-command.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import { integerParser, parseByteSize } from "../../options/common-options.ts";
 import { durationParser } from "../../options/duration.ts";
+import { type SearchOptions, searchOption } from "../../options/search-option.ts";
 import type { CommonOptions, Session } from "../../session.ts";
 
 interface MbOptions extends CommonOptions {
@@ -57,8 +59,21 @@ export function addRb(program: Command): void {
 export function addBucket(program: Command): void {
   const bucket = program
     .command("bucket")
-    .summary("show or change a bucket's settings")
-    .description("Shows and changes how a bucket treats keys, when it aborts idle uploads, and its quota.");
+    .summary("list the buckets, and show or change their settings")
+    .description(
+      "Lists the buckets. Shows and changes how a bucket treats keys, when it aborts idle uploads, and its quota.",
+    );
+  clusterCommand(
+    bucket
+      .command("ls")
+      .summary("list the buckets")
+      .description("Lists the names of the buckets. deposito ls also shows their sizes.")
+      .addOption(searchOption("buckets whose name")),
+    { "--search": "always" },
+  ).run(async (session, { search }: SearchOptions) => {
+    const { output, signal } = session;
+    for (const each of await readAll(bucketList(session.client()), { search, signal })) output.result(each, each.name);
+  });
   clusterCommand(
     bucket.command("show <bucket>").summary("show a bucket's settings").description("Shows a bucket's settings."),
   ).run(async (session, name: string) =>

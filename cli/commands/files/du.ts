@@ -4,6 +4,7 @@ import type { Command } from "commander";
 import { sizeText } from "../../../client/display/sizes.ts";
 import { spaceParts } from "../../../client/display/space.ts";
 import { DepositoProblem, type FolderUsage, type SpaceReport } from "../../../client/index.ts";
+import { spaceOf } from "../../../client/operations/lists.ts";
 import { clusterCommand } from "../../cluster-command.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import { toFolderPrefix } from "../../options/common-options.ts";
@@ -65,9 +66,9 @@ async function readSpace(session: Session, prefix: string, isRequested: boolean)
     throw new CommandError("usage", output.texts.buckets.allNeedsBucket, "deposito du --all");
   if (!isRequested && (isSubfolder || output.isJson || !process.stdout.isTTY)) return undefined;
   try {
-    const space = await session.client().space.read({ signal });
+    const space = await spaceOf(session.client(), prefix, { signal });
     if (prefix === "") return space;
-    const folders = space.folders.filter(({ folder }) => folder === prefix);
+    const { folders } = space;
     return { folders, isCounted: space.isCounted, ...(folders.length === 0 && space.isPartial && { isPartial: true }) };
   } catch (error) {
     const isUnavailable = error instanceof DepositoProblem && ["no-such-route", "forbidden"].includes(error.slug);

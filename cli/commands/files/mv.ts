@@ -39,20 +39,24 @@ export function addMv(program: Command): void {
 async function mv(session: Session, name: string, destination: string, options: MvOptions): Promise<void> {
   const { output } = session;
   let publications: Promise<readonly PublicFolderJson[]> | undefined;
-  const published = () => (publications ??= readPublications(session));
+  /** The old and the new name of the folder or the file. */
+  let ends: readonly string[] = [];
+  const published = () => (publications ??= readPublications(session, ends));
   // Read at the first file, when the new name has its rules and the old one still has them.
   let warner: Promise<ReturnType<typeof earlierDeletionWarner>> | undefined;
   await moveOrCopy(session, name, destination, {
     command: "mv",
     verb: "moves",
     async applyToFile(from, to, isInFolder) {
-      warner ??= readRules(session).then((rules) => earlierDeletionWarner(session, rules));
+      if (!isInFolder) ends = [from, to];
+      warner ??= readRules(session, ends).then((rules) => earlierDeletionWarner(session, rules));
       const [folders, warnOfEarlierDeletion] = await Promise.all([published(), warner]);
       await moveOne(session, isInFolder ? session.batch() : session.client(), from, to, options);
       warnOfPublicChange(session, folders, from, to);
       warnOfEarlierDeletion(from, to);
     },
     async aroundFolder(from, to, moveFiles) {
+      ends = [from, to];
       const left = publicationsLeftBy(await published(), from);
       const isFound = await withRules(session, from, to, moveFiles);
       for (const folder of isFound ? left : [])

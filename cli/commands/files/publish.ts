@@ -6,20 +6,26 @@ import { isS3Guessed } from "../../../client/connection/s3-address.ts";
 import { describePublicParts, isAnyPartPublic, publicPartOf } from "../../../client/display/public-parts.ts";
 import { shellQuote } from "../../../client/display/shell-quote.ts";
 import { DepositoProblem, type PublishOptions as Publication, type PublicFolderJson } from "../../../client/index.ts";
+import { publicationList, publicationsAround, readAll } from "../../../client/operations/lists.ts";
 import { clusterCommand } from "../../cluster-command.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import { toFolderPrefix } from "../../options/common-options.ts";
 import type { OptionScope } from "../../options/option-rules.ts";
-import type { CommonOptions, Session } from "../../session.ts";
+import { type SearchOptions, searchOption } from "../../options/search-option.ts";
+import type { Session } from "../../session.ts";
 import { isForbidden } from "../../stored-files/resolve-name.ts";
 
-interface PublishOptions extends CommonOptions {
+interface PublishOptions extends SearchOptions {
   readonly as?: string;
   readonly list?: boolean;
   readonly index?: string;
   readonly error?: string;
 }
 
+const listScope: OptionScope = {
+  description: "listing the public folders",
+  includes: (folders) => folders.length === 0,
+};
 const folderScope: OptionScope = { description: "publishing a folder", includes: (folders) => folders.length > 0 };
 
 export function addPublish(program: Command): void {
@@ -36,18 +42,20 @@ export function addPublish(program: Command): void {
       .option("--as <name>", "the public name (default: the folder's name)")
       .option("--list", "also let anyone list the file names; without a folder, list the public folders")
       .option("--index <file>", "the page to serve for a folder, such as index.html")
-      .option("--error <file>", "the page to serve for a missing file, such as 404.html"),
+      .option("--error <file>", "the page to serve for a missing file, such as 404.html")
+      .addOption(searchOption("public folders whose name")),
     {
       "--as": { only: folderScope },
       "--index": { only: folderScope },
       "--error": { only: folderScope },
       "--list": "always",
+      "--search": { only: listScope },
     },
   ).run(async (session, folder: string | undefined, options: PublishOptions) => {
     const { output, signal } = session;
     const client = session.client();
     if (folder === undefined) {
-      const folders = await client.publicFolders({ signal });
+      const folders = await readAll(publicationList(client), { search: options.search, signal });
       if (output.isJson) for (const entry of folders) output.result(entry, "");
       else output.result(folders, await tableOf(session, folders.filter(isAnyPartPublic)));
       const hasBareUrl = folders.some((entry) => isAnyPartPublic(entry) && entry.url !== null && !hasFrontPage(entry));
@@ -86,8 +94,9 @@ async function unpublish(session: Session, folder: string): Promise<void> {
   const { output, signal } = session;
   const { texts } = output;
   const client = session.client();
-  const published = async () => (await client.publicFolders({ signal })).filter(isAnyPartPublic);
-  const publications = await published();
+  const published = async (around: string) =>
+    (await publicationsAround(client, [around], { signal })).filter(isAnyPartPublic);
+  const publications = await published(folder);
   const before = publications.map((entry) => entry.folder);
   await client.unpublish(folder, { signal }).catch((error: unknown) => {
     if (!(error instanceof DepositoProblem) || !isForbidden(error)) throw error;
@@ -99,7 +108,7 @@ async function unpublish(session: Session, folder: string): Promise<void> {
       : new CommandError("refused", error.detail, texts.unpublishParentHint(shellQuote(parent)));
   });
   // A node of an earlier release unpublishes only the folder itself and does not refuse, so check what is still public.
-  const remaining = (await published())
+  const remaining = (await published(folder))
     .filter((entry) => entry.folder.startsWith(folder) || (entry.files === "all" && folder.startsWith(entry.folder)))
     .map((entry) => entry.folder);
   const ended = before.filter((entry) => entry !== folder && entry.startsWith(folder) && !remaining.includes(entry));
@@ -107,7 +116,7 @@ async function unpublish(session: Session, folder: string): Promise<void> {
   // A mistyped folder must not look like a success while the intended one stays public.
   const lines = wasPublic
     ? [folder, ...ended.map(texts.unpublishedSubfolder)]
-    : [texts.nothingWasPublic(folder), ...before.map(texts.stillPublic)];
+    : [texts.nothingWasPublic(folder), ...(await published("")).map((entry) => texts.stillPublic(entry.folder))];
   output.result({ folder, published: false, ended, wasPublic }, lines);
   for (const entry of remaining)
     session.fail(new CommandError("conflict", texts.stillPublic(entry), texts.unpublishParentHint(shellQuote(entry))));

@@ -18,6 +18,7 @@ import {
   type FolderRevertResult,
   type HistoryEvent,
 } from "../../../client/index.ts";
+import { rulesAround } from "../../../client/operations/lists.ts";
 import { clusterCommand } from "../../cluster-command.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import { integerParser, toFolderPrefix } from "../../options/common-options.ts";
@@ -110,13 +111,16 @@ async function revertToVersion(session: Session, name: string, { to, dryRun }: R
   }));
   const { outcomes, locale } = output.texts;
   output.result({ ...record, outcome: "reverted" }, `${outcomes.reverted}  ${name}  ${sizeText(record.size, locale)}`);
-  if (from !== name) warnOfPublicChange(session, await readPublications(session), from, name);
+  if (from !== name) warnOfPublicChange(session, await readPublications(session, [from, name]), from, name);
 }
 
 async function showVersionPlan(session: Session, name: string, to: number | undefined): Promise<void> {
   const { texts } = session.output;
   const { wanted, current } = await findVersion(session, name, to);
-  if (wanted.name !== name && publicChangeOf(await readPublications(session), wanted.name, name) === "becomesPublic")
+  if (
+    wanted.name !== name &&
+    publicChangeOf(await readPublications(session, [wanted.name, name]), wanted.name, name) === "becomesPublic"
+  )
     session.output.warning(
       { warning: "becomesPublic", name: wanted.name, to: name },
       texts.revertWouldPublish(wanted.name, name),
@@ -197,14 +201,11 @@ async function findUnderEarlierName(session: Session, name: string, to: number |
 async function noVersionHint(session: Session, name: string): Promise<string> {
   const { output, signal } = session;
   const { texts } = output;
-  const rules = await session
-    .client()
-    .rules.overview({ signal })
-    .catch((error: unknown) => {
-      // Older nodes do not let a restricted key read rules.
-      if (!(error instanceof DepositoProblem)) throw error;
-      return undefined;
-    });
+  const rules = await rulesAround(session.client(), [name], { signal }).catch((error: unknown) => {
+    // Older nodes do not let a restricted key read rules.
+    if (!(error instanceof DepositoProblem)) throw error;
+    return undefined;
+  });
   if (rules === undefined) return texts.seeRulesHint;
   const { folder = "", value: days = 0 } = ruleFor(rules.folders, name, "keepVersionsDays") ?? {};
   if (days > 0) return texts.versionsAreKeptHint(shellQuote(name));
@@ -296,7 +297,7 @@ async function warnOfRulesLeft(
 ): Promise<void> {
   const { output } = session;
   if (revertedNames.length === 0 || deletedNames.length === 0) return;
-  for (const { folder } of await readRules(session)) {
+  for (const { folder } of await readRules(session, deletedNames)) {
     const isInside = (name: string) => name.startsWith(folder);
     if (deletedNames.some(isInside) && !revertedNames.some(isInside))
       output.warning({ warning: "rulesStay", folder }, output.texts.revertLeavesRules(folder));

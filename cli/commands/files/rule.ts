@@ -9,10 +9,12 @@ import { noRemote } from "../../../client/base/remote-address.ts";
 import { acceptedEdit, effectsOf, isRisky, type RuleEffect, removalOf } from "../../../client/display/folder-rules.ts";
 import { problemsOf, type ShownProblem } from "../../../client/display/problem-list.ts";
 import type { FolderRulesJson, RulesEdit, RulesPlanJson } from "../../../client/index.ts";
+import { readAll, ruleList, rulesAround } from "../../../client/operations/lists.ts";
 import { clusterCommand } from "../../cluster-command.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import { integerParser, toFolderPrefix } from "../../options/common-options.ts";
 import { durationParser } from "../../options/duration.ts";
+import { type SearchOptions, searchOption } from "../../options/search-option.ts";
 import { canPrompt, confirm } from "../../output/confirm.ts";
 import { problemLines } from "../../output/problem-lines.ts";
 import { daySeconds, describeEffect, onRequest, rulesTable } from "../../output/rules.ts";
@@ -126,14 +128,19 @@ export function addRule(program: Command): void {
       "--force": "always",
     },
   ).run(set);
-  clusterCommand(rule.command("ls").summary("list the rules").description("Lists the folders that have rules.")).run(
-    async (session) => {
-      const { output, signal } = session;
-      const { folders } = await session.client().rules.overview({ signal });
-      if (output.isJson) for (const entry of folders) output.result(entry, "");
-      else output.result(folders, await rulesTable(folders, output));
-    },
-  );
+  clusterCommand(
+    rule
+      .command("ls")
+      .summary("list the rules")
+      .description("Lists the folders that have rules.")
+      .addOption(searchOption("folders whose name")),
+    { "--search": "always" },
+  ).run(async (session, { search }: SearchOptions) => {
+    const { output, signal } = session;
+    const folders = await readAll(ruleList(session.client()), { search, signal });
+    if (output.isJson) for (const entry of folders) output.result(entry, "");
+    else output.result(folders, await rulesTable(folders, output));
+  });
   clusterCommand(
     rule
       .command("remove")
@@ -197,7 +204,9 @@ async function remove(
   if (unknown !== undefined)
     throw new CommandError("usage", `unknown kind of rule: ${unknown}`, `use one of ${Object.keys(kinds).join(", ")}`);
   // An S3 lifecycle rule may have a prefix that does not end with a slash, so an exact match comes first.
-  const { folders: existing } = await session.client().rules.overview({ signal: session.signal });
+  const { folders: existing } = await rulesAround(session.client(), [folder, toFolderPrefix(folder)], {
+    signal: session.signal,
+  });
   const prefix = existing.some((entry) => entry.folder === folder) ? folder : toFolderPrefix(folder);
   const fields = names.map((name) => kinds[name as keyof typeof kinds]);
   await change(session, removalOf(existing, prefix, names.length === 0 ? undefined : fields), options);
@@ -241,7 +250,7 @@ async function applyAndReport(session: Session, edit: RulesEdit, knownPlan?: Rul
   const { output, signal } = session;
   const { rules } = session.client();
   const needsExisting = !output.isJson || changesPlacement(edit);
-  const existing = needsExisting ? (await rules.overview({ signal })).folders : [];
+  const existing = needsExisting ? (await rulesAround(session.client(), [edit.folder], { signal })).folders : [];
   const plan = knownPlan ?? (mayHaveLastingEffects(edit, existing) ? await rules.plan(edit, { signal }) : undefined);
   const pause = await readPause(session, edit);
 

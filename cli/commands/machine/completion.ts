@@ -4,6 +4,9 @@
  */
 
 import { Argument, type Command, type Option } from "commander";
+import { pagesOf } from "../../../client/connection/paging.ts";
+import type { DepositoClient } from "../../../client/index.ts";
+import { bucketList, groupList, type List, policyList, userList } from "../../../client/operations/lists.ts";
 import { inSession, type Session } from "../../session.ts";
 
 export function addCompletion(program: Command): void {
@@ -33,6 +36,12 @@ export function addCompletion(program: Command): void {
 
 const timeoutMs = 2000;
 const maxNames = 100;
+const namedLists = new Map<string | undefined, (client: DepositoClient) => List<{ readonly name: string }>>([
+  ["user", userList],
+  ["group", groupList],
+  ["policy", policyList],
+  ["bucket", bucketList],
+]);
 /** The arguments that take names in the cluster. If no name matches, the shell falls back to local files. */
 const remoteFileArguments: readonly string[] = ["name", "prefix", "folder", "from"];
 
@@ -83,10 +92,17 @@ async function remoteCandidates(argumentName: string | undefined, prefix: string
     const { records, prefixes } = await session.client().page({ prefix, delimiter: "/", limit: maxNames, signal });
     return [...prefixes, ...records.map(({ name }) => name)];
   }
-  if (argumentName === "user") return (await session.client().users({ signal })).map(({ name }) => name);
-  if (argumentName === "group") return (await session.client().groups({ signal })).map(({ name }) => name);
-  if (argumentName === "policy") return (await session.client().policies.list({ signal })).map(({ name }) => name);
-  if (argumentName === "bucket") return (await session.client().buckets({ signal })).map(({ name }) => name);
+  const list = namedLists.get(argumentName);
+  if (list !== undefined) {
+    // A search also finds the prefix inside names, so the first page may have too few that start with it.
+    const read = (after: string | undefined) => list(session.client())({ search: prefix, after, limit: 1000, signal });
+    const names: string[] = [];
+    for await (const { entries } of pagesOf(read)) {
+      names.push(...entries.map(({ name }) => name).filter((name) => name.startsWith(prefix)));
+      if (names.length >= maxNames) break;
+    }
+    return names;
+  }
   if (argumentName === "client")
     return (await Array.fromAsync(session.operator().clients({ signal }))).map(({ clientId }) => clientId);
   if (argumentName === "id" || argumentName === "node") {
