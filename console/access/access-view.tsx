@@ -7,14 +7,16 @@ import { useEffect, useState } from "preact/hooks";
 import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
 import { describePublicParts } from "../../client/display/public-parts.ts";
 import type { DepositoClient } from "../../client/index.ts";
+import { only, publicationList } from "../../client/operations/lists.ts";
 import { ActionTable } from "../components/action-table.tsx";
 import { useQuery } from "../components/async-hooks.ts";
 import { Button } from "../components/button.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
+import { PagedList } from "../components/paged-list.tsx";
 import { FolderAddress, PublishDialog, PublishingProblem } from "../files/actions/publish-dialog.tsx";
 import { hasFullAccess, may, mayAnywhere, ownRights } from "../state/access/own-key.ts";
 import { lastRefusals } from "../state/activity.ts";
-import { publicFolders, readPublicFolders } from "../state/files/public-folders.ts";
+import { publishings } from "../state/files/public-folders.ts";
 import { filesLink } from "../state/route.ts";
 import { account, client, operator, owner, refreshAccount } from "../state/session.ts";
 import { text } from "../text/text.ts";
@@ -32,7 +34,7 @@ export function AccessView() {
   }, [access]);
   return (
     <div class="access">
-      {client.value !== undefined && <OwnAccess client={client.value} />}
+      {client.value !== undefined && <OwnAccess key={owner.value} client={client.value} />}
       {operator.value !== undefined && <Clients operator={operator.value} isOpen={client.value === undefined} />}
     </div>
   );
@@ -54,7 +56,7 @@ function OwnAccess({ client: api }: { readonly client: DepositoClient }) {
       {hasFullAccess.value && <Users {...lists} refusals={refusals} />}
       {hasFullAccess.value && <Groups {...lists} />}
       {isUser && !hasFullAccess.value && <OwnRights />}
-      {mayAnywhere("configure") && <PublicFolders changes={changes} />}
+      {mayAnywhere("configure") && <PublicFolders client={api} changes={changes} />}
       {hasFullAccess.value && <Policies {...lists} />}
     </>
   );
@@ -72,42 +74,49 @@ function OwnRights() {
 }
 
 /** The table of a client's public folders on the Access page, with each folder's URL and anonymous permissions. */
-function PublicFolders({ changes }: { readonly changes: number }) {
+function PublicFolders({ client: api, changes }: { readonly client: DepositoClient; readonly changes: number }) {
   const [editing, setEditing] = useState<string>();
-  const { error } = useQuery(`${owner.value} ${changes}`, readPublicFolders);
   const { publish: strings, share } = text.value;
-  const folders = publicFolders.value?.filter(({ folder }) => may("configure", folder));
+  const list = only(publicationList(api), ({ folder }) => may("configure", folder));
   return (
     <section>
       <h1 class="section-head">{strings.all}</h1>
-      <PublishingProblem error={error} />
-      {folders?.length === 0 && <p class="dim">{strings.none}</p>}
-      {folders !== undefined && folders.length > 0 && (
-        <ActionTable label={strings.all} titles={[strings.folder, share.address, strings.everyone]}>
-          {folders.map((publication) => (
-            <tr key={publication.folder}>
-              <th scope="row">
-                <a href={filesLink(publication.folder)}>{escapeUnprintable(publication.folder)}</a>
-              </th>
-              <td data-title={share.address}>
-                <FolderAddress publication={publication} />
-              </td>
-              <td data-title={strings.everyone}>
-                {escapeUnprintable(describePublicParts(publication, { ...strings.reads, list: strings.lists }))}
-              </td>
-              <td class="act">
-                <Button
-                  class="quiet"
-                  aria-label={`${strings.change}: ${escapeUnprintable(publication.folder)}`}
-                  onClick={() => setEditing(publication.folder)}
-                >
-                  {strings.change}
-                </Button>
-              </td>
-            </tr>
-          ))}
-        </ActionTable>
-      )}
+      <PagedList
+        label={strings.all}
+        read={list}
+        version={`${changes} ${publishings.value}`}
+        none={<p class="dim">{strings.none}</p>}
+        Problem={PublishingProblem}
+      >
+        {({ entries: folders }) =>
+          folders.length > 0 && (
+            <ActionTable label={strings.all} titles={[strings.folder, share.address, strings.everyone]}>
+              {folders.map((publication) => (
+                <tr key={publication.folder}>
+                  <th scope="row">
+                    <a href={filesLink(publication.folder)}>{escapeUnprintable(publication.folder)}</a>
+                  </th>
+                  <td data-title={share.address}>
+                    <FolderAddress publication={publication} />
+                  </td>
+                  <td data-title={strings.everyone}>
+                    {escapeUnprintable(describePublicParts(publication, { ...strings.reads, list: strings.lists }))}
+                  </td>
+                  <td class="act">
+                    <Button
+                      class="quiet"
+                      aria-label={`${strings.change}: ${escapeUnprintable(publication.folder)}`}
+                      onClick={() => setEditing(publication.folder)}
+                    >
+                      {strings.change}
+                    </Button>
+                  </td>
+                </tr>
+              ))}
+            </ActionTable>
+          )
+        }
+      </PagedList>
       {editing !== undefined && <PublishDialog folder={editing} onClose={() => setEditing(undefined)} />}
     </section>
   );

@@ -2,13 +2,12 @@
 
 import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
 import type { DepositoClient } from "../../client/index.ts";
+import { groupList } from "../../client/operations/lists.ts";
 import type { Policy } from "../../client/wire/policy.ts";
-import { useQuery } from "../components/async-hooks.ts";
 import { Confirm } from "../components/dialog.tsx";
-import { ErrorMessage } from "../components/error-message.tsx";
 import { without } from "../state/access/save-policy.ts";
 import { text } from "../text/text.ts";
-import { chosenNames, isLocal, NameChoices } from "./name-choices.tsx";
+import { chosenNames, NameChoices, UserChoices } from "./name-choices.tsx";
 import { PolicyRights } from "./rights-list.tsx";
 
 interface AttachDialogProps {
@@ -21,8 +20,6 @@ interface AttachDialogProps {
 
 export function AttachDialog({ client, policy, onClose, onChange }: AttachDialogProps) {
   const { access } = text.value;
-  const { data, error } = useQuery("", (signal) => Promise.all([client.users({ signal }), client.groups({ signal })]));
-  const [allUsers, allGroups] = data ?? [];
   const save = async (form: HTMLFormElement) => {
     const [users, groups] = [chosenNames(form, "user"), chosenNames(form, "group")];
     // Attaching comes first, so that a denial that moves from a user to their group holds throughout.
@@ -40,16 +37,16 @@ export function AttachDialog({ client, policy, onClose, onChange }: AttachDialog
       onConfirm={(form) => save(form).finally(onChange)}
     >
       <PolicyRights policy={policy} />
-      <ErrorMessage error={error} />
-      <fieldset class="fields field-group">
-        <legend>{access.users.title}</legend>
-        {allUsers?.length === 0 && <p class="dim">{access.users.none}</p>}
-        <NameChoices field="user" all={allUsers?.filter(isLocal)} chosen={policy.users} />
-      </fieldset>
+      <UserChoices client={client} label={access.users.title} chosen={policy.users} />
       <fieldset class="fields field-group">
         <legend>{access.groups.title}</legend>
-        {allGroups?.length === 0 && <p class="dim">{access.groups.none}</p>}
-        <NameChoices field="group" all={allGroups} chosen={policy.groups} />
+        <NameChoices
+          field="group"
+          label={access.groups.title}
+          list={groupList(client)}
+          chosen={policy.groups}
+          none={<p class="dim">{access.groups.none}</p>}
+        />
       </fieldset>
     </Confirm>
   );

@@ -2,20 +2,21 @@
 
 import { useState } from "preact/hooks";
 import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
-import type { DepositoClient, Group } from "../../client/index.ts";
+import type { DepositoClient, Group, PageRequest } from "../../client/index.ts";
+import { groupList, readGroup } from "../../client/operations/lists.ts";
 import type { Policy } from "../../client/wire/policy.ts";
 import { ActionTable } from "../components/action-table.tsx";
-import { useAction, useQuery } from "../components/async-hooks.ts";
+import { useAction } from "../components/async-hooks.ts";
 import { Button } from "../components/button.tsx";
 import { Confirm } from "../components/dialog.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
 import { Choice, Field, fieldValue } from "../components/form-fields.tsx";
+import { PagedList } from "../components/paged-list.tsx";
 import { foldersOf, rowsOfFolders, withNewRow } from "../state/access/rights-draft.ts";
-import { folderPolicyOf, saveGroup, without } from "../state/access/save-policy.ts";
-import { owner } from "../state/session.ts";
+import { folderPolicyOf, readGroupPolicies, saveGroup, without } from "../state/access/save-policy.ts";
 import { text } from "../text/text.ts";
-import { chosenNames, isLocal, NameChoices, PolicyChoices } from "./name-choices.tsx";
-import { policyMessageOf } from "./policy-fields.tsx";
+import { chosenNames, PolicyChoices, UserChoices } from "./name-choices.tsx";
+import { namesText, policyMessageOf } from "./policy-fields.tsx";
 import { RightsFields } from "./rights-fields.tsx";
 import { PolicyRights, RightsList } from "./rights-list.tsx";
 
@@ -35,43 +36,45 @@ export function Groups({ client, changes, onChange }: GroupsProps) {
   const { groups: strings } = access;
   const [task, setTask] = useState<Task>();
   const { error: actionError, run } = useAction();
-  const read = (options: { signal?: AbortSignal }) =>
-    Promise.all([client.groups(options), client.policies.list(options)]);
-  const { data, error } = useQuery(`${owner.value} ${changes}`, (signal) => read({ signal }));
-  const [groups, policies = []] = data ?? [];
-  // The lists may be hours old, and the dialog must show the members whom a change of folders affects.
-  const edit = (group?: Group) =>
+  const read = async (request: PageRequest & { readonly signal: AbortSignal }) => {
+    const page = await groupList(client)(request);
+    return { ...page, policies: await readGroupPolicies(client, page.entries, request.signal) };
+  };
+  // The list may be hours old, and the dialog must show the members whom a change of folders affects.
+  const edit = ({ name }: Group) =>
     void run(async () => {
-      const [groupsNow, policiesNow] = await read({});
-      setTask({
-        type: "edit",
-        group: groupsNow.find(({ name }) => name === group?.name) ?? group,
-        policies: policiesNow,
-      });
+      const group = await readGroup(client, name);
+      setTask({ type: "edit", group, policies: await readGroupPolicies(client, [group]) });
     });
   const close = () => setTask(undefined);
   return (
     <section>
       <div class="section-head">
         <h1>{strings.title}</h1>
-        <Button onClick={() => edit()}>{strings.add}</Button>
+        <Button onClick={() => setTask({ type: "edit", group: undefined, policies: [] })}>{strings.add}</Button>
       </div>
       <p class="dim">{strings.help}</p>
-      <ErrorMessage error={error ?? actionError} />
-      {groups?.length === 0 && <p>{strings.none}</p>}
-      {groups !== undefined && groups.length > 0 && (
-        <ActionTable label={strings.title} titles={[access.label, access.users.rights, strings.members, access.state]}>
-          {groups.map((group) => (
-            <GroupRow
-              key={group.name}
-              group={group}
-              policies={policies}
-              onEdit={() => edit(group)}
-              onRemove={() => setTask({ type: "remove", group })}
-            />
-          ))}
-        </ActionTable>
-      )}
+      <ErrorMessage error={actionError} />
+      <PagedList label={strings.title} read={read} version={changes} none={<p>{strings.none}</p>}>
+        {({ entries: groups, policies }) =>
+          groups.length > 0 && (
+            <ActionTable
+              label={strings.title}
+              titles={[access.label, access.users.rights, strings.members, access.state]}
+            >
+              {groups.map((group) => (
+                <GroupRow
+                  key={group.name}
+                  group={group}
+                  policies={policies}
+                  onEdit={() => edit(group)}
+                  onRemove={() => setTask({ type: "remove", group })}
+                />
+              ))}
+            </ActionTable>
+          )
+        }
+      </PagedList>
       {task?.type === "edit" && (
         <GroupDialog client={client} group={task.group} policies={task.policies} onClose={close} onSaved={onChange} />
       )}
@@ -116,7 +119,7 @@ function GroupRow({ group, policies, onEdit, onRemove }: GroupRowProps) {
         {group.policies.length === 0 && <RightsList rights={[]} />}
         {others.length > 0 && <small>{access.users.withPolicies(escapeUnprintable(others.join(", ")))}</small>}
       </td>
-      <td data-title={strings.members}>{group.members.join(", ")}</td>
+      <td data-title={strings.members}>{namesText(group.members)}</td>
       <td>{group.disabled ? <em>{access.states.disabled}</em> : access.states.active}</td>
       <td class="act">
         <Button class="quiet" aria-label={strings.editGroup(name)} onClick={onEdit}>
@@ -142,7 +145,6 @@ interface GroupDialogProps {
 function GroupDialog({ client, group, policies, onClose, onSaved }: GroupDialogProps) {
   const { access } = text.value;
   const { groups: strings } = access;
-  const { data: users, error } = useQuery(owner.value ?? "", (signal) => client.users({ signal }));
   const folderPolicy = group && folderPolicyOf(group.name, policies);
   const shownAsFolders = folderPolicy === undefined ? [] : [folderPolicy.name];
   const [initialRows] = useState(group === undefined ? withNewRow([]) : rowsOfFolders(folderPolicy?.folders));
@@ -153,7 +155,7 @@ function GroupDialog({ client, group, policies, onClose, onSaved }: GroupDialogP
       { group, policies },
       {
         name: group?.name ?? fieldValue(form, "name"),
-        members: chosenNames(form, "member"),
+        members: chosenNames(form, "user"),
         policies: [...shownAsFolders, ...chosenNames(form, "policy")],
         disabled: new FormData(form).has("disabled"),
         folders: rows === initialRows ? undefined : foldersOf(rows),
@@ -173,15 +175,11 @@ function GroupDialog({ client, group, policies, onClose, onSaved }: GroupDialogP
       )}
       <RightsFields rows={rows} holder="policy" onChange={setRows} />
       <PolicyChoices
-        all={policies.filter((policy) => policy !== folderPolicy)}
+        client={client}
+        except={folderPolicy?.name}
         chosen={without(group?.policies ?? [], shownAsFolders)}
       />
-      <fieldset class="fields field-group">
-        <legend>{strings.members}</legend>
-        <ErrorMessage error={error} />
-        {users?.length === 0 && <p class="dim">{access.users.none}</p>}
-        <NameChoices field="member" all={users?.filter(isLocal)} chosen={group?.members ?? []} />
-      </fieldset>
+      <UserChoices client={client} label={strings.members} chosen={group?.members ?? []} />
       {group !== undefined && <p class="dim">{access.users.narrowedByGroup}</p>}
       {group !== undefined && <Choice label={strings.disabled} name="disabled" defaultChecked={group.disabled} />}
     </Confirm>

@@ -4,14 +4,14 @@ import { useState } from "preact/hooks";
 import { presetActions } from "../../client/base/rights.ts";
 import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
 import type { ClientKey, CreatedKey, DepositoClient, FailedRequestJson } from "../../client/index.ts";
+import { keyList } from "../../client/operations/lists.ts";
 import { ActionTable } from "../components/action-table.tsx";
-import { useQuery } from "../components/async-hooks.ts";
 import { Button } from "../components/button.tsx";
 import { Confirm } from "../components/dialog.tsx";
-import { ErrorMessage } from "../components/error-message.tsx";
+import { PagedList } from "../components/paged-list.tsx";
 import { Time } from "../components/time.tsx";
 import { hasFullAccess } from "../state/access/own-key.ts";
-import { account, owner } from "../state/session.ts";
+import { account } from "../state/session.ts";
 import { text } from "../text/text.ts";
 import { CheckAccessDialog } from "./check-access-dialog.tsx";
 import { CreateKeyDialog, NewSecretDialog } from "./create-key-dialog.tsx";
@@ -36,14 +36,13 @@ export function Keys({ client, changes, refusals, onChange }: KeysProps) {
   const [created, setCreated] = useState<CreatedKey>();
   const [toCheck, setToCheck] = useState<ClientKey>();
   const [toRemove, setToRemove] = useState<ClientKey>();
-  const { data: keys, error } = useQuery(`${owner.value} ${changes}`, (signal) => client.keys({ signal }));
   const isUser = account.value?.user !== undefined && !hasFullAccess.value;
   const isLimited = !hasFullAccess.value && !isUser;
   return (
     <section>
       <div class="section-head">
         <h1>{strings.title}</h1>
-        {keys !== undefined && !isLimited && (
+        {!isLimited && (
           <Button class="primary" onClick={() => setCreating(true)}>
             {strings.create}
           </Button>
@@ -51,24 +50,26 @@ export function Keys({ client, changes, refusals, onChange }: KeysProps) {
       </div>
       <p class="dim">{isLimited ? strings.limited : strings[isUser ? "ownHelp" : "help"]}</p>
       <S3Connection />
-      <ErrorMessage error={error} />
-      {keys?.length === 0 && <p>{strings.none}</p>}
-      {keys !== undefined && keys.length > 0 && (
-        <ActionTable
-          label={strings.title}
-          titles={[strings.name, strings.users.rights, strings.expires, strings.lastUsed]}
-        >
-          {keys.map((key) => (
-            <KeyRow
-              key={key.keyId}
-              accessKey={key}
-              refusal={refusals?.get(key.keyId)}
-              onCheck={hasFullAccess.value && !key.root ? () => setToCheck(key) : undefined}
-              onRemove={isLimited || key.root ? undefined : () => setToRemove(key)}
-            />
-          ))}
-        </ActionTable>
-      )}
+      <PagedList label={strings.title} read={keyList(client)} version={changes} none={<p>{strings.none}</p>}>
+        {({ entries: keys }) =>
+          keys.length > 0 && (
+            <ActionTable
+              label={strings.title}
+              titles={[strings.name, strings.users.rights, strings.expires, strings.lastUsed]}
+            >
+              {keys.map((key) => (
+                <KeyRow
+                  key={key.keyId}
+                  accessKey={key}
+                  refusal={refusals?.get(key.keyId)}
+                  onCheck={hasFullAccess.value && !key.root ? () => setToCheck(key) : undefined}
+                  onRemove={isLimited || key.root ? undefined : () => setToRemove(key)}
+                />
+              ))}
+            </ActionTable>
+          )
+        }
+      </PagedList>
       {isCreating && (
         <CreateKeyDialog
           client={client}

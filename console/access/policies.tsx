@@ -3,14 +3,15 @@
 import { useState } from "preact/hooks";
 import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
 import type { DepositoClient } from "../../client/index.ts";
+import { bucketPolicyList, policyList } from "../../client/operations/lists.ts";
 import type { Policy } from "../../client/wire/policy.ts";
 import { ActionTable } from "../components/action-table.tsx";
-import { useAction, useQuery } from "../components/async-hooks.ts";
+import { useAction } from "../components/async-hooks.ts";
 import { Button } from "../components/button.tsx";
 import { Confirm } from "../components/dialog.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
 import { MenuButton } from "../components/menu.tsx";
-import { owner } from "../state/session.ts";
+import { PagedList } from "../components/paged-list.tsx";
 import { text } from "../text/text.ts";
 import { AttachDialog } from "./attach-dialog.tsx";
 import { BucketPolicyDialog, PolicyDialog } from "./policy-dialog.tsx";
@@ -35,13 +36,7 @@ export function Policies({ client, changes, onChange }: PoliciesProps) {
   const { policies: strings } = access;
   const [task, setTask] = useState<Task>();
   const { error: actionError, run } = useAction();
-  const { data, error } = useQuery(`${owner.value} ${changes}`, (signal) =>
-    Promise.all([client.policies.list({ signal }), client.policies.listForBuckets({ signal })]),
-  );
-  const [policies = [], ofBuckets = []] = data ?? [];
-  const { shown = [], folded = [] } = Object.groupBy(policies, (policy) =>
-    policy.builtIn && holdersText(policy) === "" ? "folded" : "shown",
-  );
+  const [isOpen, setOpen] = useState(false);
   // The list may be hours old, and a dialog must start from the present policy.
   const start = (type: Verb, name: string) =>
     void run(async () => setTask({ type, policy: await client.policies.get(name) }));
@@ -49,13 +44,35 @@ export function Policies({ client, changes, onChange }: PoliciesProps) {
     <PolicyRow key={policy.name} policy={policy} onTask={(type) => start(type, policy.name)} />
   );
   const titles = [access.label, access.users.rights, strings.holders];
+  const tablesOf = (policies: readonly Policy[], search: string | undefined) => {
+    const { shown = [], folded = [] } = Object.groupBy(policies, (policy) =>
+      search === undefined && policy.builtIn && holdersText(policy) === "" ? "folded" : "shown",
+    );
+    return (
+      <>
+        {shown.length > 0 && (
+          <ActionTable label={strings.title} titles={titles}>
+            {shown.map(rowOf)}
+          </ActionTable>
+        )}
+        {folded.length > 0 && (
+          <details>
+            <summary>{strings.showBuiltIn}</summary>
+            <ActionTable label={strings.showBuiltIn} titles={titles}>
+              {folded.map(rowOf)}
+            </ActionTable>
+          </details>
+        )}
+      </>
+    );
+  };
   const dialog = { client, onClose: () => setTask(undefined) };
   const offerToAttach = (name: string) => {
     onChange();
     start("attach", name);
   };
   return (
-    <details>
+    <details onToggle={({ currentTarget }) => setOpen(currentTarget.open)}>
       <summary>
         <h1>{strings.title}</h1>
       </summary>
@@ -63,22 +80,24 @@ export function Policies({ client, changes, onChange }: PoliciesProps) {
         <p class="dim">{strings.help}</p>
         <Button onClick={() => setTask({ type: "add" })}>{strings.add}</Button>
       </div>
-      <ErrorMessage error={error ?? actionError} />
-      {shown.length + ofBuckets.length > 0 && (
-        <ActionTable label={strings.title} titles={titles}>
-          {shown.map(rowOf)}
-          {ofBuckets.map(({ bucket }) => (
-            <BucketRow key={bucket} bucket={bucket} onEdit={() => setTask({ type: "bucket", bucket })} />
-          ))}
-        </ActionTable>
-      )}
-      {folded.length > 0 && (
-        <details>
-          <summary>{strings.showBuiltIn}</summary>
-          <ActionTable label={strings.showBuiltIn} titles={titles}>
-            {folded.map(rowOf)}
-          </ActionTable>
-        </details>
+      <ErrorMessage error={actionError} />
+      {isOpen && (
+        <>
+          <PagedList label={strings.title} read={policyList(client)} version={changes}>
+            {({ entries }, { search }) => tablesOf(entries, search)}
+          </PagedList>
+          <PagedList label={strings.ofBuckets} read={bucketPolicyList(client)} version={changes}>
+            {({ entries }) =>
+              entries.length > 0 && (
+                <ActionTable label={strings.ofBuckets} titles={[strings.ofBuckets]}>
+                  {entries.map(({ bucket }) => (
+                    <BucketRow key={bucket} bucket={bucket} onEdit={() => setTask({ type: "bucket", bucket })} />
+                  ))}
+                </ActionTable>
+              )
+            }
+          </PagedList>
+        </>
       )}
       {task?.type === "add" && <PolicyDialog {...dialog} policy={undefined} onSaved={offerToAttach} />}
       {task?.type === "edit" && <PolicyDialog {...dialog} policy={task.policy} onSaved={onChange} />}
@@ -131,9 +150,7 @@ function BucketRow({ bucket, onEdit }: { readonly bucket: string; readonly onEdi
   const title = strings.ofBucket(escapeUnprintable(bucket));
   return (
     <tr>
-      <th scope="row" colSpan={3}>
-        {title}
-      </th>
+      <th scope="row">{title}</th>
       <td class="act">
         <Button class="quiet" aria-label={`${groups.edit}: ${title}`} onClick={onEdit}>
           {groups.edit}

@@ -28,7 +28,15 @@ export function policyMessageOf(error: unknown): string | undefined {
 }
 
 export function holdersText({ users, groups }: Pick<PolicyPreview, "users" | "groups">): string {
-  return escapeUnprintable([...users, ...groups.map(text.value.access.policies.group)].join(", "));
+  return namesText([...users, ...groups.map(text.value.access.policies.group)]);
+}
+
+const maxNamed = 20;
+
+/** Names the first few, because a group or a policy can have thousands of users. */
+export function namesText(names: readonly string[]): string {
+  const named = escapeUnprintable(names.slice(0, maxNamed).join(", "));
+  return names.length > maxNamed ? `${named} ${text.value.lists.more}` : named;
 }
 
 interface JsonFieldProps {

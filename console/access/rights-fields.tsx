@@ -2,7 +2,8 @@
 
 import { useId, useLayoutEffect, useRef } from "preact/hooks";
 import { allows } from "../../client/base/rights.ts";
-import { useQuery } from "../components/async-hooks.ts";
+import { hasText } from "../../client/operations/lists.ts";
+import { useQuery, useSettled } from "../components/async-hooks.ts";
 import { Button } from "../components/button.tsx";
 import { Icon } from "../components/icon.tsx";
 import {
@@ -104,7 +105,10 @@ function Row({ row, conflict, position, helpId, onChange, onRemove }: RowProps) 
   const listId = useId();
   const parent = row.folder.slice(0, row.folder.lastIndexOf("/") + 1).replace(/^\/+/, "");
   // Suggestions are optional: a right may be for a folder that does not exist yet.
-  const { data: folders = [] } = useQuery(parent, (signal) => readSubfolders(parent, signal));
+  const search = useSettled(parent === "" ? row.folder : "");
+  const { data: folders = [] } = useQuery(JSON.stringify([parent, search]), (signal) =>
+    readSubfolders(parent, search, signal),
+  );
   const custom = row.saved !== undefined && levelOf(row.saved.actions) === undefined ? row.saved.actions : undefined;
   const choose = (value: string) => {
     const level = levels.find((each) => each === value);
@@ -125,9 +129,12 @@ function Row({ row, conflict, position, helpId, onChange, onRemove }: RowProps) 
         onInput={({ currentTarget }) => onChange({ ...row, folder: currentTarget.value })}
       />
       <datalist id={listId}>
-        {folders.slice(0, maxSuggestions).map(({ name }) => (
-          <option key={name} value={name} />
-        ))}
+        {folders
+          .filter(({ name }) => folders.length <= maxSuggestions || hasText([name], row.folder))
+          .slice(0, maxSuggestions)
+          .map(({ name }) => (
+            <option key={name} value={name} />
+          ))}
         {parent === "" && <option value={allFiles} label={access.allFiles} />}
       </datalist>
       <select

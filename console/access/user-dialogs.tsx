@@ -5,10 +5,8 @@ import { narrowedFolders } from "../../client/base/rights.ts";
 import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
 import type { DepositoClient, User } from "../../client/index.ts";
 import type { Policy } from "../../client/wire/policy.ts";
-import { useQuery } from "../components/async-hooks.ts";
 import { Button } from "../components/button.tsx";
 import { Confirm } from "../components/dialog.tsx";
-import { ErrorMessage } from "../components/error-message.tsx";
 import { Field, fieldValue } from "../components/form-fields.tsx";
 import { generatePassword } from "../state/access/generate-password.ts";
 import { foldersOf, rowsOfFolders, withNewRow } from "../state/access/rights-draft.ts";
@@ -35,7 +33,6 @@ interface DialogProps<Saved> {
 export function AddUserDialog({ client, onClose, onSaved }: DialogProps<UserCredentials>) {
   const { users: strings, label } = text.value.access;
   const [rows, setRows] = useState(withNewRow([]));
-  const { data: all, error } = useQuery("", (signal) => client.policies.list({ signal }));
   const add = async (form: HTMLFormElement) => {
     const credentials = { name: fieldValue(form, "name"), password: fieldValue(form, "password") };
     const { rights, denied } = foldersOf(rows);
@@ -50,14 +47,14 @@ export function AddUserDialog({ client, onClose, onSaved }: DialogProps<UserCred
       <Field label={label} name="name" required autocomplete="off" spellcheck={false} autocapitalize="none" />
       <PasswordField />
       <RightsFields rows={rows} holder="user" onChange={setRows} />
-      <PolicyChoices all={all} chosen={[]} />
-      <ErrorMessage error={error} />
+      <PolicyChoices client={client} chosen={[]} />
     </Confirm>
   );
 }
 
 interface EditRightsProps extends DialogProps<void> {
   readonly user: User;
+  /** From `readUserPolicies`. */
   readonly policies: readonly Policy[];
 }
 
@@ -91,7 +88,8 @@ export function EditRightsDialog({ client, user, policies: all, onClose, onSaved
       <RightsFields rows={rows} holder="user" onChange={setRows} />
       {narrowedFolders(user.rights, rights).length > 0 && <p class="caution">{strings.narrowed}</p>}
       <PolicyChoices
-        all={all.filter((policy) => policy !== existing)}
+        client={client}
+        except={existing?.name}
         chosen={user.policies.filter((name) => name !== existing?.name)}
       />
     </Confirm>

@@ -2,16 +2,17 @@
 
 import { useState } from "preact/hooks";
 import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
-import type { DepositoClient, FailedRequestJson, User } from "../../client/index.ts";
+import type { DepositoClient, FailedRequestJson, PageRequest, User } from "../../client/index.ts";
+import { userList } from "../../client/operations/lists.ts";
 import type { Policy } from "../../client/wire/policy.ts";
 import { ActionTable } from "../components/action-table.tsx";
-import { useAction, useQuery } from "../components/async-hooks.ts";
+import { useAction } from "../components/async-hooks.ts";
 import { Button } from "../components/button.tsx";
 import { Confirm } from "../components/dialog.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
 import { MenuButton } from "../components/menu.tsx";
-import { denialPolicyOf } from "../state/access/save-policy.ts";
-import { owner } from "../state/session.ts";
+import { PagedList } from "../components/paged-list.tsx";
+import { denialPolicyOf, readUserPolicies } from "../state/access/save-policy.ts";
 import { text } from "../text/text.ts";
 import { AdministratorDialog, DisableDialog } from "./administrator-dialog.tsx";
 import { CheckAccessDialog } from "./check-access-dialog.tsx";
@@ -48,10 +49,10 @@ export function Users({ client, changes, refusals, onChange }: UsersProps) {
   const [task, setTask] = useState<Task>();
   const [credentials, setCredentials] = useState<UserCredentials>();
   const { error: actionError, run } = useAction();
-  const { data, error } = useQuery(`${owner.value} ${changes}`, (signal) =>
-    Promise.all([client.users({ signal }), client.policies.list({ signal })]),
-  );
-  const [users, policies = []] = data ?? [];
+  const read = async (request: PageRequest & { readonly signal: AbortSignal }) => {
+    const page = await userList(client)(request);
+    return { ...page, policies: await readUserPolicies(client, page.entries, request.signal) };
+  };
   const toggleDisabled = ({ name, disabled }: User) =>
     run(async () => {
       const user = await client.user(name);
@@ -64,7 +65,10 @@ export function Users({ client, changes, refusals, onChange }: UsersProps) {
     });
   // The list may be hours old, and a dialog must show the rights that it saves or puts in force.
   const start = ({ type, user }: UserTask) =>
-    run(async () => setTask({ type, user: await client.user(user.name), policies: await client.policies.list() }));
+    run(async () => {
+      const current = await client.user(user.name);
+      setTask({ type, user: current, policies: await readUserPolicies(client, [current]) });
+    });
   const dialog = { client, onClose: () => setTask(undefined) };
   const handOver = (saved: UserCredentials) => {
     onChange();
@@ -77,22 +81,25 @@ export function Users({ client, changes, refusals, onChange }: UsersProps) {
         <Button onClick={() => setTask({ type: "add" })}>{strings.add}</Button>
       </div>
       <p class="dim">{strings.help}</p>
-      <ErrorMessage error={error ?? actionError} />
-      {users?.length === 0 && <p>{strings.none}</p>}
-      {users !== undefined && users.length > 0 && (
-        <ActionTable label={strings.title} titles={[access.label, strings.rights, access.lastUsed, access.state]}>
-          {users.map((user) => (
-            <UserRow
-              key={user.name}
-              user={user}
-              denials={denialPolicyOf(user.name, policies)}
-              refusal={refusals?.get(user.name)}
-              onTask={(chosen) => void start(chosen)}
-              onToggleDisabled={() => void toggleDisabled(user)}
-            />
-          ))}
-        </ActionTable>
-      )}
+      <ErrorMessage error={actionError} />
+      <PagedList label={strings.title} read={read} version={changes} none={<p>{strings.none}</p>}>
+        {({ entries: users, policies }) =>
+          users.length > 0 && (
+            <ActionTable label={strings.title} titles={[access.label, strings.rights, access.lastUsed, access.state]}>
+              {users.map((user) => (
+                <UserRow
+                  key={user.name}
+                  user={user}
+                  denials={denialPolicyOf(user.name, policies)}
+                  refusal={refusals?.get(user.name)}
+                  onTask={(chosen) => void start(chosen)}
+                  onToggleDisabled={() => void toggleDisabled(user)}
+                />
+              ))}
+            </ActionTable>
+          )
+        }
+      </PagedList>
       {task?.type === "add" && <AddUserDialog {...dialog} onSaved={handOver} />}
       {task?.type === "rights" && (
         <EditRightsDialog {...dialog} policies={task.policies ?? []} user={task.user} onSaved={onChange} />

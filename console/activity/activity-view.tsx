@@ -37,8 +37,11 @@ function Activity({ api }: { readonly api: DepositoClient | OperatorClient }) {
     Promise.all([api.requestActivity({ signal }), api.recentFailures({}, { signal })]),
   );
   const callers = new Set(data?.[1].failures.map(({ caller }) => caller ?? ""));
+  callers.delete("");
   // A separate query, so that the failures still show when the keys cannot be read.
-  const { data: keyNames = new Map<string, string>() } = useQuery([...callers].toSorted().join(), readKeyNames);
+  const { data: keyNames = new Map<string, string>() } = useQuery([...callers].toSorted().join(), (signal) =>
+    readKeyNames([...callers], signal),
+  );
   if (data === undefined) return error === undefined ? <p>{loading}</p> : <ErrorMessage error={error} />;
   const [{ minutes }, { failures }] = data;
   const silentNodes = [...new Set(data.flatMap((answer) => answer.silentNodes))];

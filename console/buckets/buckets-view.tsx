@@ -2,13 +2,13 @@
 
 import { useState } from "preact/hooks";
 import { spaceParts } from "../../client/display/space.ts";
-import type { FolderSpace, SpaceReport } from "../../client/index.ts";
+import type { DepositoClient, FolderSpace, PageRequest, SpaceReport } from "../../client/index.ts";
 import { BackupSummary } from "../backup/backup-status.tsx";
 import { ActionTable } from "../components/action-table.tsx";
-import { useQuery } from "../components/async-hooks.ts";
+import { useAction, useQuery } from "../components/async-hooks.ts";
 import { Button } from "../components/button.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
-import { usePolled } from "../components/use-polled.ts";
+import { PagedList } from "../components/paged-list.tsx";
 import { ChooseFolderDialog } from "../files/actions/choose-folder-dialog.tsx";
 import { NewFolderDialog } from "../files/actions/new-folder-dialog.tsx";
 import { bytes, list } from "../format.ts";
@@ -16,37 +16,40 @@ import { describePublic, folderName } from "../rules/describe.ts";
 import { SettingsDialog } from "../rules/settings-dialog.tsx";
 import { mayAddTo } from "../state/files/own-folders.ts";
 import { publicFolders } from "../state/files/public-folders.ts";
-import { type BucketRow, bucketRows, readBuckets, readSpace } from "../state/files/space.ts";
+import { type BucketRow, type BucketRows, readBucketRows, readSpace } from "../state/files/space.ts";
 import { readSettings, rules } from "../state/rules/rules.ts";
-import { owner } from "../state/session.ts";
+import { client, owner } from "../state/session.ts";
 import { text } from "../text/text.ts";
 import { BucketLine } from "./bucket-line.tsx";
 import { FreeSpaceDialog } from "./free-space-dialog.tsx";
 
-const rowsPerStep = 100;
-
 export function BucketsView() {
-  return <Buckets key={owner.value} />;
+  return client.value === undefined ? null : <Buckets key={owner.value} api={client.value} />;
 }
 
-function Buckets() {
-  const settings = useQuery("", readSettings);
-  const { data, error, reload } = usePolled(async (signal) => {
-    const [buckets, space] = await Promise.all([readBuckets(signal), readSpace(signal)]);
-    return { space, hasNone: buckets?.length === 0, rows: bucketRows(buckets, space?.folders) };
-  });
+function Buckets({ api }: { readonly api: DepositoClient }) {
+  const [changes, setChanges] = useState(0);
   const [opened, setOpened] = useState<string>();
   const [isCreating, setCreating] = useState(false);
   const [freed, setFreed] = useState<FolderSpace>();
-  const [shownCount, setShownCount] = useState(rowsPerStep);
+  /** Null if the buckets have several pages, and nobody has asked for their sum. */
+  const [total, setTotal] = useState<SpaceReport | null>();
+  const [isLoaded, setLoaded] = useState(false);
+  const [isWhole, setWhole] = useState(true);
+  const adding = useAction();
+  const reload = () => setChanges((previous) => previous + 1);
+  const read = async (request: PageRequest & { readonly signal: AbortSignal }) => {
+    const page = await readBucketRows(api, request).finally(() => setLoaded(true));
+    setWhole(page.isWhole);
+    setTotal((previous) => (page.isWhole ? page.space : (previous ?? null)));
+    return page;
+  };
   const closeFreed = () => {
     setFreed(undefined);
+    if (!isWhole) setTotal(null);
     reload();
   };
   const { bucketsPage: strings, nav, loading, actions } = text.value;
-  const { columns } = strings;
-  const rows = data?.rows ?? [];
-  const isLoaded = data !== undefined && settings.key !== undefined;
   return (
     <div class="buckets">
       <div class="toolbar">
@@ -57,37 +60,57 @@ function Buckets() {
           </Button>
         )}
       </div>
-      <ErrorMessage error={error ?? settings.error} />
-      {!isLoaded && error === undefined && <p class="loading">{loading}</p>}
-      {data?.space !== undefined && <SpaceSummary space={data.space} />}
-      <BackupSummary />
-      {data?.hasNone === true && <p class="dim">{strings.none}</p>}
-      {isLoaded && rows.length > 0 && (
-        <ActionTable
-          label={nav.buckets}
-          titles={[columns.bucket, columns.space, text.value.rules.publicAccess, columns.backup]}
-        >
-          {rows.slice(0, shownCount).map((row) => (
-            <BucketLine
-              key={row.folder}
-              row={row}
-              largestBytes={rows[0]?.bytes ?? 0}
-              onOpen={setOpened}
-              onFree={setFreed}
-            />
-          ))}
-        </ActionTable>
-      )}
-      {rows.length > shownCount && (
-        <Button onClick={() => setShownCount(shownCount + rowsPerStep)}>
-          {strings.showMore(rows.length - shownCount)}
+      {!isLoaded && <p class="loading">{loading}</p>}
+      {total && <SpaceSummary space={total} />}
+      {total === null && (
+        <Button disabled={adding.isBusy} onClick={() => void adding.run(async () => setTotal(await readSpace("")))}>
+          {strings.addUp}
         </Button>
       )}
-      {isLoaded && <FolderRules rows={rows} onOpen={setOpened} />}
+      <ErrorMessage error={adding.error} />
+      <BackupSummary />
+      <PagedList label={nav.buckets} read={read} version={changes} pageSize={50} isPolled>
+        {(page) => <BucketTable page={page} onOpen={setOpened} onFree={setFreed} />}
+      </PagedList>
       {opened !== undefined && <SettingsDialog folder={opened} onClose={() => setOpened(undefined)} />}
       {isCreating && <NewFolderDialog parent="" onCreated={reload} onClose={() => setCreating(false)} />}
       {freed !== undefined && <FreeSpaceDialog space={freed} onClose={closeFreed} />}
     </div>
+  );
+}
+
+interface BucketTableProps {
+  readonly page: BucketRows;
+  readonly onOpen: (folder: string) => void;
+  readonly onFree: (space: FolderSpace) => void;
+}
+
+function BucketTable({ page: { entries: rows, isWhole, hasNone }, onOpen, onFree }: BucketTableProps) {
+  const { bucketsPage: strings, nav } = text.value;
+  const { columns } = strings;
+  const names = isWhole ? [""] : rows.flatMap(({ folder }) => folder || []).toSorted();
+  const key = JSON.stringify(names);
+  const settings = useQuery(key, async (signal) =>
+    names.length === 0 ? undefined : await readSettings(names, signal),
+  );
+  // Until then, a public bucket would be shown as private.
+  if (settings.key !== key) return null;
+  return (
+    <>
+      <ErrorMessage error={settings.error} />
+      {hasNone && <p class="dim">{strings.none}</p>}
+      {rows.length > 0 && (
+        <ActionTable
+          label={nav.buckets}
+          titles={[columns.bucket, columns.space, text.value.rules.publicAccess, columns.backup]}
+        >
+          {rows.map((row) => (
+            <BucketLine key={row.folder} row={row} largestBytes={rows[0]?.bytes ?? 0} onOpen={onOpen} onFree={onFree} />
+          ))}
+        </ActionTable>
+      )}
+      <FolderRules rows={rows} names={names} onOpen={onOpen} />
+    </>
   );
 }
 
@@ -113,17 +136,21 @@ function SpaceSummary({ space }: { readonly space: SpaceReport }) {
 
 interface FolderRulesProps {
   readonly rows: readonly BucketRow[];
+  /** The settings around these names are shown. */
+  readonly names: readonly string[];
   readonly onOpen: (folder: string) => void;
 }
 
 /** Leads to the settings that no row has: those for all files, of subfolders, and of the prefixes of lifecycle rules. */
-function FolderRules({ rows, onOpen }: FolderRulesProps) {
+function FolderRules({ rows, names, onOpen }: FolderRulesProps) {
   const [isChoosing, setChoosing] = useState(false);
   const { rules: strings, bucketsPage, actions } = text.value;
   const listed = new Set(rows.map(({ folder }) => folder));
   const published = new Set(publicFolders.value?.map(({ folder }) => folder));
   const ruled = (rules.value?.folders ?? []).map(({ folder }) => folder);
-  const folders = new Set(["", ...[...ruled, ...published].filter((folder) => !listed.has(folder))]);
+  const isShown = (folder: string) =>
+    !listed.has(folder) && names.some((name) => folder.startsWith(name) || name.startsWith(folder));
+  const folders = new Set(["", ...[...ruled, ...published].filter(isShown)]);
   return (
     <section>
       <h2>{bucketsPage.folderRules}</h2>

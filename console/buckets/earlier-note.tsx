@@ -9,7 +9,8 @@ import { text } from "../text/text.ts";
 
 export function EarlierNote({ folder }: { readonly folder: string }) {
   const { data: size = 0 } = useQuery(`${finishedJobs.value}`, async (signal) => {
-    const space = folder.slice(0, -1).includes("/") || !may("delete", folder) ? undefined : await readSpace(signal);
+    const space =
+      folder.slice(0, -1).includes("/") || !may("delete", folder) ? undefined : await readSpace(folder, signal);
     const inside = space?.folders.filter((each) => (folder === "" ? space.isPartial !== true : each.folder === folder));
     return inside?.reduce((sum, { earlier }) => sum + earlier.bytes, 0);
   });

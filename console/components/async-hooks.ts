@@ -51,3 +51,15 @@ export function useQuery<Data>(key: string, load: (signal: AbortSignal) => Promi
   }, [key]);
   return state;
 }
+
+const typingPauseMs = 200;
+
+/** Returns `typed` as it was at the last pause in the typing, because a search can read a whole list on the node. */
+export function useSettled(typed: string): string {
+  const [settled, setSettled] = useState(typed);
+  useEffect(() => {
+    const timer = setTimeout(() => setSettled(typed), typingPauseMs);
+    return () => clearTimeout(timer);
+  }, [typed]);
+  return settled;
+}

@@ -1,4 +1,4 @@
-/** The search field of a toolbar. The `/` key focuses it. In a narrow toolbar it is an icon until it is used. */
+/** The search field of a toolbar or a list. The `/` key focuses it. In a narrow toolbar it is an icon until it is used. */
 
 import { Icon } from "./icon.tsx";
 
@@ -18,7 +18,10 @@ export function SearchField({ label, value, onInput }: SearchFieldProps) {
         placeholder={label}
         value={value}
         onInput={({ currentTarget }) => onInput(currentTarget.value)}
-        onKeyDown={({ key, currentTarget }) => {
+        onKeyDown={(event) => {
+          const { key, currentTarget } = event;
+          // Enter would submit the form of a dialog.
+          if (key === "Enter" && currentTarget.form !== null) event.preventDefault();
           // The first Escape clears the field. The second leaves it, so that the page's shortcuts apply again.
           if (key === "Escape" && currentTarget.value === "") currentTarget.closest("main")?.focus();
         }}

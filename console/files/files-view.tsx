@@ -44,7 +44,7 @@ export function FilesView() {
   const folder = current.view === "files" ? current.folder : "";
   const file = current.view === "files" ? current.file : undefined;
   useEffect(() => {
-    void readPublicFolders().catch(() => undefined); // optional here; the publish dialog reports errors
+    void readPublicFolders([folder]).catch(() => undefined); // optional here; the publish dialog reports errors
   }, [owner.value, folder]);
   return (
     <div class={file === undefined ? "files" : "files with-details"}>

@@ -4,6 +4,7 @@ import { computed, signal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import type { CreatedKey, DepositoClient } from "../../client/index.ts";
+import { keyList, only } from "../../client/operations/lists.ts";
 import { CreateKeyDialog, NewSecretDialog } from "../access/create-key-dialog.tsx";
 import { BackupState } from "../backup/backup-status.tsx";
 import { backupName, SetUpBackupButton } from "../backup/set-up-backup.tsx";
@@ -44,7 +45,9 @@ export function FirstSteps({ client }: { readonly client: DepositoClient }) {
   const [created, setCreated] = useState<CreatedKey>();
   const entries = topEntries.value;
   const { data: hasKey } = useQuery(`${owner.value} ${entries !== undefined} ${created?.keyId}`, async (aborted) =>
-    entries === undefined ? undefined : (await client.keys({ signal: aborted })).some(({ root }) => !root),
+    entries === undefined
+      ? undefined
+      : (await only(keyList(client), ({ root }) => !root)({ limit: 2, signal: aborted })).entries.length > 0,
   );
   const hasBucket = entries?.some(({ type }) => type === "folder");
   const backup = cluster.value?.backup;

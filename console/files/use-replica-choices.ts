@@ -2,6 +2,7 @@
 
 import { remotesOf } from "../../client/display/folder-rules.ts";
 import { activeRemotes } from "../../client/display/remote-status.ts";
+import { topsOf } from "../../client/operations/lists.ts";
 import { useQuery } from "../components/async-hooks.ts";
 import { cluster, maxReplicas } from "../state/cluster.ts";
 import { readRules, rules } from "../state/rules/rules.ts";
@@ -21,8 +22,8 @@ export interface ReplicaChoices {
 export function useReplicaChoices(names: readonly string[]): ReplicaChoices {
   const active = activeRemotes(cluster.value?.remotes ?? []);
   // Rules matter only if there is a remote, and older nodes have neither.
-  const key = JSON.stringify([owner.value, active, names[0]]);
-  const query = useQuery(key, async (signal) => (active.length === 0 ? undefined : await readRules(signal)));
+  const key = JSON.stringify([owner.value, active, ...topsOf(names)]);
+  const query = useQuery(key, async (signal) => (active.length === 0 ? undefined : await readRules(names, signal)));
   const remotes = remotesOf(rules.value?.folders ?? [], names).filter((name) => active.includes(name));
   const isRead = active.length === 0 || (query.key === key && query.error === undefined);
   return {

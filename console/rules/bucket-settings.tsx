@@ -66,7 +66,7 @@ export function PolicyRow({ bucket, isOpen, onToggle }: BucketRowProps) {
         <BucketPolicyDialog
           client={client.value}
           bucket={bucket.name}
-          onSaved={() => void run(readSettings)}
+          onSaved={() => void run(() => readSettings([`${bucket.name}/`]))}
           onClose={() => onToggle(false)}
         />
       )}

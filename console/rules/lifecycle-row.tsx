@@ -88,7 +88,7 @@ function RuleForm({ bucket, item, isRemoval, listWith, onClose }: RuleFormProps)
       review={(_, plan) => [...describePlan(plan, { folder: `${bucket.name}/` }), ...cautions]}
       onApply={async (edit) => {
         await client.peek()?.bucketConfig.setLifecycle(bucket.name, edit);
-        await readSettings();
+        await readSettings([`${bucket.name}/`]);
       }}
       onClose={onClose}
     >

@@ -51,7 +51,7 @@ interface SettingsProps {
 
 export function SettingsDialog({ folder, initial, onClose }: SettingsProps) {
   const { data: remotes, error } = useQuery(owner.value ?? "", async (signal) => {
-    await readSettings(signal);
+    await readSettings([folder], signal);
     // A node that reports no `canChange` is from before remotes.
     return rules.peek()?.canChange === undefined ? [] : await client.peek()?.rules.remotes({ signal });
   });

@@ -171,5 +171,5 @@ async function reviewVersioning(
 
 async function applyVersioning({ name }: BucketHistory, { status, keep }: VersioningEdit): Promise<void> {
   await client.peek()?.bucketConfig.setVersioning(name, status, { keep });
-  await readSettings();
+  await readSettings([`${name}/`]);
 }

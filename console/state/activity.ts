@@ -2,6 +2,7 @@
 
 import { computed } from "@preact/signals";
 import type { FailedRequestJson } from "../../client/index.ts";
+import { keyList } from "../../client/operations/lists.ts";
 import { hasFullAccess } from "./access/own-key.ts";
 import { client, operator } from "./session.ts";
 
@@ -11,9 +12,23 @@ export const activityClient = computed(() => operator.value ?? (hasFullAccess.va
 /** The names of the signed-in client's keys, by a failure's `caller`. */
 export type KeyNames = ReadonlyMap<string | null, string | null>;
 
-export async function readKeyNames(signal: AbortSignal): Promise<KeyNames> {
-  const keys = (await client.peek()?.keys({ signal })) ?? [];
-  return new Map(keys.map(({ keyId, label }) => [keyId, label]));
+const keysInPage = 1000;
+/** The callers after these are shown by their ids. */
+const maxSearches = 20;
+
+/** Reads the first page of keys, and searches for each of `callers` that is not on it. */
+export async function readKeyNames(callers: readonly string[], signal: AbortSignal): Promise<KeyNames> {
+  const api = client.peek();
+  const names = new Map<string, string | null>();
+  if (api === undefined) return names;
+  const read = async (search?: string) => {
+    const page = await keyList(api)({ search, limit: keysInPage, signal });
+    for (const { keyId, label } of page.entries) names.set(keyId, label);
+    return page;
+  };
+  if ((await read()).next === undefined) return names;
+  for (const caller of callers.filter((each) => !names.has(each)).slice(0, maxSearches)) await read(caller);
+  return names;
 }
 
 /** Returns the failures that have all words of `search`, in any of their texts or in their key's name. */

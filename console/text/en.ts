@@ -4,6 +4,7 @@
  */
 
 import { stateLabels } from "../../client/display/state-labels.ts";
+import { count } from "../format.ts";
 import { accessEn } from "./access-en.ts";
 import { actionsEn } from "./actions-en.ts";
 import { protectionEn, removeBackupEn } from "./backup/history-en.ts";
@@ -28,6 +29,15 @@ export const en = {
   copy: "Copy",
   copied: "Copied",
   loading: "Loading",
+  lists: {
+    search: (list: string) => `Search ${list.toLowerCase()}`,
+    pages: (list: string) => `Pages of ${list.toLowerCase()}`,
+    page: (number: number) => `Page ${number}`,
+    previous: "Previous",
+    next: "Next",
+    chosen: (amount: number) => `Chosen in all: ${count(amount)}`,
+    more: "and more",
+  },
   requestId: "Request ID",
   helpLink: "Learn more",
 

@@ -6,6 +6,7 @@ export const policiesEn = {
   add: "Add policy",
   builtIn: "Built in",
   showBuiltIn: "Unused built-in policies",
+  ofBuckets: "Bucket policies",
   holders: "Attached to",
   nobody: "nobody",
   group: (name: string) => `group ${name}`,

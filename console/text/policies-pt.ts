@@ -8,6 +8,7 @@ export const policiesPt: typeof policiesEn = {
   add: "Adicionar política",
   builtIn: "Predefinida",
   showBuiltIn: "Políticas predefinidas sem uso",
+  ofBuckets: "Políticas de buckets",
   holders: "Anexada a",
   nobody: "ninguém",
   group: (name) => `grupo ${name}`,

@@ -1,6 +1,7 @@
 /** The console's Brazilian Portuguese UI strings. Translates `en.ts`. */
 
 import { stateLabels } from "../../client/display/state-labels.ts";
+import { count } from "../format.ts";
 import { accessPt } from "./access-pt.ts";
 import { actionsPt } from "./actions-pt.ts";
 import { protectionPt, removeBackupPt } from "./backup/history-pt.ts";
@@ -26,6 +27,15 @@ export const pt: Text = {
   copy: "Copiar",
   copied: "Copiado",
   loading: "Carregando",
+  lists: {
+    search: (list) => `Buscar ${list.toLowerCase()}`,
+    pages: (list) => `Páginas de ${list.toLowerCase()}`,
+    page: (number) => `Página ${number}`,
+    previous: "Anterior",
+    next: "Próxima",
+    chosen: (amount) => `Escolhidos ao todo: ${count(amount)}`,
+    more: "e outros",
+  },
   requestId: "ID da requisição",
   helpLink: "Saiba mais",
 

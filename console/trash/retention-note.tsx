@@ -4,6 +4,7 @@ import { useState } from "preact/hooks";
 import { describeFilteredRule, filteredRulesAround } from "../../client/display/filtered-rules.ts";
 import { ruleFor } from "../../client/display/folder-rules.ts";
 import type { FolderRulesJson, RulesSummary } from "../../client/index.ts";
+import { rulesAround } from "../../client/operations/lists.ts";
 import { useQuery } from "../components/async-hooks.ts";
 import { period } from "../format.ts";
 import { describeHistory } from "../rules/describe.ts";
@@ -78,7 +79,7 @@ interface Retention {
 async function readRetention(folder: string, signal: AbortSignal): Promise<Retention | undefined> {
   const api = client.peek();
   if (api === undefined) return undefined;
-  const { folders: rules } = await api.rules.overview({ signal });
+  const { folders: rules } = await rulesAround(api, [folder], { signal });
   // Without versioning, the period says all.
   const history = ruleFor(rules, folder, "versioned") && (await readSummary(folder, signal))?.history;
   if (!may("list", folder)) return { rules, history, leastDays: 0 };

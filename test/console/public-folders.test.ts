@@ -10,7 +10,7 @@ const { publicFolders, readPublicFolders } = await import("../../console/state/f
 
 test("Console: the public folders load although the page learns of other nodes meanwhile", async () => {
   await signInClient({ clientId: "ann", secret: page.secret });
-  const reading = readPublicFolders();
+  const reading = readPublicFolders([""]);
   endpoints.value = [...endpoints.value, location.origin];
   await reading;
   assert.deepEqual(publicFolders.value, []);
@@ -18,7 +18,7 @@ test("Console: the public folders load although the page learns of other nodes m
 
 test("Console: public folders that arrive after a sign-out are dropped", async () => {
   await signInClient({ clientId: "ann", secret: page.secret });
-  const reading = readPublicFolders();
+  const reading = readPublicFolders([""]);
   signOut();
   await reading;
   assert.equal(publicFolders.value, undefined);

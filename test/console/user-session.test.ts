@@ -48,7 +48,7 @@ test("Console: a user's session", async (t) => {
     await owner.policies.set("no-taxes", { folders: { rights, denied: ["taxes/"] } });
     await owner.addUser({ name: "denied", password, policies: ["no-taxes"] });
     await state.signInClient({ clientId: "denied", secret: password });
-    await readPublicFolders();
+    await readPublicFolders([""]);
     const hidden = "Not shown to this key";
     assert.deepEqual(["", "taxes/", "taxes/2025/", "docs/"].map(describePublic), [hidden, hidden, hidden, "Private"]);
   });

@@ -5,6 +5,7 @@
 
 import { useState } from "preact/hooks";
 import { escapeUnprintable } from "../../../client/display/invisible-characters.ts";
+import { rulesAround } from "../../../client/operations/lists.ts";
 import { useQuery } from "../../components/async-hooks.ts";
 import { Confirm } from "../../components/dialog.tsx";
 import { ErrorMessage } from "../../components/error-message.tsx";
@@ -42,7 +43,7 @@ export function ConfirmRemove({ entries, sum, title, onRemove, onClose }: Remove
   // This request may fail: an access key may not read folder rules, and older nodes do not support them.
   const { key, data: rules } = useQuery(
     "rules",
-    async (signal) => (await client.peek()?.rules.overview({ signal }))?.folders,
+    async (signal) => client.value && (await rulesAround(client.value, names, { signal })).folders,
   );
   // The sum is also 0 until the sizes of folders have loaded.
   const { data: isEmpty = false } = useQuery("empty", async () => sum.files === 0 && (await areEmptyFolders(names)));

@@ -148,8 +148,8 @@ const commands: readonly Command[] = [
 
 /** Moves dragged entries at once, unless there is something to warn of or ask: a drop can be a slip of the hand. */
 export async function dropEntries(entries: readonly Entry[], destination: string): Promise<void> {
-  await readSettings();
   const names = newNames(entries, destination);
+  await readSettings([...names].flat());
   if (warningsOf(names).length + promotedFolders(names).length === 0) {
     const { reasons, leavesDenial } = await planRulesMove(names);
     if (reasons.length === 0 && !leavesDenial) return await moveEntries(entries, destination);

@@ -2,6 +2,7 @@
 
 import { effect, signal } from "@preact/signals";
 import type { FolderRulesJson } from "../../../client/index.ts";
+import { rulesAround } from "../../../client/operations/lists.ts";
 import { Confirm } from "../../components/dialog.tsx";
 import { restorableDays } from "../../state/files/restorable-days.ts";
 import { client, owner } from "../../state/session.ts";
@@ -25,10 +26,8 @@ effect(() => {
 
 export async function replaceOrAsk(conflicts: readonly Deposit[]): Promise<void> {
   const initialOwner = owner.peek();
-  const rules = await client
-    .peek()
-    ?.rules.list()
-    .catch(() => undefined);
+  const [api, names] = [client.peek(), conflicts.map(({ name }) => name)];
+  const rules = api && (await rulesAround(api, names).catch(() => undefined))?.folders;
   if (owner.peek() !== initialOwner) return;
   if ((restorableDays(conflicts, rules) ?? 0) > 0) retry(conflicts);
   else asked.value = { conflicts, rules };

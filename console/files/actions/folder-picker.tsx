@@ -4,7 +4,7 @@
  */
 
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import { useQuery } from "../../components/async-hooks.ts";
+import { useQuery, useSettled } from "../../components/async-hooks.ts";
 import { Button } from "../../components/button.tsx";
 import { ErrorMessage } from "../../components/error-message.tsx";
 import { Icon } from "../../components/icon.tsx";
@@ -31,7 +31,12 @@ interface FolderPickerProps {
 export function FolderPicker({ folder, onChange, excluded, onNewFolder }: FolderPickerProps) {
   const list = useRef<HTMLFieldSetElement>(null);
   const [filter, setFilter] = useState("");
-  const { key, data, error } = useQuery(folder, (signal) => readSubfolders(folder, signal));
+  const search = useSettled(folder === "" ? filter.trim() : "");
+  const { key, data, error } = useQuery(JSON.stringify([folder, search]), (signal) =>
+    readSubfolders(folder, search, signal),
+  );
+  // The last answer for this folder stays while the node searches.
+  const isAnswered = key?.startsWith(`[${JSON.stringify(folder)},`) === true;
   useLayoutEffect(() => {
     setFilter("");
     // The button that opened the folder is gone.
@@ -39,7 +44,7 @@ export function FolderPicker({ folder, onChange, excluded, onNewFolder }: Folder
   }, [folder]);
   const { actions, loading } = text.value;
   const strings = actions.picker;
-  const isLoaded = key === folder && error === undefined;
+  const isLoaded = isAnswered && error === undefined;
   const offered = isLoaded ? (data ?? []).filter(({ name }) => excluded?.has(name) !== true) : [];
   const wanted = filter.trim().toLowerCase();
   const matching = offered.filter(({ name }) => baseNameOf(name).toLowerCase().includes(wanted));
@@ -54,7 +59,7 @@ export function FolderPicker({ folder, onChange, excluded, onNewFolder }: Folder
           </Button>
         )}
       </header>
-      {offered.length >= minFiltered && (
+      {(offered.length >= minFiltered || filter + search !== "") && (
         <input
           type="search"
           aria-label={strings.filter}
@@ -79,11 +84,11 @@ export function FolderPicker({ folder, onChange, excluded, onNewFolder }: Folder
           </button>
         ))}
         <p class="dim" role="status">
-          {key !== folder && loading}
+          {!isAnswered && loading}
           {isLoaded && matching.length === 0 && strings.none}
           {matching.length > maxShown && strings.truncated(maxShown)}
         </p>
-        {key === folder && <ErrorMessage error={error} />}
+        {isAnswered && <ErrorMessage error={error} />}
       </fieldset>
     </div>
   );

@@ -1,5 +1,6 @@
 /** Tells the user, before a move or a rename, what becomes or stops being public, and which rules stay behind. */
 
+import { topsOf } from "../../../client/operations/lists.ts";
 import { useQuery } from "../../components/async-hooks.ts";
 import { ErrorMessage } from "../../components/error-message.tsx";
 import { foldersOf } from "../../state/files/batch.ts";
@@ -14,6 +15,8 @@ interface PlannedMove {
   readonly plan: RulesMovePlan | undefined;
   readonly error: unknown;
   /** Whether a warning may still appear. */
+  /** Why the public folders, on which some warnings depend, could not be read. */
+  readonly settingsError: unknown;
   readonly isPending: boolean;
 }
 
@@ -21,11 +24,16 @@ export function usePlannedMove(names: ReadonlyMap<string, string>): PlannedMove 
   const key = JSON.stringify(foldersOf(names));
   const { key: answered, data, error } = useQuery(key, (signal) => planRulesMove(names, signal));
   const plan = answered === key && error === undefined ? data : undefined;
-  return { names, plan, error, isPending: plan === undefined && error === undefined };
+  const tops = [...topsOf([...names].flat())];
+  const topsKey = JSON.stringify(tops);
+  const settings = useQuery(topsKey, async (signal) =>
+    tops.length === 0 ? undefined : await readSettings(tops, signal),
+  );
+  const isPending = (plan === undefined && error === undefined) || settings.key !== topsKey;
+  return { names, plan, error, settingsError: settings.error, isPending };
 }
 
-export function MoveWarnings({ names, plan, error: planError }: PlannedMove) {
-  const { error } = useQuery("settings", readSettings);
+export function MoveWarnings({ names, plan, error: planError, settingsError: error }: PlannedMove) {
   const { moveWarnings, rulesStay, denialStays } = text.value.actions;
   const warnings = [
     ...warningsOf(names).map((warning) => moveWarnings[warning]),

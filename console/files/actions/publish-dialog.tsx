@@ -48,7 +48,7 @@ interface PublishFormProps extends PublishProps {
 
 /** Loads its own data. It stays open after publishing, to show the link. */
 export function PublishForm({ folder, onClose, onBusy }: PublishFormProps) {
-  const { key: loadedKey, error: loadError } = useQuery(folder, readPublicFolders);
+  const { key: loadedKey, error: loadError } = useQuery(folder, (signal) => readPublicFolders([folder], signal));
   const { isBusy, error, run, submit } = useAction();
   useLayoutEffect(() => onBusy?.(isBusy), [isBusy]);
   const { publish: strings, loading, close } = text.value;

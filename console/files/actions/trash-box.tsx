@@ -2,6 +2,7 @@
 
 import { ruleFor } from "../../../client/display/folder-rules.ts";
 import { escapeUnprintable } from "../../../client/display/invisible-characters.ts";
+import { rulesAround, topsOf } from "../../../client/operations/lists.ts";
 import { useQuery } from "../../components/async-hooks.ts";
 import { Choice } from "../../components/form-fields.tsx";
 import { list, period } from "../../format.ts";
@@ -23,7 +24,12 @@ interface TrashBoxProps {
 }
 
 export function TrashBox({ folders, arriving = [], choice, onChange }: TrashBoxProps) {
-  const { data: present } = useQuery("rules", async (signal) => client.peek()?.rules.list({ signal }));
+  const names = [...topsOf([...folders, ...arriving.map(([from]) => from)])];
+  const { data: present } = useQuery(JSON.stringify(names), async (signal) =>
+    names.length === 0 || client.value === undefined
+      ? undefined
+      : (await rulesAround(client.value, names, { signal })).folders,
+  );
   const rules = withArrivingRules(present ?? [], arriving);
   const daysOf = (folder: string) => ruleFor(rules, folder, "keepVersionsDays")?.value ?? 0;
   const lacking = folders.filter((folder) => daysOf(folder) === 0);

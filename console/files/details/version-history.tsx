@@ -57,7 +57,7 @@ export function VersionHistory({ name, version }: VersionHistoryProps) {
   // A version from another name may have been private.
   const restoreOrAsk = (wanted: Entry) =>
     run(async () => {
-      if (wanted.name !== name) await readSettings();
+      if (wanted.name !== name) await readSettings([wanted.name, name]);
       const warnings = warningsOf(new Map([[wanted.name, name]]));
       if (warnings.includes("becomesPublic")) setAsked(wanted);
       else await restore(wanted);

@@ -1,6 +1,7 @@
 /** Saves what the forms of policies, groups and users hold, without overwriting somebody else's change. */
 
-import type { DepositoClient, Group } from "../../../client/index.ts";
+import { type DepositoClient, DepositoProblem, type Group, type User } from "../../../client/index.ts";
+import { policyList, readAll } from "../../../client/operations/lists.ts";
 import type { Policy, PolicyDraft, PolicyFolders } from "../../../client/wire/policy.ts";
 
 export class PolicyChanged extends Error {}
@@ -15,7 +16,8 @@ export async function requireUnchanged(
 }
 
 export function without(all: readonly string[], some: readonly string[]): string[] {
-  return all.filter((each) => !some.includes(each));
+  const omitted = new Set(some);
+  return all.filter((each) => !omitted.has(each));
 }
 
 export function isEmpty({ rights, denied }: PolicyFolders): boolean {
@@ -45,6 +47,41 @@ export function denialPolicyOf(user: string, policies: readonly Policy[]): Polic
   );
 }
 
+/** Reads the policies that `denialPolicyOf` may find for these users. */
+export function readUserPolicies(
+  client: DepositoClient,
+  users: readonly User[],
+  signal?: AbortSignal,
+): Promise<readonly Policy[]> {
+  const names = users.flatMap(({ name, policies }) => policies.filter((each) => each.startsWith(`user-${name}`)));
+  return readPolicies(client, names, signal);
+}
+
+/** Reads the policies that `folderPolicyOf` may find for these groups, and each that is a group's only one. */
+export function readGroupPolicies(
+  client: DepositoClient,
+  groups: readonly Group[],
+  signal?: AbortSignal,
+): Promise<readonly Policy[]> {
+  const names = groups.flatMap(({ name, policies }) =>
+    policies.filter((each) => policies.length === 1 || each.startsWith(`group-${name}`)),
+  );
+  return readPolicies(client, names, signal);
+}
+
+async function readPolicies(
+  client: DepositoClient,
+  names: readonly string[],
+  signal: AbortSignal | undefined,
+): Promise<readonly Policy[]> {
+  const read = (name: string) =>
+    client.policies.get(name, { signal }).catch((error: unknown) => {
+      if (error instanceof DepositoProblem && error.slug === "key-not-found") return undefined; // removed meanwhile
+      throw error;
+    });
+  return (await Promise.all([...new Set(names)].map(read))).filter((policy) => policy !== undefined);
+}
+
 interface GroupForm extends Pick<Group, "name" | "members" | "policies" | "disabled"> {
   /** Undefined if the folders were not edited. */
   readonly folders: PolicyFolders | undefined;
@@ -58,7 +95,7 @@ interface Shown {
 
 export async function saveGroup(client: DepositoClient, shown: Shown, form: GroupForm): Promise<void> {
   const existing = shown.group && folderPolicyOf(form.name, shown.policies);
-  const name = existing?.name ?? freeName(`group-${form.name}`, shown.policies);
+  const name = existing?.name ?? (await freeName(client, `group-${form.name}`));
   await saveWithFolders(client, { name, existing, folders: form.folders, policies: form.policies }, (policies) =>
     sendGroup(client, shown.group, { ...form, policies }),
   );
@@ -80,7 +117,7 @@ interface UserForm {
 export async function saveUser(client: DepositoClient, form: UserForm, saveWith: SaveWith): Promise<void> {
   const { user, existing, denied, policies } = form;
   if (existing === undefined && denied.length === 0) return await saveWith(policies);
-  const name = existing?.name ?? freeName(`user-${user}`, await client.policies.list());
+  const name = existing?.name ?? (await freeName(client, `user-${user}`));
   const lifted = denied.length === 0 ? [] : without(existing?.folders?.denied ?? [], denied);
   const folders = { rights: [], denied: [...denied, ...lifted] };
   await saveWithFolders(client, { name, existing, folders, policies }, saveWith);
@@ -112,7 +149,8 @@ async function saveWithFolders(client: DepositoClient, change: FolderChange, sav
   }
 }
 
-function freeName(wanted: string, policies: readonly Policy[]): string {
+async function freeName(client: DepositoClient, wanted: string): Promise<string> {
+  const policies = await readAll(policyList(client), { search: wanted });
   const taken = new Set(policies.map(({ name }) => name));
   let name = wanted;
   for (let suffix = 2; taken.has(name); suffix++) name = `${wanted}-${suffix}`;

@@ -5,6 +5,7 @@
 
 import { isBucketName } from "../../../client/base/bucket-names.ts";
 import { DepositoProblem } from "../../../client/index.ts";
+import { bucketList, rulesAround } from "../../../client/operations/lists.ts";
 import { may } from "../access/own-key.ts";
 import { client } from "../session.ts";
 import { byName, type Entry, folderEntry, sortEntries } from "./entries.ts";
@@ -16,6 +17,7 @@ import { getsTrash, type TrashChoice, trashDaysFor, turnOnTrash } from "./trash-
 
 /** Subfolders beyond this number are not listed. */
 const maxSubfolders = 10_000;
+const pageSize = 1000;
 
 /**
  * Creates `folder`, which ends with `/`. Returns false if it exists, with or without a marker. `trash` applies if this
@@ -25,7 +27,7 @@ export async function createFolder(folder: string, trash: TrashChoice): Promise<
   const api = client.peek();
   if (api === undefined || (await folderExists(api, folder))) return false;
   if (isTopFolder(folder) && isBucketName(baseNameOf(folder))) {
-    const isKeeping = may("configure", folder) && getsTrash(await api.rules.list(), folder, trash);
+    const isKeeping = may("configure", folder) && getsTrash((await rulesAround(api, [folder])).folders, folder, trash);
     await api.createBucket(baseNameOf(folder), isKeeping ? { trashDays: await trashDaysFor(api, folder) } : {});
     await readListing();
     return true;
@@ -40,16 +42,29 @@ export async function createFolder(folder: string, trash: TrashChoice): Promise<
   }
 }
 
-/** Returns the folders directly in `folder`, in the order of the file list. */
-export async function readSubfolders(folder: string, signal: AbortSignal): Promise<readonly Entry[]> {
-  // A search does not find empty buckets.
-  const buckets = folder === "" ? await client.peek()?.buckets({ signal }) : undefined;
-  const found = new Set([...ownSubfolders(folder), ...(buckets ?? []).map(({ name }) => `${name}/`)]);
-  for (let after: string | null | undefined; after !== null && found.size < maxSubfolders; ) {
-    // A search for `/` skips the files.
-    const page = await client.peek()?.page({ prefix: folder, delimiter: "/", search: "/", after, limit: 1000, signal });
-    for (const prefix of page?.prefixes ?? []) found.add(prefix);
-    after = page?.next ?? null;
+/**
+ * Returns the folders directly in `folder`, in the order of the file list. The top level can have very many, so it gives
+ * its first page and what the node finds for `search`. The caller filters the result.
+ */
+export async function readSubfolders(folder: string, search: string, signal: AbortSignal): Promise<readonly Entry[]> {
+  const api = client.peek();
+  const found = new Set(ownSubfolders(folder));
+  const addFolders = async (prefix: string, max: number) => {
+    for (let after: string | null | undefined, count = 0; after !== null && count < max; ) {
+      // A search for `/` skips the files.
+      const page = await api?.page({ prefix, delimiter: "/", search: "/", after, limit: pageSize, signal });
+      for (const name of page?.prefixes ?? []) found.add(name);
+      count += page?.prefixes.length ?? 0;
+      after = page?.next ?? null;
+    }
+  };
+  await addFolders(folder, folder === "" ? pageSize : maxSubfolders);
+  if (folder === "" && api !== undefined) {
+    // Finds the folders that are not buckets, by the start of their names.
+    if (found.size >= pageSize && /^[^/]+$/.test(search)) await addFolders(search, pageSize);
+    // A listing of files does not find empty buckets.
+    const buckets = await bucketList(api)({ search: search || undefined, limit: pageSize, signal });
+    for (const { name } of buckets.entries) found.add(`${name}/`);
   }
   return sortEntries(
     [...found].map((name) => folderEntry(name, folder)),

@@ -3,10 +3,11 @@
 import { effect, signal } from "@preact/signals";
 import { publicPartOf } from "../../../client/display/public-parts.ts";
 import type { PublicFolderJson, PublishOptions } from "../../../client/index.ts";
+import { publicationsAround, refreshed } from "../../../client/operations/lists.ts";
 import { needsS3Address, s3Address } from "../s3-address.ts";
 import { client, owner } from "../session.ts";
 
-/** The public folders that reach the key's own folders. Undefined if they are not loaded. */
+/** The public folders that `readPublicFolders` has found. Undefined before its first answer. */
 export const publicFolders = signal<readonly PublicFolderJson[] | undefined>(undefined);
 
 // The next client that signs in must not see the previous client's folders.
@@ -35,18 +36,24 @@ export function folderLinkOf(publication: PublicFolderJson): string | undefined 
   return (publication.frontPage ?? "none") === "none" ? undefined : publicUrlOf(publication);
 }
 
-export async function readPublicFolders(signal?: AbortSignal): Promise<void> {
-  const id = owner.peek();
-  const folders = await client.peek()?.publicFolders({ signal });
-  if (owner.peek() === id) publicFolders.value = folders;
+/** Reads the public folders that reach `names`. Those of other top-level folders stay as they were read last. */
+export async function readPublicFolders(names: readonly string[], signal?: AbortSignal): Promise<void> {
+  const [id, api] = [owner.peek(), client.peek()];
+  const folders = api && (await publicationsAround(api, names, { signal }));
+  if (owner.peek() === id) publicFolders.value = folders && refreshed(publicFolders.peek(), names, folders);
 }
+
+/** Counts the console's changes to public folders. */
+export const publishings = signal(0);
 
 export async function publish(folder: string, settings: PublishOptions): Promise<void> {
   await client.peek()?.publish(folder, settings);
-  await readPublicFolders();
+  publishings.value++;
+  await readPublicFolders([folder]);
 }
 
 export async function unpublish(folder: string): Promise<void> {
   await client.peek()?.unpublish(folder);
-  await readPublicFolders();
+  publishings.value++;
+  await readPublicFolders([folder]);
 }

@@ -1,7 +1,15 @@
 /** Loads the buckets and their space, and joins them into the rows of the Buckets page. */
 
 import { spaceKinds } from "../../../client/display/space.ts";
-import { type Bucket, DepositoProblem, type FolderSpace, type SpaceReport } from "../../../client/index.ts";
+import {
+  type Bucket,
+  type DepositoClient,
+  DepositoProblem,
+  type FolderSpace,
+  type PageRequest,
+  type SpaceReport,
+} from "../../../client/index.ts";
+import { bucketList, type ListPage, spaceOf } from "../../../client/operations/lists.ts";
 import { client } from "../session.ts";
 
 export interface BucketRow {
@@ -14,13 +22,46 @@ export interface BucketRow {
   readonly bytes: number;
 }
 
-/** Undefined if the caller may not know, or the node is too old to say. */
-export async function readSpace(signal: AbortSignal): Promise<SpaceReport | undefined> {
-  return await client.peek()?.space.read({ signal }).catch(unlessUnavailable);
+/** The space of one top-level folder, or of all. Undefined if the caller may not know, or the node is too old to say. */
+export async function readSpace(folder: string, signal?: AbortSignal): Promise<SpaceReport | undefined> {
+  const api = client.peek();
+  return api && (await spaceOf(api, folder, { signal }).catch(unlessUnavailable));
 }
 
-export async function readBuckets(signal: AbortSignal): Promise<readonly Bucket[] | undefined> {
-  return await client.peek()?.buckets({ signal }).catch(unlessUnavailable);
+export interface BucketRows extends ListPage<BucketRow> {
+  /** Whether the page has all buckets. */
+  readonly isWhole: boolean;
+  /** Set if the page is whole. */
+  readonly space: SpaceReport | undefined;
+  readonly hasNone: boolean;
+}
+
+/** The pages follow the buckets' names. Without a search, each also has the other folders between its names. */
+export async function readBucketRows(
+  api: DepositoClient,
+  request: PageRequest & { readonly signal: AbortSignal },
+): Promise<BucketRows> {
+  const { search, after, signal } = request;
+  const page = await bucketList(api)(request).catch(unlessUnavailable);
+  const { entries: buckets = [], next } = page ?? {};
+  const range = { after: after && `${after}/`, last: next && `${next}/` };
+  const reports = await Promise.all(
+    search === undefined
+      ? [api.space.readRange(range, { signal }).catch(unlessUnavailable)]
+      : buckets.map(({ name }) => readSpace(`${name}/`, signal)),
+  );
+  const isWhole = (search ?? after ?? next) === undefined;
+  const entries = bucketRows(
+    buckets,
+    reports.flatMap((report) => report?.folders ?? []),
+  );
+  return {
+    entries,
+    next,
+    isWhole,
+    space: isWhole ? reports[0] : undefined,
+    hasNone: isWhole && page?.entries.length === 0,
+  };
 }
 
 function unlessUnavailable(error: unknown): undefined {
@@ -29,15 +70,12 @@ function unlessUnavailable(error: unknown): undefined {
 }
 
 /** The largest comes first. */
-export function bucketRows(
-  buckets: readonly Bucket[] = [],
-  folders: readonly FolderSpace[] = [],
-): readonly BucketRow[] {
+function bucketRows(buckets: readonly Bucket[], folders: readonly FolderSpace[]): readonly BucketRow[] {
   const bucketOf = new Map<string, Bucket>(buckets.map((each) => [`${each.name}/`, each]));
-  const spaceOf = new Map(folders.map((each) => [each.folder, each]));
-  return [...new Set([...bucketOf.keys(), ...spaceOf.keys()])]
+  const spaceByFolder = new Map(folders.map((each) => [each.folder, each]));
+  return [...new Set([...bucketOf.keys(), ...spaceByFolder.keys()])]
     .map((folder): BucketRow => {
-      const space = spaceOf.get(folder);
+      const space = spaceByFolder.get(folder);
       const bytes = spaceKinds.reduce((sum, kind) => sum + (space?.[kind].bytes ?? 0), 0);
       return { folder, bucket: bucketOf.get(folder), space, bytes };
     })

@@ -2,6 +2,7 @@
 
 import { ruleFor } from "../../../client/display/folder-rules.ts";
 import { type DepositoClient, DepositoProblem, type FolderRulesJson } from "../../../client/index.ts";
+import { rulesAround } from "../../../client/operations/lists.ts";
 import { may } from "../access/own-key.ts";
 import { take } from "../take.ts";
 import { isTopFolder, topFoldersOf } from "./names.ts";
@@ -29,7 +30,7 @@ export async function newTopFolders(api: DepositoClient, names: Iterable<string>
 export async function restoreTrash(api: DepositoClient, names: Iterable<string>): Promise<void> {
   try {
     for (const folder of await newTopFolders(api, names)) {
-      const inherited = ruleFor(await api.rules.list(), folder, "keepVersionsDays")?.value;
+      const inherited = ruleFor((await rulesAround(api, [folder])).folders, folder, "keepVersionsDays")?.value;
       const days = Math.max(await longestKeptDays(api, folder), inherited ?? defaultTrashDays);
       if (days !== inherited) await api.rules.set({ folder, keepVersionsDays: days });
     }
@@ -60,7 +61,7 @@ export function hasRulesBesidesTrash(rules: readonly FolderRulesJson[], bucket: 
 
 /** Without its bucket's rules, a restored file could expire earlier, or have fewer replicas. */
 async function trashNeedsRules(api: DepositoClient, bucket: string): Promise<boolean> {
-  if (!hasRulesBesidesTrash(await api.rules.list(), bucket)) return false;
+  if (!hasRulesBesidesTrash((await rulesAround(api, [bucket])).folders, bucket)) return false;
   return (await take(api.versions.list({ prefix: bucket, deleted: true }), 1)).length > 0;
 }
 

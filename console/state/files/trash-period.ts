@@ -2,6 +2,7 @@
 
 import { ruleFor } from "../../../client/display/folder-rules.ts";
 import type { DepositoClient, FolderRulesJson } from "../../../client/index.ts";
+import { rulesAround } from "../../../client/operations/lists.ts";
 import { maxDays } from "../rules/settings.ts";
 import { parentOf } from "./names.ts";
 
@@ -83,7 +84,7 @@ export async function longestKeptDays(api: DepositoClient, folder: string, signa
  */
 export async function turnOnTrash(api: DepositoClient, folders: readonly string[], choice: TrashChoice): Promise<void> {
   if (folders.length === 0) return;
-  const rules = await api.rules.list();
+  const { folders: rules } = await rulesAround(api, folders);
   for (const folder of folders)
     if (getsTrash(rules, folder, choice))
       await api.rules.set({ folder, keepVersionsDays: await trashDaysFor(api, folder) });

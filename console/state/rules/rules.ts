@@ -3,11 +3,12 @@
 import { effect, signal } from "@preact/signals";
 import type { RulesEdit } from "../../../client/index.ts";
 import { DepositoProblem } from "../../../client/index.ts";
+import { refreshed, rulesAround } from "../../../client/operations/lists.ts";
 import type { AllRules } from "../../../client/wire/rules.ts";
 import { readPublicFolders } from "../files/public-folders.ts";
 import { client, owner } from "../session.ts";
 
-/** Undefined until the rules are loaded. */
+/** The rules that `readRules` has found. Undefined before its first answer. */
 export const rules = signal<AllRules | undefined>(undefined);
 
 // The next client that signs in must not see the previous client's rules.
@@ -16,17 +17,19 @@ effect(() => {
   rules.value = undefined;
 });
 
-export async function readRules(signal?: AbortSignal): Promise<AllRules | undefined> {
-  const id = owner.peek();
-  const loaded = await client.peek()?.rules.overview({ signal });
-  if (owner.peek() === id) rules.value = loaded;
+/** Reads the rules that reach `names`. Those of other top-level folders stay as they were read last. */
+export async function readRules(names: readonly string[], signal?: AbortSignal): Promise<AllRules | undefined> {
+  const [id, api] = [owner.peek(), client.peek()];
+  const loaded = api && (await rulesAround(api, names, { signal }));
+  if (owner.peek() === id)
+    rules.value = loaded && { ...loaded, folders: refreshed(rules.peek()?.folders, names, loaded.folders) };
   return loaded;
 }
 
-/** Loads the rules and the public folders. */
-export async function readSettings(signal?: AbortSignal): Promise<void> {
-  const loaded = await readRules(signal);
-  await readPublicFolders(signal).catch((error: unknown) => {
+/** Loads the rules and the public folders that reach `names`. */
+export async function readSettings(names: readonly string[], signal?: AbortSignal): Promise<void> {
+  const loaded = await readRules(names, signal);
+  await readPublicFolders(names, signal).catch((error: unknown) => {
     // A node of an earlier release refuses a key that may not publish.
     if (loaded?.canChange !== false || !(error instanceof DepositoProblem && error.slug === "forbidden")) throw error;
   });
@@ -34,5 +37,5 @@ export async function readSettings(signal?: AbortSignal): Promise<void> {
 
 export async function changeRules(edit: RulesEdit): Promise<void> {
   await client.peek()?.rules.set(edit);
-  await readSettings();
+  await readSettings([edit.folder]);
 }

@@ -1,6 +1,7 @@
 /** Starts the uploads that the user picked or dropped. One that creates top-level folders first asks about their trash. */
 
 import { effect, signal } from "@preact/signals";
+import { rulesAround } from "../../../client/operations/lists.ts";
 import { listing } from "../files/listing.ts";
 import { topFoldersOf } from "../files/names.ts";
 import { newTopFolders } from "../files/top-folders.ts";
@@ -32,7 +33,7 @@ export async function startUpload(picked: readonly PickedFile[], folder: string)
   if (api === undefined || unknown.length === 0) return depositFiles(files);
   const find = async () => {
     const missing = await newTopFolders(api, unknown);
-    const rules = missing.length === 0 ? [] : await api.rules.list();
+    const rules = missing.length === 0 ? [] : (await rulesAround(api, missing)).folders;
     return missing.filter((each) => getsTrash(rules, each, true));
   };
   // Uploads wait during an outage. In doubt the user is asked, unless they go into the open folder.

@@ -10,7 +10,7 @@ export const bucketsEn = {
   outside: "Files outside buckets",
   deleted: "Deleted",
   notInS3: "Not in S3",
-  showMore: (amount: number) => `Show more (${count(amount)} left)`,
+  addUp: "Add up all buckets",
   folderRules: "Rules of other folders",
   earlierTake: (size: number) => `Earlier versions of deleted and replaced files take ${bytes(size)}.`,
   free: {

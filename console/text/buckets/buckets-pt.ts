@@ -1,7 +1,7 @@
 /** Portuguese UI strings for the Buckets page and *Free space*. Part of `pt.ts`. */
 
 import { spaceLabels } from "../../../client/display/space.ts";
-import { bytes, count, counted } from "../../format.ts";
+import { bytes, counted } from "../../format.ts";
 import type { bucketsEn } from "./buckets-en.ts";
 
 export const bucketsPt: typeof bucketsEn = {
@@ -11,7 +11,7 @@ export const bucketsPt: typeof bucketsEn = {
   outside: "Arquivos fora de buckets",
   deleted: "Excluído",
   notInS3: "Fora do S3",
-  showMore: (amount) => `Mostrar mais (faltam ${count(amount)})`,
+  addUp: "Somar todos os buckets",
   folderRules: "Regras de outras pastas",
   earlierTake: (size) => `As versões anteriores de arquivos excluídos e substituídos ocupam ${bytes(size)}.`,
   free: {
