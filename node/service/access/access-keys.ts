@@ -4,7 +4,6 @@
  */
 
 import { isDeepStrictEqual } from "node:util";
-import type { PageRequest } from "../../../client/wire/list-page.ts";
 import { DepositoError } from "../../base/errors.ts";
 import type { Throttle } from "../../base/flow/background-throttle.ts";
 import type { TickLimiter } from "../../base/flow/tick-limiter.ts";
@@ -51,7 +50,7 @@ import {
   normalizeFolders,
   secretFields,
 } from "./new-key.ts";
-import { maxPageBytes, type Page, pageOf, searchFor } from "./pages.ts";
+import { maxPageBytes, type Page, type PageRequest, pageOf, searchFor } from "./pages.ts";
 import { expiryOfKey, requireRoomForExternal } from "./people.ts";
 import { type RemoveClientContext, removeClient } from "./remove-client.ts";
 import { ensureRootKey, type RootCredentials } from "./root-key.ts";

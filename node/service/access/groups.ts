@@ -1,6 +1,5 @@
 /** Service operations on a client's groups. A group gives its policies to the users who are its members. */
 
-import type { PageRequest } from "../../../client/wire/list-page.ts";
 import { DepositoError } from "../../base/errors.ts";
 import type { ClientId } from "../../base/ids.ts";
 import { changesAdministrator } from "../../catalog/apply/prechecks.ts";
@@ -17,7 +16,7 @@ import { requireManagesAdministrators } from "./administrators.ts";
 import { logLastingKeys } from "./lasting-keys.ts";
 import { hasReached, limitOf } from "./limits.ts";
 import { AccessLists, type ListingOptions } from "./lists.ts";
-import { type Page, pageOf, searchFor } from "./pages.ts";
+import { type Page, type PageRequest, pageOf, searchFor } from "./pages.ts";
 import { checkPolicyName } from "./policies.ts";
 import { requireAccountsLevel } from "./user-input.ts";
 import { requireDone, requireUser, wasDone } from "./users.ts";
@@ -203,5 +202,6 @@ async function* listGroups(
 }
 
 async function describeGroup(lists: AccessLists, name: string, group: StoredGroup, shown: Shown): Promise<Group> {
-  return { ...group, name, members: await lists.firstNames(`members,${name}`, shown.maxMembers) };
+  const members = group.memberCount === 0 ? [] : await lists.firstNames(`members,${name}`, shown.maxMembers);
+  return { ...group, name, members };
 }

@@ -3,13 +3,21 @@
 /** About how many bytes of rights, documents or names end a page. */
 export const maxPageBytes = 2 * 1024 * 1024;
 
+export interface PageRequest {
+  /** The `next` of the previous page. */
+  readonly after?: string | undefined;
+  readonly limit?: number | undefined;
+  /** See `searchFor`. */
+  readonly search?: string | undefined;
+}
+
 export interface Page<Item> {
   readonly items: AsyncIterable<Item>;
   /** Once `items` has ended: the `after` of the next page, if there is one. */
   readonly next: () => string | undefined;
 }
 
-export interface PageRule<Item> {
+interface PageRule<Item> {
   /** Undefined for the whole list, whatever its size. */
   readonly limit: number | undefined;
   readonly positionOf: (item: Item) => string;

@@ -1,6 +1,5 @@
 /** Service operations on a client's policies: IAM documents that are attached to users. */
 
-import type { PageRequest } from "../../../client/wire/list-page.ts";
 import { DepositoError } from "../../base/errors.ts";
 import type { ClientId } from "../../base/ids.ts";
 import { refusePolicyRemoval } from "../../catalog/apply/prechecks.ts";
@@ -31,7 +30,7 @@ import { requireFullAccess } from "../request/permissions.ts";
 import { proposeSetting, type SettingContext } from "../request/propose-once.ts";
 import { hasReached, limitOf } from "./limits.ts";
 import { AccessLists, type ListingOptions } from "./lists.ts";
-import { type Page, pageOf, searchFor } from "./pages.ts";
+import { type Page, type PageRequest, pageOf, searchFor } from "./pages.ts";
 import { requireAccountsLevel, requireUserLevel } from "./user-input.ts";
 
 export interface Policy {

@@ -3,7 +3,6 @@
  * Users share the client's names and quota.
  */
 
-import type { PageRequest } from "../../../client/wire/list-page.ts";
 import { DepositoError } from "../../base/errors.ts";
 import { newClientId } from "../../base/ids.ts";
 import type { KeyList } from "../../catalog/access/access-index.ts";
@@ -30,7 +29,7 @@ import type { GuessLimit, Sender } from "./guess-limit.ts";
 import { logLastingKeys, readLastingKeys, removeLastingKeys, requireMayRemoveLastingKeys } from "./lasting-keys.ts";
 import { AccessLists, type ListingOptions } from "./lists.ts";
 import { type KeySecretOptions, passwordFields } from "./new-key.ts";
-import { type Page, pageOf, searchFor } from "./pages.ts";
+import { type Page, type PageRequest, pageOf, searchFor } from "./pages.ts";
 import { type ExternalSignIn, limitsOfSignIn, signInExternal, type Vouched } from "./people.ts";
 import { checkPolicyName } from "./policies.ts";
 import { serviceAccountOperations } from "./service-accounts.ts";
