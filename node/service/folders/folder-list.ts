@@ -1,11 +1,20 @@
 /** Lists the configured folders for a key, page by page. It reads only the buckets in which the key has a right. */
 
-import type { FoldersQuery } from "../../../client/wire/list-page.ts";
 import { bucketOf, type Folder } from "../../catalog/folders/folder.ts";
 import { folderPages } from "../../catalog/folders/read-folders.ts";
 import type { CatalogReader } from "../../catalog/model/types.ts";
 import { searchFor } from "../access/pages.ts";
 import type { Grant } from "../request/grant.ts";
+
+export interface FoldersQuery {
+  /** Only the folders that contain this prefix or lie under it. */
+  readonly folder?: string | undefined;
+  /** Only the folders whose names contain this text, in any case. */
+  readonly search?: string | undefined;
+  readonly after?: string | undefined;
+  /** Undefined for the whole list. */
+  readonly limit?: number | undefined;
+}
 
 export interface FolderPage<Entry> {
   readonly entries: readonly Entry[];

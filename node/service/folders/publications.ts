@@ -3,7 +3,6 @@
  * Publishes and unpublishes folders, and issues the grant for anonymous readers.
  */
 
-import type { FoldersQuery } from "../../../client/wire/list-page.ts";
 import { DepositoError } from "../../base/errors.ts";
 import { OptionalFields } from "../../catalog/codec/optional-fields.ts";
 import { bucketOf, type Folder } from "../../catalog/folders/folder.ts";
@@ -35,7 +34,7 @@ import { HistoryReader } from "../versions/history-reader.ts";
 import { historySourceOf } from "../versions/options.ts";
 import { type PolicyChange, policyChange } from "./bucket-policies.ts";
 import { accessWithin, type Exposure, exposuresOf, type PublicReport, reportOf, withoutClosed } from "./exposure.ts";
-import { type FolderPage, listFolders } from "./folder-list.ts";
+import { type FolderPage, type FoldersQuery, listFolders } from "./folder-list.ts";
 import { isLegacyLevel, withBlocks } from "./legacy-buckets.ts";
 import { checkFolderLimit } from "./limits.ts";
 import type { FolderOptions } from "./options.ts";

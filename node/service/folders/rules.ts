@@ -4,7 +4,6 @@
  */
 
 import { isDeepStrictEqual } from "node:util";
-import type { FoldersQuery } from "../../../client/wire/list-page.ts";
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import { filterPaced } from "../../base/flow/pacer.ts";
 import { type ClientId } from "../../base/ids.ts";
@@ -55,7 +54,7 @@ import { historySourceOf } from "../versions/options.ts";
 import type { NamedFile } from "../versions/s3-find.ts";
 import { guardLifecycle, throwWithoutClosed } from "./closed-folders.ts";
 import { encryptionAction, requireCanEncrypt } from "./encryption.ts";
-import { listFolders } from "./folder-list.ts";
+import { type FoldersQuery, listFolders } from "./folder-list.ts";
 import { ensureBucketMarker, isLegacyLevel, tryLegacyWrite, withBucketRules } from "./legacy-buckets.ts";
 import { checkFolderLimit, checkRulesSize } from "./limits.ts";
 import { moveRules, type RulesAccess, type RulesMoveRequest, type RulesMoveResult } from "./move-rules.ts";
