@@ -200,7 +200,7 @@ test("Import: a bucket keeps its default encryption, unless that names another k
   assert.deepEqual(reported, ["bucket-encryption: encryption of bucket kes"]);
 });
 
-test("Import: what exceeds the limits on folders is reported beforehand, and the rest is accepted", async (t) => {
+test("Import: what exceeds a bucket's limit is reported beforehand, and all buckets together have none", async (t) => {
   const prefixes = (count: number) => Array.from({ length: count }, (_, at) => `<Prefix>${at}/</Prefix>${expiry(1)}`);
   const names = Array.from({ length: 101 }, (_, at) => `web-${100 + at}`);
   const { reported } = await importSettings(
@@ -212,11 +212,7 @@ test("Import: what exceeds the limits on folders is reported beforehand, and the
       bucket("zoo", versioning("Enabled")),
     ),
   );
-  assert.deepEqual(reported, [
-    "lifecycle: lifecycle of bucket long",
-    "lifecycle: lifecycle of bucket logs-4",
-    "bucket-policy: policy of bucket web-200",
-  ]);
+  assert.deepEqual(reported, ["lifecycle: lifecycle of bucket long"]);
 });
 
 test("Import: a server setting that asks for protection is reported without its value", async () => {
