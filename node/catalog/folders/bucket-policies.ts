@@ -5,10 +5,10 @@
  * A client's first 100 such buckets are *listed* in one row. From level 10, further ones are only counted there, and
  * enter these rows, whose sizes the service limits:
  *
- *   subject            entries
- *   a user             the buckets whose policy names that user
- *   public writes      the buckets whose policy lets everyone write
- *   denials            the statements that deny something to everyone, without their resources
+ *   subject         entries                                                     the number with each
+ *   a user          the buckets whose policy names that user                    the policy's length
+ *   public writes   the buckets whose policy lets everyone write                1
+ *   denials         the statements that deny to everyone, without resources     how many buckets have it
  */
 
 import type { ClientId, LogIndex } from "../../base/ids.ts";
@@ -34,7 +34,7 @@ export interface PolicyBuckets {
 
 export type PolicySubject = `user ${string}` | "public writes" | "denials";
 
-/** Each text with the number of buckets that have entered it. */
+/** Each text with the sum of the numbers that buckets have entered for it. */
 export type SubjectEntries = ReadonlyMap<string, number>;
 
 const noEntries: SubjectEntries = new Map();
@@ -110,9 +110,9 @@ function allowsWrites(folder: Pick<Folder, "publication"> | undefined): boolean 
 }
 
 function enter(draft: Draft, clientId: ClientId, folder: Folder, change: 1 | -1): void {
-  for (const [subject, texts] of entriesOf(folder.prefix, folder.policy, allowsWrites(folder))) {
+  for (const [subject, own] of entriesOf(folder.prefix, folder.policy, allowsWrites(folder))) {
     const entries = new Map(readSubject(draft, clientId, subject));
-    for (const text of texts) entries.set(text, (entries.get(text) ?? 0) + change);
+    for (const [text, number] of own) entries.set(text, (entries.get(text) ?? 0) + change * number);
     const left = [...entries].filter(([, count]) => count > 0);
     draft.write(policySubjectKey(clientId, subject), left.length === 0 ? undefined : encodeFields(left));
   }
@@ -130,20 +130,23 @@ export function entriesOf(
   bucket: string,
   policy: string | undefined,
   hasPublicWrites: boolean,
-): ReadonlyMap<PolicySubject, ReadonlySet<string>> {
-  const entries = new Map<PolicySubject, Set<string>>();
-  const add = (subject: PolicySubject, text: string) =>
-    entries.set(subject, (entries.get(subject) ?? new Set<string>()).add(text));
+): ReadonlyMap<PolicySubject, SubjectEntries> {
+  const entries = new Map<PolicySubject, Map<string, number>>();
+  const add = (subject: PolicySubject, text: string, number = 1) =>
+    entries.set(subject, (entries.get(subject) ?? new Map<string, number>()).set(text, number));
   const statements: readonly WrittenStatement[] = policy === undefined ? [] : [JSON.parse(policy).Statement].flat();
   for (const { Effect, Principal, Action, NotAction, Resource, NotResource, Condition } of statements) {
     const principals = typeof Principal === "string" ? [Principal] : [Principal.AWS].flat();
     if (Effect === "Deny" && principals.includes("*")) {
       // A variable without a value makes a `Deny` apply whatever its conditions say, so the variables stay.
-      const ofS3 = [Resource ?? NotResource].flat().filter((arn) => String(arn).startsWith("arn:aws:s3:"));
-      const variables = new Set(ofS3.join().match(/\$\{[^}]*\}/g));
+      // Only those of the path count: the parser does not check an ARN's region and account.
+      const paths = [Resource ?? NotResource]
+        .flat()
+        .map((arn) => /^arn:aws:s3:[^:]*:[^:]*:(.*)$/s.exec(String(arn))?.[1]);
+      const variables = new Set(paths.join().match(/\$\{[^}]*\}/g));
       const anywhere = ["*", ...variables].map((pattern) => `arn:aws:s3:::${pattern}`);
       add("denials", JSON.stringify({ Effect, Principal: "*", Action, NotAction, Resource: anywhere, Condition }));
-    } else for (const each of principals) if (each !== "*") add(`user ${userNamedBy(each)}`, bucket);
+    } else for (const each of principals) if (each !== "*") add(`user ${userNamedBy(each)}`, bucket, policy?.length);
   }
   if (hasPublicWrites) add("public writes", bucket);
   return entries;

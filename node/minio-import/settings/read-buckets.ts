@@ -2,7 +2,12 @@
 
 import { bucketNameRule, isBucketName } from "../../../client/base/bucket-names.ts";
 import type { Subscription } from "../../catalog/events/subscriptions.ts";
-import { entriesOf, maxListedPolicies, type PolicySubject } from "../../catalog/folders/bucket-policies.ts";
+import {
+  entriesOf,
+  maxListedPolicies,
+  type PolicySubject,
+  type SubjectEntries,
+} from "../../catalog/folders/bucket-policies.ts";
 import type { ServerSealKind } from "../../catalog/model/types.ts";
 import type { DefaultRetention, S3Versions } from "../../catalog/tables/rules.ts";
 import { quotaDocument } from "../../s3-format/admin/quota.ts";
@@ -155,14 +160,14 @@ async function parseLifecycle(xml: string, bucket: string, report: ReportProblem
 
 function withinLimits(buckets: readonly Bucket[], report: ReportProblem): readonly Bucket[] {
   let policies = 0;
-  const index = new Map<PolicySubject, ReadonlySet<string>>();
+  const index = new Map<PolicySubject, SubjectEntries>();
   return buckets.map((bucket) => {
     const { name, publication: change } = bucket;
     if (!change?.bucketPolicy || ++policies <= maxListedPolicies) return bucket;
-    const reason = indexRefusal(`${name}/`, change, (subject) => index.get(subject) ?? []);
+    const reason = indexRefusal(`${name}/`, change, (subject) => index.get(subject) ?? new Map());
     if (reason === undefined) {
-      for (const [subject, texts] of entriesOf(`${name}/`, change.bucketPolicy, change.byPolicy === "writes"))
-        index.set(subject, new Set([...(index.get(subject) ?? []), ...texts]));
+      for (const [subject, own] of entriesOf(`${name}/`, change.bucketPolicy, change.byPolicy === "writes"))
+        index.set(subject, new Map([...(index.get(subject) ?? []), ...own]));
       return bucket;
     }
     report({ kind: "bucket-policy", subject: `policy of bucket ${bucket.name}`, reason });

@@ -8,6 +8,7 @@ import {
   type PolicySubject,
   readPolicyBuckets,
   readSubject,
+  type SubjectEntries,
 } from "../../catalog/folders/bucket-policies.ts";
 import type { Folder } from "../../catalog/folders/folder.ts";
 import { hasFeature } from "../../catalog/model/level.ts";
@@ -67,7 +68,7 @@ export function checkPolicyLimit(view: CatalogView, clientId: ClientId, folder: 
   const others = (client && readPolicyBuckets(view, client))?.listed.filter((each) => each !== folder) ?? [];
   if (others.length < maxListedPolicies) return;
   const refusal = hasFeature(readLevel(view), "manyBucketPolicies")
-    ? indexRefusal(folder, change, (subject) => readSubject(view, clientId, subject).keys())
+    ? indexRefusal(folder, change, (subject) => readSubject(view, clientId, subject))
     : `${maxListedPolicies} buckets have a policy that does more than let everyone read and list, the limit below cluster level 10: attach policies to users instead, or run deposito node raise-level`;
   if (refusal !== undefined) throw new DepositoError("limit-reached", refusal);
 }
@@ -75,18 +76,23 @@ export function checkPolicyLimit(view: CatalogView, clientId: ClientId, folder: 
 /** A request may compile all entries of one subject at once. */
 const maxSubjectEntries = 500;
 const maxSubjectLength = 100_000;
+/** For the policies that name one user, which that user's principal holds. */
+const maxNamingLength = 500_000;
 
 /** Why the index of unlisted policies has no room for this one; undefined if it has. */
 export function indexRefusal(
   folder: string,
   { bucketPolicy, byPolicy }: PolicyChange,
-  entriesIn: (subject: PolicySubject) => Iterable<string>,
+  entriesIn: (subject: PolicySubject) => SubjectEntries,
 ): string | undefined {
-  for (const [subject, texts] of entriesOf(folder, bucketPolicy ?? undefined, byPolicy === "writes")) {
-    const before = new Set(entriesIn(subject));
-    const after = [...before.union(texts)];
-    const fits = after.length <= maxSubjectEntries && after.join("").length <= maxSubjectLength;
-    if (fits || after.length === before.size) continue;
+  const sumOf = (entries: SubjectEntries) => entries.values().reduce((sum, number) => sum + number, 0);
+  for (const [subject, own] of entriesOf(folder, bucketPolicy ?? undefined, byPolicy === "writes")) {
+    const before = entriesIn(subject);
+    const after = new Map([...before, ...own]);
+    if (subject.startsWith("user ") && sumOf(after) > Math.max(maxNamingLength, sumOf(before)))
+      return `the bucket policies that name the ${subject} can have ${maxNamingLength} characters together: attach policies to users instead`;
+    const fits = after.size <= maxSubjectEntries && [...after.keys()].join("").length <= maxSubjectLength;
+    if (fits || after.size === before.size) continue;
     if (subject === "denials")
       return `bucket policies can have ${maxSubjectEntries} denials for everyone that differ in their actions or conditions, with ${maxSubjectLength} characters together: use one that another bucket has, or attach policies to users instead`;
     const what = subject === "public writes" ? "let everyone write" : `name the ${subject}`;
