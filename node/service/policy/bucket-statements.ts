@@ -32,6 +32,10 @@ export interface CompiledBucketPolicy extends BucketPolicy {
   readonly anonymous: () => readonly Statement[];
 }
 
+/** By the bucket's folder. */
+export type BucketPolicies = ReadonlyMap<string, CompiledBucketPolicy>;
+
+export const noPolicies: BucketPolicies = new Map();
 const none: readonly Statement[] = [];
 /** By the bucket's folder. An entry counts only for the document that it was made from. */
 const compiled = new BoundedCache<string, CompiledBucketPolicy>(() => memoryBudgets().policyCacheBytes);
@@ -48,6 +52,8 @@ function compile(folder: string, document: string, key = folder): CompiledBucket
     .filter((each) => !deniesAll(each))
     .map((each) => ({ users: each.principals.filter((name) => name !== "*").map(userNamedBy), bind: binderOf(each) }));
   let anonymous: readonly Statement[] | undefined;
+  // A request asks many questions, with two sets of variables if it is a person's session.
+  let recent: readonly { readonly variables: Variables; readonly bound: readonly Statement[] }[] = [];
   const policy: CompiledBucketPolicy = {
     bucket,
     document,
@@ -56,7 +62,13 @@ function compile(folder: string, document: string, key = folder): CompiledBucket
     hasDenials: denials.length > 0,
     about: (variables) =>
       named.filter(({ users }) => users.includes(variables.userName ?? "")).map(({ bind }) => bind(variables)),
-    denials: (variables) => denials.map((bind) => bind(variables)),
+    denials(variables) {
+      const known = recent.find((each) => each.variables === variables);
+      if (known !== undefined) return known.bound;
+      const bound = denials.map((bind) => bind(variables));
+      recent = [{ variables, bound }, ...recent.slice(0, 1)];
+      return bound;
+    },
     anonymous: () => (anonymous ??= anonymousStatements(policy)),
   };
   return compiled.set(key, policy, compiledBytes(document));
@@ -69,7 +81,21 @@ export function readPolicyOver(view: CatalogView, clientId: ClientId, name: stri
   return document === undefined ? undefined : compile(folder, document, clientId + folder);
 }
 
+/** Takes the unchanged policies from `earlier`, because `compiled` may have dropped them. */
+function readPolicies(view: CatalogView, clientId: ClientId, folders: Iterable<string>, earlier = noPolicies) {
+  const policies = new Map<string, CompiledBucketPolicy>();
+  for (const folder of folders) {
+    const document = readFolderRow(view, clientId, folder)?.policy;
+    if (document === undefined) continue;
+    const known = earlier.get(folder);
+    policies.set(folder, known?.document === document ? known : compile(folder, document, clientId + folder));
+  }
+  return policies;
+}
+
 const ofRow = new WeakMap<PolicyBuckets, ClientPolicies>();
+/** Mostly the same objects as in `ofRow`, but they outlast a change of the row. */
+const lastListed = new BoundedCache<ClientId, BucketPolicies>(() => memoryBudgets().policyCacheBytes);
 
 /** The result is a new object whenever one of the policies has changed. Undefined if there are none. */
 export function readClientPolicies(view: CatalogView, client: ClientRecord): ClientPolicies | undefined {
@@ -90,8 +116,7 @@ export class ClientPolicies {
   readonly hasDenials: boolean;
   readonly #clientId: ClientId;
   readonly #hasUnlisted: boolean;
-  readonly #listed = new Map<string, CompiledBucketPolicy>();
-  readonly #listedByUser = new Map<string, CompiledBucketPolicy[]>();
+  readonly #listed: BucketPolicies;
   readonly #unlistedDenials: readonly string[];
 
   constructor(view: CatalogView, clientId: ClientId, { changedBy, listed, unlistedCount }: PolicyBuckets) {
@@ -99,22 +124,19 @@ export class ClientPolicies {
     this.changedBy = changedBy;
     this.#clientId = clientId;
     this.#hasUnlisted = unlistedCount > 0;
-    for (const folder of listed) {
-      const policy = readPolicyOver(view, clientId, folder);
-      if (policy === undefined) continue;
-      this.#listed.set(folder, policy);
-      for (const user of policy.users) this.#listedByUser.set(user, [...(this.#listedByUser.get(user) ?? []), policy]);
-    }
+    this.#listed = readPolicies(view, clientId, listed, lastListed.get(clientId));
+    const sizeBytes = this.#listed.values().reduce((sum, { document }) => sum + compiledBytes(document), 200);
+    lastListed.set(clientId, this.#listed, sizeBytes);
     this.#unlistedDenials = this.#hasUnlisted ? [...readSubject(view, clientId, "denials").keys()] : [];
     this.hasDenials = this.#unlistedDenials.length > 0 || this.#listed.values().some((each) => each.hasDenials);
   }
 
-  /** The policies that name the user. */
-  naming(userName: string): readonly CompiledBucketPolicy[] {
-    const listed = this.#listedByUser.get(userName) ?? [];
-    if (!this.#hasUnlisted) return listed;
-    const folders = [...readSubject(this.view, this.#clientId, `user ${userName}`).keys()];
-    return [...listed, ...folders.flatMap((folder) => readPolicyOver(this.view, this.#clientId, folder) ?? [])];
+  /** The policies that name the user. `earlier` is an earlier answer, whose work need not be repeated. */
+  naming(userName: string, earlier: BucketPolicies | undefined): BucketPolicies {
+    const listed = [...this.#listed].filter(([, { users }]) => users.has(userName));
+    const folders = this.#hasUnlisted ? readSubject(this.view, this.#clientId, `user ${userName}`).keys() : [];
+    const all = [...listed, ...readPolicies(this.view, this.#clientId, folders, earlier)];
+    return all.length === 0 ? noPolicies : new Map(all);
   }
 
   /** The folders of the buckets whose policy may let everyone write. */
@@ -125,12 +147,15 @@ export class ClientPolicies {
   /**
    * The denials for everyone that may apply to a name in a bucket, or to a prefix of buckets' names. For such a prefix,
    * an unlisted bucket counts whatever its name is.
+   *
+   * `naming` are the policies whose `Allow` statements the caller holds. Their own denials count, and not newer ones:
+   * the old `Allow` without the old `Deny` is a right that nobody gave.
    */
-  denialsAt(name: string, variables: Variables): readonly Statement[] {
+  denialsAt(name: string, variables: Variables, naming: BucketPolicies): readonly Statement[] {
     const folder = bucketOf(name);
     if (folder !== "") {
-      const listed = this.#listed.get(folder);
-      const policy = listed ?? (this.#hasUnlisted ? readPolicyOver(this.view, this.#clientId, folder) : undefined);
+      const held = naming.get(folder) ?? this.#listed.get(folder);
+      const policy = held ?? (this.#hasUnlisted ? readPolicyOver(this.view, this.#clientId, folder) : undefined);
       return policy?.denials(variables) ?? none;
     }
     return [

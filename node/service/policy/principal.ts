@@ -63,6 +63,8 @@ const none: readonly Statement[] = [];
 export class Principal {
   readonly parts: PrincipalParts;
   readonly statements: StatementSets;
+  /** Stands for the principal in a cache that must not keep it alive. */
+  readonly id: symbol = Symbol();
 
   /** `statements` are those of a principal with the same `sets`, whose work need not be repeated. */
   constructor(parts: PrincipalParts, statements = new StatementSets(parts.sets)) {
@@ -89,7 +91,7 @@ export class Principal {
       if (decision.allows !== "all") return decision;
     }
     const ofBuckets = this.bucketDenials(question);
-    const [{ denies = none, allows = none } = {}, ...others] = sets;
+    const [{ denies, allows } = { denies: none, allows: none }, ...others] = sets;
     return decide(ofBuckets.length === 0 ? sets : [{ denies: [...denies, ...ofBuckets], allows }, ...others], question);
   }
 

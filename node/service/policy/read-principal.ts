@@ -20,8 +20,9 @@ import { readFile } from "../../catalog/tables/read-rows.ts";
 import { policyActions } from "./actions.ts";
 import { compiledBytes, sharingBinder, type Variables } from "./bind-statement.ts";
 import {
+  type BucketPolicies,
   type ClientPolicies,
-  type CompiledBucketPolicy,
+  noPolicies,
   readClientPolicies,
   readPolicyOver,
 } from "./bucket-statements.ts";
@@ -32,6 +33,7 @@ import { allOrNone } from "./patterns.ts";
 import { allExceptions, policyExceptions, presetExceptions, statementOfRights, withMetrics } from "./presets.ts";
 import { type BucketDenials, type PersonParts, Principal, type PrincipalParts } from "./principal.ts";
 import { type ProviderRules, withdrawalOf } from "./provider-rules.ts";
+import type { StatementSets } from "./statement-sets.ts";
 
 /**
  * A policy, with its name for messages. Its document is evaluated if `isExact` is set, and otherwise its compiled
@@ -103,15 +105,17 @@ export function areSameSources(one: readonly Source[] = [], other: readonly Sour
 
 const builtIn: ReadonlyMap<string, Written> = new Map([...builtInRights].map(([name, rights]) => [name, { rights }]));
 
-/** Everything that a principal was made from. */
+/** A key's statement sets, and everything that they were made from. */
 interface Cached {
   readonly key: AccessKey | undefined;
   readonly rights: Rights;
   readonly role: readonly Source[] | undefined;
-  readonly buckets: ClientPolicies | undefined;
   /** The bucket policies that name the key's user. */
-  readonly naming: readonly CompiledBucketPolicy[];
-  readonly principal: Principal;
+  readonly naming: BucketPolicies;
+  readonly sets: PrincipalParts["sets"];
+  readonly statements: StatementSets;
+  /** By the `ClientPolicies` that it asks, or `noPolicies`. Otherwise each idle key would keep outdated ones alive. */
+  readonly principal: WeakMap<object, Principal>;
 }
 
 const principals = new BoundedCache<string, Cached>(() => memoryBudgets().policyCacheBytes);
@@ -137,16 +141,21 @@ export function readPrincipal(
   const cached = principals.get(id);
   const known =
     cached?.key === key && cached?.rights === rights && areSameSources(cached.role, role) ? cached : undefined;
-  if (known !== undefined && known.buckets === buckets) return known.principal;
+  const current = known?.principal.get(buckets ?? noPolicies);
+  if (current !== undefined) return current;
   const holding = readHolding(view, key);
-  const naming = (holding.holder?.isUser && buckets?.naming(publicIdOf(holding.holder))) || [];
+  const naming = (holding.holder?.isUser && buckets?.naming(publicIdOf(holding.holder), cached?.naming)) || noPolicies;
   const parts = partsOf(holding, { key, clientId: client.clientId, buckets, naming, role });
   // The policy of a bucket that does not name the user changes none of the sets.
-  const hasSameSets = known?.naming.length === naming.length && naming.every((each, at) => each === known.naming[at]);
+  const hasSameSets =
+    known?.naming.size === naming.size && [...naming].every(([folder, each]) => each === known.naming.get(folder));
   const principal = hasSameSets
-    ? new Principal({ ...parts, sets: known.principal.parts.sets }, known.principal.statements)
+    ? new Principal({ ...parts, sets: known.sets }, known.statements)
     : new Principal(parts);
-  return principals.set(id, { key, rights, role, buckets, naming, principal }, parts.sizeBytes).principal;
+  const made = { sets: principal.parts.sets, statements: principal.statements };
+  const byBuckets = new WeakMap<object, Principal>().set(buckets ?? noPolicies, principal);
+  principals.set(id, { key, rights, role, naming, ...made, principal: byBuckets }, parts.sizeBytes);
+  return principal;
 }
 
 /** The role's policies, unless they are still those with which the person signed in. */
@@ -169,14 +178,24 @@ function withdrawnPrincipal(reason: string): Principal {
 
 function partsOf(
   { holder, isOfAdministrator = false, sets }: Holding,
-  { key, clientId, buckets, naming, role }: Omit<Cached, "rights" | "principal"> & { readonly clientId: ClientId },
+  {
+    key,
+    clientId,
+    buckets,
+    naming,
+    role,
+  }: Pick<Cached, "key" | "naming" | "role"> & {
+    readonly clientId: ClientId;
+    readonly buckets: ClientPolicies | undefined;
+  },
 ): PrincipalParts {
   const userName = holder === undefined ? clientId : publicIdOf(holder);
   const variables = { userName, claims: holder?.person?.claims };
   const canChange = key?.isUser === true || key?.parent !== undefined;
   if (sets === undefined) return { sets: [[]], userName, canChange, sizeBytes: principalBytes };
   const [attached = [], ...narrowing] = sets.map((set) => set.flatMap((source) => statementsOf(source, variables)));
-  const ofBuckets = naming.flatMap((policy) => policy.about(variables));
+  const policies = [...naming.values()];
+  const ofBuckets = policies.flatMap((policy) => policy.about(variables));
   const sources = [...sets.flat(), ...(role ?? [])];
   const hasExact = sources.some(({ written }) => written.isExact && written.document !== undefined);
   const isAdministrator = isOfAdministrator && key === holder;
@@ -186,18 +205,19 @@ function partsOf(
   if (role !== undefined)
     narrowing.unshift([ofHolder, ...role.flatMap((source) => statementsOf(source, variables)), ...ofBuckets]);
   const denialsFor = buckets?.hasDenials
-    ? (claims?: SessionClaimValues): BucketDenials =>
-        (name) =>
-          buckets.denialsAt(name, claims === undefined ? variables : { userName, ...claims })
+    ? (claims?: SessionClaimValues): BucketDenials => {
+        const values = claims === undefined ? variables : { userName, ...claims };
+        return (name) => buckets.denialsAt(name, values, naming);
+      }
     : undefined;
   const denials = denialsFor?.();
   const person: PersonParts | undefined = variables.claims && {
     claims: variables.claims,
     newest: [...attached, ...ofBuckets],
-    ofBuckets: (claims) => naming.flatMap((policy) => policy.about({ userName, ...claims })),
+    ofBuckets: (claims) => policies.flatMap((policy) => policy.about({ userName, ...claims })),
     denialsFor,
   };
-  const documents = [...sources.map(({ written }) => written.document ?? ""), ...naming.map((each) => each.document)];
+  const documents = [...sources.map(({ written }) => written.document ?? ""), ...policies.map((each) => each.document)];
   return {
     sets: [own, ...narrowing],
     bucketDenials: denials && [

@@ -26,12 +26,12 @@ export interface SessionLimits extends CarriedClaims {
 }
 
 interface Cached {
-  readonly parent: Principal;
   readonly named: readonly Source[];
   readonly principal: Principal;
 }
 
-const principalCache = new WeakMap<SessionLimits, Cached>();
+/** By the limits and the parent, so that an idle session keeps no outdated parent alive. */
+const principalCache = new WeakMap<SessionLimits, WeakMap<Principal, Cached>>();
 
 /** Returns the same principal for the same `limits` object, until the parent's or a named policy changes. */
 export function narrowPrincipal(
@@ -42,8 +42,8 @@ export function narrowPrincipal(
 ): Principal {
   const { policy, policyNames, link } = limits;
   const named = readSources(view, clientId, policyNames ?? []);
-  const known = principalCache.get(limits);
-  if (known?.parent === parent && areSameSources(known.named, named)) return known.principal;
+  const known = principalCache.get(limits)?.get(parent);
+  if (known !== undefined && areSameSources(known.named, named)) return known.principal;
   const { parts } = parent;
   const { person } = parts;
   const claims = person && claimsOfSession(limits, person.claims);
@@ -79,7 +79,7 @@ export function narrowPrincipal(
     canChange: true,
     limit: undefined,
   });
-  principalCache.set(limits, { parent, named, principal });
+  principalCache.set(limits, new WeakMap<Principal, Cached>().set(parent, { named, principal }));
   return principal;
 }
 

@@ -33,19 +33,19 @@ export interface Summary {
 /** For each right, its prefixes in the order of `<`. Rights with the same ones mostly share the list. */
 type Places = ReadonlyMap<Action, readonly string[]>;
 
-const summaries = new BoundedCache<Principal, Summary>(() => memoryBudgets().policyCacheBytes);
+const summaries = new BoundedCache<symbol, Summary>(() => memoryBudgets().policyCacheBytes);
 
 /** The summary of a key. Without policy documents, the log's rights (`ofLog`) are exact. */
 export function summaryOf(principal: Principal, ofLog: Rights): Summary {
   if (!principal.hasDocuments) return { rights: ofLog, exceptions: undefined };
-  const known = summaries.get(principal);
+  const known = summaries.get(principal.id);
   if (known !== undefined) return known;
   const survey = new Survey(principal);
   const places = survey.places((allows) => allows !== "none");
   const rights = rightsOf(places);
   const exceptions = survey.exceptions(places, places);
   const count = [rights, ...Object.values(exceptions ?? {})].reduce((sum, { length }) => sum + length, 0);
-  return summaries.set(principal, { rights, exceptions }, (principal.parts.sizeBytes ?? 0) + 500 + 60 * count);
+  return summaries.set(principal.id, { rights, exceptions }, 500 + 60 * count);
 }
 
 /** The summary of a policy, with what it denies even if another policy gives it. */

@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { tablesRange } from "../../../../node/catalog/salvage/remains.ts";
 import { table } from "../../../../node/catalog/tables/key-space.ts";
 import { indexRefusal } from "../../../../node/service/folders/bucket-policies.ts";
-import { readSecretRow } from "../../../../node/service/request/grant.ts";
+import { Grant, readSecretRow } from "../../../../node/service/request/grant.ts";
 import { allow, deny, documentOf } from "../../../service/policy/statements.ts";
 import { openWithUser } from "../support/users.ts";
 
@@ -19,6 +19,9 @@ const setPolicy = (bucket: string, ...statements: object[]) =>
 const statusOf = async (line: string) => (await user(line)).status;
 const indexRows = async () =>
   (await replication.catalog.range({ ...tablesRange(table.policySubject), limit: 10 })).length;
+const rowOfAlice = () => readSecretRow(replication.catalog, as.clientId, 0, undefined) ?? assert.fail();
+/** A statement that makes its policy almost as large as one can be. */
+const large = (statement: object) => ({ ...statement, Sid: "s".repeat(20_000) });
 
 async function create(bucket: string, ...statements: object[]): Promise<void> {
   await owner(`PUT /${bucket}`);
@@ -72,7 +75,6 @@ test("Unlisted policy: public writes are a problem until the bucket is unpublish
 });
 
 test("Another bucket's policy makes a key compile nothing again, and read no other unlisted policy", async (t) => {
-  const principal = () => readSecretRow(replication.catalog, as.clientId, 0, undefined)?.principal;
   await giveRights({ "own/": ["get"] });
   await create("own", toAll(deny("PutObject", "own/*")));
   const readsOfGet = async () => {
@@ -83,12 +85,46 @@ test("Another bucket's policy makes a key compile nothing again, and read no oth
     mock.restore();
     return count;
   };
-  const [before, reads] = [principal(), await readsOfGet()];
+  const [before, reads] = [rowOfAlice().principal, await readsOfGet()];
 
   for (let count = 0; count < 10; count++) await create(`more-${count}`, toAll(deny("*", `more-${count}/private/*`)));
 
-  assert.equal(principal()?.statements, before?.statements);
+  assert.equal(rowOfAlice().principal.statements, before.statements);
   assert.equal(await readsOfGet(), reads);
+});
+
+test("Unlisted policy: a running request does not keep its Allow without its Deny", async () => {
+  await giveRights({ "own/": ["get"] });
+  await create("shown", toAlice(allow("GetObject", "shown/*")), toAll(deny("GetObject", "shown/secret")));
+  const running = Grant.ofVerified(rowOfAlice());
+  assert.deepEqual([running.may("get", "shown/a"), running.may("get", "shown/secret")], [true, false]);
+
+  await owner("DELETE /shown?policy");
+
+  assert.equal(running.may("get", "shown/secret"), false);
+});
+
+test("Unlisted policy: what looks like a variable in the ignored part of an ARN breaks no listing", async () => {
+  const Resource = `arn:aws:s3:\${region}::odd/*`;
+  await create("odd", toAll({ ...deny("PutObject", "odd/*"), Resource }));
+  await giveRights({ "": ["list", "put"] });
+  const statuses = [await statusOf("PUT /odd/b"), await statusOf("GET /v1/records")];
+  await owner("DELETE /odd?policy");
+  await giveRights({ "own/": ["get"] });
+  assert.deepEqual(statuses, [403, 200]);
+});
+
+test("Unlisted policies: those that name one user have 500,000 characters together", async () => {
+  const lend = (bucket: string) => create(bucket, large(toAlice(allow("GetObject", `${bucket}/*`))));
+  for (let count = 0; count < 24; count++) await lend(`lent-${count}`);
+  await assert.rejects(lend("lent-24"), /name the user alice can have 500000 characters/);
+
+  await setPolicy("lent-0", large(toAlice(allow("PutObject", "lent-0/*"))));
+  assert.equal(await statusOf("PUT /lent-0/b"), 200);
+
+  await owner("DELETE /lent-0?policy");
+  await setPolicy("lent-24", large(toAlice(allow("GetObject", "lent-24/*"))));
+  assert.equal(await statusOf("GET /lent-24/a"), 200);
 });
 
 test("Unlisted policies: the index refuses a 501st kind of denial, but not a known one", () => {
@@ -100,7 +136,8 @@ test("Unlisted policies: the index refuses a 501st kind of denial, but not a kno
     Resource: ["arn:aws:s3:::*"],
     Condition: from("10.0.0.0/8"),
   });
-  const entries = () => [known, ...Array.from({ length: 499 }, (_, count) => String(count))];
+  const entries = () =>
+    new Map([known, ...Array.from({ length: 499 }, (_, count) => String(count))].map((text) => [text, 1]));
   assert.equal(indexRefusal("b/", change("10.0.0.0/8"), entries), undefined);
   assert.match(indexRefusal("b/", change("10.0.0.0/9"), entries) ?? "", /500 denials/);
 });
