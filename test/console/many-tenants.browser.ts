@@ -30,7 +30,8 @@ test("Console: long lists have pages and a search", async (t) => {
     }
   };
   await Promise.all(Array.from({ length: 16 }, addTenants));
-  await api.addGroup({ name: "all", members: names });
+  await api.addGroup({ name: "all" });
+  for (let at = 0; at < tenants; at += 1000) await api.setGroup("all", { addMembers: names.slice(at, at + 1000) });
   await api.publish(`${last}/`);
 
   const owner = await ConsoleUser.open(browser, server.apiUrl, {}, "/console#/access");
