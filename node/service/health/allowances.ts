@@ -5,10 +5,10 @@ import { decodeFolder } from "../../catalog/folders/folder.ts";
 import type { CatalogReader } from "../../catalog/model/types.ts";
 import {
   type AccessKey,
+  decodeAccessKey,
   hasChangingRights,
   isFullAccess,
   publicIdOf,
-  readAccessKey,
 } from "../../catalog/tables/access-keys.ts";
 import { areBucketsCounted, readBucketTotals } from "../../catalog/tables/bucket-totals.ts";
 import {
@@ -61,7 +61,7 @@ export async function readAllowances(catalog: CatalogReader, nowMs: number): Pro
   const restricted = new Set<ClientId>();
   for await (const rows of rangePages({ catalog }, accessKeyRange(undefined))) {
     rowCount += rows.length;
-    for (const key of rows.flatMap((row) => readAccessKey(catalog, parseAccessKeyKey(row.key)) ?? [])) {
+    for (const key of rows.map((row) => decodeAccessKey(parseAccessKeyKey(row.key), row.value))) {
       const { clientId, createdAt, usedAt, endsAt } = key;
       if (key.isDisabled) continue;
       if (isRestrictedWriter(key) && (endsAt === undefined || nowMs < endsAt)) restricted.add(clientId);
