@@ -4,6 +4,7 @@
  */
 
 import { DepositoError } from "../../base/errors.ts";
+import { filterPaced } from "../../base/flow/pacer.ts";
 import type { TickLimiter } from "../../base/flow/tick-limiter.ts";
 import { invariant } from "../../base/invariant.ts";
 import { configuredBuckets } from "../../catalog/folders/read-folders.ts";
@@ -73,21 +74,32 @@ export async function list(
   return { records, prefixes, next: undefined };
 }
 
+/** The buckets with folder rows that the key may list: more than `limit`, or else all. */
+async function shownBuckets(
+  catalog: CatalogReader,
+  { grant, prefix, after: start, limit }: ListRequest,
+): Promise<readonly string[]> {
+  const shown: string[] = [];
+  // Any number of hidden buckets may come before the next one that is shown.
+  for (const allowed of grant.narrowPrefix(prefix).filter((each) => !each.slice(0, -1).includes("/")))
+    for (let [after, rows] = [start, limit + 1]; shown.length <= limit; rows = maxRowsPerRead) {
+      const read = await configuredBuckets(catalog, grant.clientId, { prefix: allowed, after, limit: rows });
+      shown.push(...(await filterPaced(grant.pacer, read, (bucket) => grant.access.reach("list", bucket) !== "none")));
+      if (read.length < rows) break;
+      after = read.at(-1);
+    }
+  return shown;
+}
+
 /** Merges in the buckets that have folder rows, because they are listed as folders even when empty. */
 async function* withBuckets(
   catalog: CatalogReader,
-  { grant, prefix, after, limit }: ListRequest,
+  request: ListRequest,
   files: AsyncIterable<readonly ListEntry[]>,
 ): AsyncGenerator<readonly ListEntry[]> {
-  if (readClient(catalog, grant.clientId)?.folders === undefined) return yield* files;
-  const buckets: string[] = [];
-  for (const allowed of grant.narrowPrefix(prefix).filter((each) => !each.slice(0, -1).includes("/")))
-    buckets.push(...(await configuredBuckets(catalog, grant.clientId, { prefix: allowed, after, limit: limit + 1 })));
-  const isShown = (bucket: string) => grant.access.reach("list", bucket) !== "none";
-  const pending = buckets
-    .filter(isShown)
-    .map((bucket): ListEntry => ({ type: "group", prefix: bucket }))
-    .reverse();
+  if (readClient(catalog, request.grant.clientId)?.folders === undefined) return yield* files;
+  const buckets = await shownBuckets(catalog, request);
+  const pending = buckets.map((bucket): ListEntry => ({ type: "group", prefix: bucket })).reverse();
   for await (const chunk of files) {
     const merged: ListEntry[] = [];
     for (const entry of chunk) {

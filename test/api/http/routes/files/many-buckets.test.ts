@@ -4,6 +4,7 @@ import { collect, pagesOf } from "../../../../../client/connection/paging.ts";
 import { DepositoClient } from "../../../../../client/index.ts";
 import { InProcessCluster } from "../../../../support/in-process-cluster.ts";
 import { HttpClient } from "../../../s3/support/http-client.ts";
+import { openWithUser } from "../../../s3/support/users.ts";
 
 async function setUp() {
   const cluster = await InProcessCluster.start({ nodes: 1 });
@@ -45,6 +46,28 @@ test("Many buckets: buckets and public folders have pages and a search", async (
   assert.deepEqual([namesIn(first), namesIn(second), second.next], [["one-site/"], ["two-site/"], undefined]);
   const { buckets, next } = await client.bucketsPage({ search: "SITE", limit: 1, after: "one-site" });
   assert.deepEqual([buckets.map(({ name }) => name), next], [["two-site"], null]);
+});
+
+test("Many buckets: those that a key may not list do not end its listing before the others", async () => {
+  const { cluster, service, as, user } = await openWithUser();
+  const own = ["zz1-logs/", "zz2-logs/", "zz3-logs/"];
+  const others = Array.from({ length: 40 }, (_, at) => `other-${at}/`);
+  for (const bucket of [...others, ...own]) await service.buckets.create(cluster.grant, bucket, {});
+  const Statement = [{ Effect: "Allow", Action: ["s3:ListBucket"], Resource: ["arn:aws:s3:::*-logs"] }];
+  await service.policies.set(cluster.grant, {
+    name: "logs",
+    document: JSON.stringify({ Version: "2012-10-17", Statement }),
+  });
+  await service.users.set(cluster.grant, as.clientId, { policies: ["logs"] });
+  const page = async (after: string | undefined) => {
+    const { text } = await user(`GET /v1/records?delimiter=/&limit=2${after === undefined ? "" : `&after=${after}`}`);
+    return JSON.parse(text) as { readonly prefixes: readonly string[]; readonly next: string | null };
+  };
+  const pages = await collect(pagesOf(page));
+  assert.deepEqual(
+    pages.map(({ prefixes }) => prefixes),
+    [own.slice(0, 2), own.slice(2)],
+  );
 });
 
 test("Many buckets: a request about one bucket reads no more rows when there are more others", async () => {
