@@ -233,7 +233,7 @@ function describeKey(
   row: AccessKey,
 ): ListedKey {
   const ofLog = readRights(catalog, row);
-  const principal = ofLog && readPrincipal(catalog, client, row, ofLog, openid);
+  const principal = ofLog && readPrincipal(catalog, client, row, openid);
   // The maker's name is half of an administrator's credentials.
   const key = hasFullAccess || row.madeBy === undefined ? row : { ...row, madeBy: undefined };
   const { rights = [], exceptions } = (principal && summaryOf(principal, ofLog)) ?? {};

@@ -380,7 +380,7 @@ function storedUser(key: AccessKey): StoredUser {
 
 function describeUser({ replication: { catalog }, openid }: Options, { client }: Grant, key: AccessKey): User {
   const ofLog = readUserRights(catalog, key);
-  const principal = readPrincipal(catalog, client, key, ofLog, openid);
+  const principal = readPrincipal(catalog, client, key, openid);
   const { rights: effectiveRights, exceptions } = summaryOf(principal, ofLog);
   return { ...storedUser(key), effectiveRights, ...(exceptions && { exceptions }) };
 }

@@ -75,11 +75,14 @@ export class Access {
   #permitsOfRunningCheck: Permit[] | undefined;
   #isPeeking = false;
   #principal: Principal;
+  readonly #readCurrent: () => Principal;
   #sources: FactSources;
   #declared: readonly S3Action[] = [];
 
-  constructor(principal: Principal, sources: Omit<FactSources, "userName">) {
+  /** `readCurrent` gives the caller's present rights. They decide where `principal` cannot (`isStaleAt`). */
+  constructor(principal: Principal, sources: Omit<FactSources, "userName">, readCurrent = () => principal) {
     this.#principal = principal;
+    this.#readCurrent = readCurrent;
     this.#sources = { ...sources, userName: principal.parts.userName };
   }
 
@@ -141,7 +144,7 @@ export class Access {
 
   #isPermitted({ right, name, details, answer }: Permit): boolean {
     if (answer === "not-denied")
-      return this.#principal.denial(this.#question(details.action, right, name, details)) === undefined;
+      return this.#principalAt(name).denial(this.#question(details.action, right, name, details)) === undefined;
     const reach = this.reach(right, name, details);
     return reach === "all" || reach === answer;
   }
@@ -188,9 +191,10 @@ export class Access {
    * Decides one question. If the right needs several S3 actions, as `lock` does, the most restrictive decision counts.
    */
   decide(right: RightName, name: string, details = noDetails): Decision {
+    const principal = this.#principalAt(name);
     let weakest: Decision | undefined;
     for (const action of this.actionsFor(right, details)) {
-      const decision = this.#principal.decide(this.#question(action, right, name, details));
+      const decision = principal.decide(this.#question(action, right, name, details));
       if (decision.allows === "none") return decision;
       if (weakest === undefined || weakest.allows === "all") weakest = decision;
     }
@@ -207,7 +211,7 @@ export class Access {
   denial(action: S3Action, name: string, details?: Details): Statement | undefined {
     const asked = { isPrefix: false, ...details, action };
     const find = () => {
-      const found = this.#principal.denial(this.#question(action, "any", name, asked));
+      const found = this.#principalAt(name).denial(this.#question(action, "any", name, asked));
       if (found === undefined)
         this.#permitsOfRunningCheck?.push({ right: "any", name, details: asked, answer: "not-denied" });
       return found;
@@ -224,16 +228,22 @@ export class Access {
     if (bucketOf(prefix) === "") return false;
     const inside = this.#question("s3:GetObject", "get", prefix, { isPrefix: true });
     const around = { ...inside, name: bucketOf(prefix) };
-    const denies = this.#principal
+    const principal = this.#principalAt(prefix);
+    const denies = principal
       .denies(inside)
       .filter((deny) => deny.applies(inside) === "all" && deny.applies(around) !== "all");
     if (denies.length === 0) return false;
     const isLeft = (right: Action) => {
       const [action] = actionsOfRight[right];
       if (denies.some((deny) => deny.concerns(action, right))) return false;
-      return this.#principal.decide(questionAboutAll(action, right, prefix)).allows !== "none";
+      return principal.decide(questionAboutAll(action, right, prefix)).allows !== "none";
     };
     return !(["list", "add", "delete"] as const).some(isLeft);
+  }
+
+  /** See `Principal.hasRightIn`. */
+  hasRightIn(prefix: string): boolean {
+    return this.#principalAt(prefix).hasRightIn(prefix);
   }
 
   /** See `PrincipalParts.isOutdated`. After the answer false, the request ends if its session becomes outdated. */
@@ -254,6 +264,10 @@ export class Access {
     const declared = this.#declared.find((each) => factsOf(each).answersFor.includes(right));
     const actions = declared === undefined ? actionsOfRight[right] : [declared];
     return isVersion === true ? actions.map(versionActionOf) : actions;
+  }
+
+  #principalAt(name: string): Principal {
+    return this.#principal.parts.isStaleAt?.(name) ? this.#readCurrent() : this.#principal;
   }
 
   #question(action: S3Action | undefined, right: RightName, name: string, details: Details): Question {

@@ -103,7 +103,7 @@ export function readClientPolicies(view: CatalogView, client: ClientRecord): Cli
   if (buckets === undefined) return undefined;
   const known = ofRow.get(buckets);
   if (known?.view === view) return known;
-  const policies = new ClientPolicies(view, client.clientId, buckets);
+  const policies = new ClientPolicies(view, client, buckets);
   ofRow.set(buckets, policies);
   return policies;
 }
@@ -114,15 +114,16 @@ export class ClientPolicies {
   readonly changedBy: number;
   /** Whether a policy denies something to everyone. */
   readonly hasDenials: boolean;
-  readonly #clientId: ClientId;
+  readonly #client: ClientRecord;
   readonly #hasUnlisted: boolean;
   readonly #listed: BucketPolicies;
   readonly #unlistedDenials: readonly string[];
 
-  constructor(view: CatalogView, clientId: ClientId, { changedBy, listed, unlistedCount }: PolicyBuckets) {
+  constructor(view: CatalogView, client: ClientRecord, { changedBy, listed, unlistedCount }: PolicyBuckets) {
+    const { clientId } = client;
     this.view = view;
     this.changedBy = changedBy;
-    this.#clientId = clientId;
+    this.#client = client;
     this.#hasUnlisted = unlistedCount > 0;
     this.#listed = readPolicies(view, clientId, listed, lastListed.get(clientId));
     const sizeBytes = this.#listed.values().reduce((sum, { document }) => sum + compiledBytes(document), 200);
@@ -134,34 +135,41 @@ export class ClientPolicies {
   /** The policies that name the user. `earlier` is an earlier answer, whose work need not be repeated. */
   naming(userName: string, earlier: BucketPolicies | undefined): BucketPolicies {
     const listed = [...this.#listed].filter(([, { users }]) => users.has(userName));
-    const folders = this.#hasUnlisted ? readSubject(this.view, this.#clientId, `user ${userName}`).keys() : [];
-    const all = [...listed, ...readPolicies(this.view, this.#clientId, folders, earlier)];
+    const folders = this.#hasUnlisted ? readSubject(this.view, this.#client.clientId, `user ${userName}`).keys() : [];
+    const all = [...listed, ...readPolicies(this.view, this.#client.clientId, folders, earlier)];
     return all.length === 0 ? noPolicies : new Map(all);
   }
 
   /** The folders of the buckets whose policy may let everyone write. */
   maybeWritable(): readonly string[] {
-    return [...this.#listed.keys(), ...readSubject(this.view, this.#clientId, "public writes").keys()];
+    return [...this.#listed.keys(), ...readSubject(this.view, this.#client.clientId, "public writes").keys()];
   }
 
   /**
    * The denials for everyone that may apply to a name in a bucket, or to a prefix of buckets' names. For such a prefix,
    * an unlisted bucket counts whatever its name is.
-   *
-   * `naming` are the policies whose `Allow` statements the caller holds. Their own denials count, and not newer ones:
-   * the old `Allow` without the old `Deny` is a right that nobody gave.
    */
-  denialsAt(name: string, variables: Variables, naming: BucketPolicies): readonly Statement[] {
+  denialsAt(name: string, variables: Variables): readonly Statement[] {
     const folder = bucketOf(name);
     if (folder !== "") {
-      const held = naming.get(folder) ?? this.#listed.get(folder);
-      const policy = held ?? (this.#hasUnlisted ? readPolicyOver(this.view, this.#clientId, folder) : undefined);
+      const policy = this.#isLookedUp(folder)
+        ? readPolicyOver(this.view, this.#client.clientId, folder)
+        : this.#listed.get(folder);
       return policy?.denials(variables) ?? none;
     }
     return [
       ...[...this.#listed].flatMap(([each, policy]) => (each.startsWith(name) ? policy.denials(variables) : none)),
       ...this.#unlistedDenials.flatMap((text) => inSomeBucket(text, variables)),
     ];
+  }
+
+  /** Whether `denialsAt` could answer from a policy that is newer than this object. */
+  isStaleAt(name: string): boolean {
+    return this.#isLookedUp(bucketOf(name)) && readPolicyBuckets(this.view, this.#client)?.changedBy !== this.changedBy;
+  }
+
+  #isLookedUp(folder: string): boolean {
+    return this.#hasUnlisted && folder !== "" && !this.#listed.has(folder);
   }
 }
 

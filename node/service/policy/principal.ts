@@ -20,6 +20,11 @@ export interface PrincipalParts {
   readonly sets: readonly (readonly Statement[])[];
   /** They count like denials of the first set, but are looked up for each question, because there may be very many. */
   readonly bucketDenials?: readonly BucketDenials[] | undefined;
+  /**
+   * Whether `bucketDenials` could give a newer policy for this name than the other parts go with. The principal must not
+   * decide then: an old `Allow` without the old `Deny` is a right that nobody gave.
+   */
+  readonly isStaleAt?: ((name: string) => boolean) | undefined;
   /** About how much memory the principal keeps alive. */
   readonly sizeBytes?: number;
   /** The value of `${aws:username}`. */

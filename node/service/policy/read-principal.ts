@@ -100,7 +100,19 @@ export function readSources(view: CatalogView, clientId: ClientId, names: readon
 }
 
 export function areSameSources(one: readonly Source[] = [], other: readonly Source[] = []): boolean {
-  return one.length === other.length && one.every(({ written }, index) => written === other[index]?.written);
+  const isSame = ({ origin, written }: Source, at: number) =>
+    written === other[at]?.written && origin === other[at].origin;
+  return one.length === other.length && one.every(isSame);
+}
+
+/** For two holdings of one key's row. A second set is a service account's own policy, which is in that row. */
+function isSameHolding(one: Holding, other: Holding): boolean {
+  return (
+    one.holder === other.holder &&
+    one.sets?.length === other.sets?.length &&
+    one.isOfAdministrator === other.isOfAdministrator &&
+    areSameSources(one.sets?.[0], other.sets?.[0])
+  );
 }
 
 const builtIn: ReadonlyMap<string, Written> = new Map([...builtInRights].map(([name, rights]) => [name, { rights }]));
@@ -108,7 +120,7 @@ const builtIn: ReadonlyMap<string, Written> = new Map([...builtInRights].map(([n
 /** A key's statement sets, and everything that they were made from. */
 interface Cached {
   readonly key: AccessKey | undefined;
-  readonly rights: Rights;
+  readonly holding: Holding;
   readonly role: readonly Source[] | undefined;
   /** The bucket policies that name the key's user. */
   readonly naming: BucketPolicies;
@@ -120,30 +132,28 @@ interface Cached {
 
 const principals = new BoundedCache<string, Cached>(() => memoryBudgets().policyCacheBytes);
 
-/**
- * `rights` is what `readRights` gives for the key now. That is a new list whenever the row of one of the key's policies
- * has changed, even if it says the same, so its identity shows whether a principal is current.
- */
+/** Returns the same principal until one of the rows that it is made from changes. Rows are decoded once. */
 export function readPrincipal(
   view: CatalogView,
   client: ClientRecord,
   key: AccessKey | undefined,
-  rights: Rights,
   openid: ProviderRules | undefined,
 ): Principal {
   const person = key?.isExternal && (key.parent === undefined ? key : readAccessKey(view, key.parent));
   const withdrawal = person && withdrawalOf(view, person, openid);
-  if (withdrawal !== undefined) return withdrawnPrincipal(withdrawal);
+  if (withdrawal !== undefined) return withdrawnPrincipal(`the configuration (${withdrawal})`);
   const role = person && readChangedRole(view, person, openid?.rolePolicy);
   const buckets = readClientPolicies(view, client);
   if (key === undefined && buckets === undefined) return clientPrincipal;
   const id = key?.keyId ?? client.clientId;
   const cached = principals.get(id);
+  const holding = readHolding(view, key);
   const known =
-    cached?.key === key && cached?.rights === rights && areSameSources(cached.role, role) ? cached : undefined;
+    cached && cached.key === key && isSameHolding(cached.holding, holding) && areSameSources(cached.role, role)
+      ? cached
+      : undefined;
   const current = known?.principal.get(buckets ?? noPolicies);
   if (current !== undefined) return current;
-  const holding = readHolding(view, key);
   const naming = (holding.holder?.isUser && buckets?.naming(publicIdOf(holding.holder), cached?.naming)) || noPolicies;
   const parts = partsOf(holding, { key, clientId: client.clientId, buckets, naming, role });
   // The policy of a bucket that does not name the user changes none of the sets.
@@ -154,7 +164,7 @@ export function readPrincipal(
     : new Principal(parts);
   const made = { sets: principal.parts.sets, statements: principal.statements };
   const byBuckets = new WeakMap<object, Principal>().set(buckets ?? noPolicies, principal);
-  principals.set(id, { key, rights, role, naming, ...made, principal: byBuckets }, parts.sizeBytes);
+  principals.set(id, { key, holding, role, naming, ...made, principal: byBuckets }, parts.sizeBytes);
   return principal;
 }
 
@@ -164,8 +174,8 @@ function readChangedRole(view: CatalogView, person: AccessKey, names: readonly s
   return readSources(view, person.clientId, names);
 }
 
-function withdrawnPrincipal(reason: string): Principal {
-  const source = `the configuration (${reason})`;
+/** Denies everything. `source` says what does. */
+export function withdrawnPrincipal(source: string): Principal {
   const denial: Statement = {
     effect: "Deny",
     source,
@@ -207,7 +217,7 @@ function partsOf(
   const denialsFor = buckets?.hasDenials
     ? (claims?: SessionClaimValues): BucketDenials => {
         const values = claims === undefined ? variables : { userName, ...claims };
-        return (name) => buckets.denialsAt(name, values, naming);
+        return (name) => buckets.denialsAt(name, values);
       }
     : undefined;
   const denials = denialsFor?.();
@@ -223,6 +233,7 @@ function partsOf(
     bucketDenials: denials && [
       isOwner && role === undefined ? (name) => denials(name).map(exceptPolicyActions) : denials,
     ],
+    isStaleAt: buckets?.hasDenials ? (name) => buckets.isStaleAt(name) : undefined,
     userName,
     person,
     canChange,

@@ -40,7 +40,7 @@ import type { Exception } from "../policy/decide.ts";
 import { statementOfRights } from "../policy/presets.ts";
 import { Principal } from "../policy/principal.ts";
 import type { ProviderRules } from "../policy/provider-rules.ts";
-import { clientPrincipal, readAnonymous, readPrincipal } from "../policy/read-principal.ts";
+import { clientPrincipal, readAnonymous, readPrincipal, withdrawnPrincipal } from "../policy/read-principal.ts";
 import { narrowPrincipal, type SessionLimits } from "../policy/session-limits.ts";
 import { type RightExceptions, summaryOf } from "../policy/summary.ts";
 import type { ChangeListener } from "./audit-changes.ts";
@@ -52,6 +52,7 @@ const dummySecretHash = hashSecret("");
  */
 const matched = new WeakMap<Credentials, Sha256>();
 const tagLength = 10;
+const withdrawn = withdrawnPrincipal("the withdrawal of these credentials");
 
 /** A secret that gives access to a client's files: the client's own, or that of an additional access key. */
 export interface SecretRow extends Pick<ClientRecord, "secretHash" | "sealedSecret"> {
@@ -90,7 +91,7 @@ export function readSecretRow(
       client,
       key,
       rights,
-      principal: readPrincipal(catalog, client, key, rights, openid),
+      principal: readPrincipal(catalog, client, key, openid),
       catalog,
       nowMs,
       openid,
@@ -130,7 +131,8 @@ export class Grant {
     this.client = client;
     this.key = key;
     this.#identity = identity;
-    this.access = new Access(principal, { nowMs, tagsOf });
+    const readCurrent = () => this.#readIdentity(catalog, this.#identity.nowMs)?.principal ?? withdrawn;
+    this.access = new Access(principal, { nowMs, tagsOf }, readCurrent);
     this.provenBy = provenBy;
     this.anonymous = anonymous;
   }
@@ -220,7 +222,7 @@ export class Grant {
     const rights = key === undefined ? allRights : readRights(catalog, key);
     if (client === undefined || rights === undefined) return undefined;
     return new Grant(
-      { client, key, rights, principal: readPrincipal(catalog, client, key, rights, openid), catalog, nowMs, openid },
+      { client, key, rights, principal: readPrincipal(catalog, client, key, openid), catalog, nowMs, openid },
       provenBy,
     );
   }
@@ -406,7 +408,7 @@ export class Grant {
    * `Deny`, and take any action on a bucket for one on all of its names.
    */
   hasRightIn(prefix: string): boolean {
-    return this.hasFullAccess || (!this.isClosed(prefix) && this.#identity.principal.hasRightIn(prefix));
+    return this.hasFullAccess || (!this.isClosed(prefix) && this.access.hasRightIn(prefix));
   }
 
   /**

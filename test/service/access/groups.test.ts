@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Right } from "../../../node/catalog/model/rights.ts";
+import { publicIdOf } from "../../../node/catalog/tables/access-keys.ts";
 import { groupRange, policyRange } from "../../../node/catalog/tables/keys.ts";
+import { metricsAction } from "../../../node/service/policy/actions.ts";
 import { proposeAs } from "../../../node/service/request/propose.ts";
 import { useCheapKeyDerivation } from "../../support/cheap-key-derivation.ts";
 import { InProcessCluster } from "../../support/in-process-cluster.ts";
@@ -37,6 +39,19 @@ test("Groups: a member gets each policy that the group gains, and loses all righ
   await assert.rejects(users.addServiceAccount(suspended, { parent: "anna" }), { code: "forbidden" });
   await groups.set(owner, "staff", { removeMembers: ["anna"] });
   assert.deepEqual((await signIn("anna")).rights, gets("own/"));
+});
+
+test("Groups: readwrite in place of consoleAdmin ends the metrics for a member and its keys", async () => {
+  await users.add(owner, { name: "wanda", password });
+  await groups.set(owner, "watchers", { addMembers: ["wanda"], policies: ["consoleAdmin"] });
+  const { key, secret } = await users.addServiceAccount(owner, { parent: "wanda" });
+  const reaches = async () =>
+    [await signIn("wanda"), await signIn(publicIdOf(key), secret)].map(({ access }) =>
+      access.reach("any", "", { action: metricsAction }),
+    );
+  assert.deepEqual(await reaches(), ["all", "all"]);
+  await groups.set(owner, "watchers", { policies: ["readwrite"] });
+  assert.deepEqual(await reaches(), ["none", "none"]);
 });
 
 test("Groups: a group with members and a policy of a group cannot be removed", async () => {

@@ -31,7 +31,7 @@ function clientWith(bucketCount: number, path: string, Sid = "") {
     rows.set(keyText(folderKey(clientId, prefix)), encodeFolder({ prefix, policy }));
   }
   const noteChange = () => rows.set(keyText(bucketPoliciesKey(clientId)), encodeFields([1, buckets]));
-  const principal = () => readPrincipal(view, client, undefined, allRights, undefined);
+  const principal = () => readPrincipal(view, client, undefined, undefined);
   // The owner gets a copy of each statement, with the same compiled function.
   const firstDenial = () =>
     principal().bucketDenials(questionAboutAll("s3:PutObject", "put", "bucket-0/"))[0]?.applies ?? assert.fail();

@@ -9,7 +9,7 @@ import { Grant, readSecretRow } from "../../../../node/service/request/grant.ts"
 import { allow, deny, documentOf } from "../../../service/policy/statements.ts";
 import { openWithUser } from "../support/users.ts";
 
-const { replication, s3, as, owner, user, allow: giveRights } = await openWithUser();
+const { cluster, service, replication, s3, as, owner, user, allow: giveRights } = await openWithUser();
 const toAll = (statement: object) => ({ ...statement, Principal: "*" });
 const toAlice = (statement: object) => ({ ...statement, Principal: { AWS: "arn:aws:iam:::user/alice" } });
 const from = (subnet: string) => ({ IpAddress: { "aws:SourceIp": subnet } });
@@ -102,6 +102,31 @@ test("Unlisted policy: a running request does not keep its Allow without its Den
   await owner("DELETE /shown?policy");
 
   assert.equal(running.may("get", "shown/secret"), false);
+});
+
+test("Unlisted policy: a running request gets nothing that was forbidden at every moment", async () => {
+  const secret = deny("GetObject", "kept/secret");
+  const changes = {
+    "the Deny now names the user": () => setPolicy("kept", toAlice(secret)),
+    "the right ends before the Deny": () => giveRights({ "own/": ["get"] }).then(() => owner("DELETE /kept?policy")),
+    "the user is disabled before the Deny ends": () =>
+      service.users.set(cluster.grant, as.clientId, { isDisabled: true }).then(() => owner("DELETE /kept?policy")),
+  };
+  await owner("PUT /kept");
+  const exposed: string[] = [];
+  for (const [name, change] of Object.entries(changes)) {
+    await giveRights({ "kept/": ["get"] });
+    await setPolicy("kept", toAll(secret));
+    const running = Grant.ofVerified(rowOfAlice());
+    await setPolicy("own", toAll(deny("PutObject", `own/${name.length}`)));
+    assert.deepEqual([running.may("get", "kept/a"), running.may("get", "kept/secret")], [true, false]);
+
+    await change();
+
+    if (running.may("get", "kept/secret")) exposed.push(name);
+  }
+  await service.users.set(cluster.grant, as.clientId, { isDisabled: false });
+  assert.deepEqual(exposed, []);
 });
 
 test("Unlisted policy: what looks like a variable in the ignored part of an ARN breaks no listing", async () => {
