@@ -61,10 +61,14 @@ export function budgetsFor({ sizeBytes, isChosen }: MemoryLimit = { sizeBytes: a
     blobCacheBytes: mebibytes(32),
     entryCacheBytes: mebibytes(16),
     cachedRows: count(32_768),
-    /** For each of four caches: compiled policies of users and of buckets, keys' principals, and their summaries. */
-    policyCacheBytes: mebibytes(32, 4),
-    /** For each of the caches that spare a request the work of opening, hashing or deriving a secret. */
-    cachedSecrets: count(100_000, 16_000),
+    /** For keys, policies and folders. A tenant has about five, and at full size 10,000 tenants fit. */
+    cachedSettingRows: count(131_072 * share, 2048),
+    /** For each of the caches of compiled policies, of keys' principals and of their summaries. */
+    policyCacheBytes: mebibytes(48 * share, 2),
+    /** For each of the caches that spare a request the work of opening a secret, or of deriving a signing key. */
+    cachedSecrets: count(16_384),
+    /** Without its entry, a password may have to be hashed again, which is slow on purpose. */
+    verifiedSecrets: count(100_000, 10_000),
     /** The changed keys that a node remembers for its next backup to a remote. Beyond that, it sends all rows. */
     changedKeys: count(262_144, 65_536),
     /** The most uploads that a recovery point waits for. A longer backlog must shrink first. */

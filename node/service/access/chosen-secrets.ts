@@ -51,7 +51,7 @@ export class ChosenSecrets {
   /** One hash at a time: each takes 32 MiB, and one of the threads that also serve the disk. */
   readonly #hashing: Semaphore;
   /** Maps the stored hash of each recently verified secret to its SHA-256, which never leaves this process. */
-  readonly #verified = new BoundedCache<Sha256, Buffer>(() => memoryBudgets().cachedSecrets);
+  readonly #verified = new BoundedCache<Sha256, Buffer>(() => memoryBudgets().verifiedSecrets);
 
   readonly #sealedSecrets: SealedSecrets | undefined;
 

@@ -57,16 +57,17 @@ class Guesses {
   /** The programs that have sent the right secret, the most recent last. */
   readonly trusted = new Set<string>();
   /** When each budget is full again. Only a counted guess adds entries, so the shared budgets bound their number. */
-  readonly #fullAtMs = new Map<string, number>();
+  #fullAtMs: Map<string, number> | undefined;
 
   /** How long until each of the budgets has a guess left; 0 or less if they all have one. */
   waitMs(budgets: readonly Budget[], nowMs: number): number {
     const availableAtMs = ([name, perMinute]: Budget) =>
-      (this.#fullAtMs.get(name) ?? nowMs) - minuteMs + minuteMs / perMinute;
+      (this.#fullAtMs?.get(name) ?? nowMs) - minuteMs + minuteMs / perMinute;
     return Math.max(...budgets.map(availableAtMs)) - nowMs;
   }
 
   spend(budgets: readonly Budget[], nowMs: number): void {
+    this.#fullAtMs ??= new Map();
     for (const [name, fullAtMs] of this.#fullAtMs) if (fullAtMs <= nowMs) this.#fullAtMs.delete(name);
     for (const [name, perMinute] of budgets)
       this.#fullAtMs.set(name, (this.#fullAtMs.get(name) ?? nowMs) + minuteMs / perMinute);
@@ -84,7 +85,7 @@ export class GuessLimit {
   readonly #options: GuessLimitOptions;
   /** An entry stays as long as its key exists, so no flood of requests can reset a key's budgets. */
   readonly #ofKeys = new Map<KeyId, Guesses>();
-  #pruneAtSize = 1;
+  #pruning: Iterator<KeyId, undefined> = this.#ofKeys.keys();
   /** Ids without a key have nothing to guess, so their entries may be dropped. */
   readonly #ofUnknownIds = new Map<string, Guesses>();
   /** The key that each connection last proved, and for which address: a proxy's connection carries several. */
@@ -205,9 +206,12 @@ export class GuessLimit {
   #prune(): void {
     const [oldest] = this.#ofUnknownIds.keys();
     if (oldest !== undefined && this.#ofUnknownIds.size >= maxUnknownIds) this.#ofUnknownIds.delete(oldest);
-    if (this.#ofKeys.size < this.#pruneAtSize) return;
-    for (const keyId of this.#ofKeys.keys()) if (!this.#options.keyExists(keyId)) this.#ofKeys.delete(keyId);
-    this.#pruneAtSize = 2 * this.#ofKeys.size + 1;
+    // Two for each new entry, so that removed keys cannot pile up, and no request reads all keys.
+    for (let count = 0; count < 2; count++) {
+      const { value: keyId } = this.#pruning.next();
+      if (keyId === undefined) this.#pruning = this.#ofKeys.keys();
+      else if (!this.#options.keyExists(keyId)) this.#ofKeys.delete(keyId);
+    }
   }
 }
 

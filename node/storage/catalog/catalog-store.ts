@@ -3,11 +3,13 @@
  * state machine reads and writes its rows through this store.
  */
 
+import { admitEvery } from "../../base/bounded-cache.ts";
 import { DepositoError } from "../../base/errors.ts";
 import { memoryBudgets } from "../../base/memory-budgets.ts";
 import { CommandIndex } from "../../catalog/journal/command-index.ts";
 import { commandRing } from "../../catalog/journal/ring.ts";
 import type { CatalogReader, Write } from "../../catalog/model/types.ts";
+import { table } from "../../catalog/tables/key-space.ts";
 import { commandJournalRange, isJournalKey, keyText } from "../../catalog/tables/keys.ts";
 import { readFailure } from "../disk/disk-errors.ts";
 import type { LevelDbStore } from "../disk/leveldb-store.ts";
@@ -70,7 +72,9 @@ export class CatalogStoreOnDisk implements CatalogStore {
   readonly commands = new CommandIndex();
   readonly #db: LevelDbStore;
   readonly #reader: VerifiedReader;
-  readonly #cache = new RowCache();
+  readonly #fileRows = new RowCache(() => memoryBudgets().cachedRows);
+  /** Apart, so that reading many files does not push out what every request needs, and what was compiled from it. */
+  readonly #settingRows = new RowCache(() => memoryBudgets().cachedSettingRows);
   /** A negative cache of keys that LevelDB does not have, because a coordinator looks up a new name several times. */
   readonly #absent = new Set<string>();
   #pending = new Map<string, Write>();
@@ -98,7 +102,8 @@ export class CatalogStoreOnDisk implements CatalogStore {
   }
 
   get(key: Uint8Array, text = keyText(key)): Uint8Array | undefined {
-    const cached = this.#cache.get(text);
+    const cache = this.#cacheOf(key);
+    const cached = cache.get(text);
     if (cached !== undefined) return cached;
     const put = this.#pending.get(text) ?? this.#writing.get(text);
     if (put !== undefined) return put.value;
@@ -106,7 +111,7 @@ export class CatalogStoreOnDisk implements CatalogStore {
     const value = this.#reader.get(key);
     if (value === undefined) this.#cacheAbsent(text);
     // Journal rows are not cached: they are large, and are read only once per cycle of the ring buffer.
-    else if (!isJournalKey(key)) this.#cache.set(text, value);
+    else if (!isJournalKey(key)) cache.offer(text, value);
     return value;
   }
 
@@ -122,7 +127,7 @@ export class CatalogStoreOnDisk implements CatalogStore {
       this.commands.onWrite(key, value);
       this.#absent.delete(text);
       // A new row cannot be in the cache.
-      if (isNew !== true) this.#cache.update(text, value);
+      if (isNew !== true) this.#cacheOf(key).update(text, value);
     }
   }
 
@@ -153,6 +158,10 @@ export class CatalogStoreOnDisk implements CatalogStore {
     // If the flush fails, the next start replays the log.
     await this.#flush().catch(() => undefined);
     await this.#db.close();
+  }
+
+  #cacheOf(key: Uint8Array): RowCache {
+    return (key[0] ?? 0) < table.file ? this.#settingRows : this.#fileRows;
   }
 
   #cacheAbsent(key: string): void {
@@ -187,11 +196,15 @@ export class CatalogStoreOnDisk implements CatalogStore {
 
 // An approximate LRU cache of catalog rows, which the catalog store keeps in front of LevelDB. It uses two maps: when
 // the young map is full, it replaces the old one, and a hit in the old map promotes the row.
+//
+// If few rows are promoted, the readers need more rows than fit, as thousands of tenants do. Most rows then enter only
+// a small third map, which lasts for a few requests. They are freed young, which costs the garbage collector far less.
 
 /** A larger value counts as several rows, which bounds the cache's memory. */
 const bytesPerRow = 4096;
 /** Larger values are read from LevelDB each time. The row of a bucket with the largest policy is read for every file. */
 const maxValueBytes = 131_072;
+const maxPassingRows = 64;
 
 /**
  * The single writer updates the cache on each write. A read that races with a write may return the old or the new
@@ -202,18 +215,42 @@ export class RowCache {
   #old = new Map<string, Uint8Array>();
   /** The further rows that the large values in the young map count as. */
   #extraRows = 0;
+  #passing = new Map<string, Uint8Array>();
+  #promotions = 0;
+  #offers = 0;
+  #isSelective = false;
+  readonly #maxRows: () => number;
+
+  constructor(maxRows: () => number) {
+    this.#maxRows = maxRows;
+  }
 
   get(key: string): Uint8Array | undefined {
     const young = this.#young.get(key);
     if (young !== undefined) return young;
     const old = this.#old.get(key);
-    if (old !== undefined) this.set(key, old);
+    if (old === undefined) return this.#passing.get(key);
+    this.#promotions += 1;
+    this.set(key, old);
     return old;
+  }
+
+  /** For a row that had to be read from the disk. */
+  offer(key: string, value: Uint8Array): void {
+    if (!this.#isSelective || value.byteLength >= bytesPerRow || ++this.#offers % admitEvery === 0) {
+      this.set(key, value);
+      return;
+    }
+    if (this.#passing.size >= maxPassingRows) this.#passing = new Map();
+    this.#passing.set(key, value);
   }
 
   set(key: string, value: Uint8Array): void {
     if (value.byteLength > maxValueBytes) return;
-    if (this.#young.size + this.#extraRows >= memoryBudgets().cachedRows / 2) {
+    if (this.#young.size + this.#extraRows >= this.#maxRows() / 2) {
+      const misses = this.#isSelective ? this.#offers : this.#young.size - this.#promotions;
+      this.#isSelective = this.#old.size > 0 && this.#promotions < misses / 4;
+      this.#promotions = this.#offers = 0;
       this.#old = this.#young;
       this.#young = new Map();
       this.#extraRows = 0;
@@ -224,6 +261,7 @@ export class RowCache {
 
   /** Updates a row only if it is cached. An undefined `value` means that the row was deleted. */
   update(key: string, value: Uint8Array | undefined): void {
+    this.#passing.delete(key);
     const isCached = this.#young.has(key) || this.#old.has(key);
     if (!isCached) return;
     this.#old.delete(key);
