@@ -24,6 +24,7 @@ const usage = `node bench/tenants.ts [OPTIONS]
   --files COUNT       of all tenants together (default and minimum: the largest count of tenants)
   --bucket-policies   each bucket also has a policy that denies requests from outside 127.0.0.0/8
   --groups-and-keys   each user also has a group and a service account; otherwise those lists are empty
+  --cheap-passwords   deposito hashes passwords with a trivial cost, which saves a tenth of a second for each tenant
   --no-limit          without the memory limit of 256 MiB
   --no-minio          without MinIO, which must otherwise be on the path
   --keep FOLDER       keeps the servers' data there, and skips each set-up that an earlier run has finished
@@ -36,6 +37,7 @@ const { values } = readOptions(usage, {
     files: text,
     "bucket-policies": flag,
     "groups-and-keys": flag,
+    "cheap-passwords": flag,
     "no-limit": flag,
     "no-minio": flag,
     keep: text,
@@ -53,6 +55,7 @@ const limits = { getGrowth: 1.3, memoryMib: 256, stallMs: 100, listGrowth: 1.2 }
 const rounds = 3;
 /** The server exits through `execve` if it can, and Node would then write no profile. */
 const nodeFlags = values["node-flag"]?.concat("--import=data:text/javascript,delete process.execve") ?? [];
+if (values["cheap-passwords"]) nodeFlags.push(`--import=${new URL("tenants/cheap-passwords.ts", import.meta.url)}`);
 
 interface Cost {
   readonly ms: number;
