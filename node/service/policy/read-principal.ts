@@ -159,10 +159,14 @@ export function readPrincipal(
   // The policy of a bucket that does not name the user changes none of the sets.
   const hasSameSets =
     known?.naming.size === naming.size && [...naming].every(([folder, each]) => each === known.naming.get(folder));
-  const principal = hasSameSets
-    ? new Principal({ ...parts, sets: known.sets }, known.statements)
-    : new Principal(parts);
-  const made = { sets: principal.parts.sets, statements: principal.statements };
+  if (hasSameSets) {
+    const principal = new Principal({ ...parts, sets: known.sets }, known.statements);
+    // In place, because a full cache would mostly drop the entry instead of replacing it.
+    known.principal.set(buckets ?? noPolicies, principal);
+    return principal;
+  }
+  const principal = new Principal(parts);
+  const made = { sets: parts.sets, statements: principal.statements };
   const byBuckets = new WeakMap<object, Principal>().set(buckets ?? noPolicies, principal);
   principals.set(id, { key, holding, role, naming, ...made, principal: byBuckets }, parts.sizeBytes);
   return principal;

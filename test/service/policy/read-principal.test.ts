@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { test } from "node:test";
 import { setImmediate } from "node:timers/promises";
+import { admitEvery } from "../../../node/base/bounded-cache.ts";
 import type { ClientId } from "../../../node/base/ids.ts";
 import { setMemoryLimit } from "../../../node/base/memory-budgets.ts";
 import { encodeFields } from "../../../node/catalog/codec/fields.ts";
@@ -68,4 +69,25 @@ test("Principal: an idle key, its summary and its session keep no outdated bucke
 
   assert.equal(outdated.deref() === undefined, true);
   assert.equal(narrowPrincipal(view, client.clientId, principal(), limits).parts.sets.length, 2);
+});
+
+test("Principal: in a cache that has overflowed, another bucket's policy still makes a key compile nothing again", (t) => {
+  setMemoryLimit({ sizeBytes: 256 << 20, isChosen: false });
+  t.after(() => setMemoryLimit(undefined));
+  const useOthers = (count: number) => Array.from({ length: count }, () => clientWith(1, "*").principal());
+  useOthers(2000);
+  const { principal, noteChange } = clientWith(1, "*");
+  const isKept = () => {
+    const { statements } = principal();
+    useOthers(1);
+    return principal().statements === statements;
+  };
+  for (let count = 0; count < 2 * admitEvery && !isKept(); count++) useOthers(1);
+  const { statements } = principal();
+
+  noteChange();
+  principal();
+  useOthers(1);
+
+  assert.equal(principal().statements === statements, true);
 });
