@@ -163,13 +163,13 @@ export class ClientPolicies {
     ];
   }
 
-  /** Whether `denialsAt` could answer from a policy that is newer than this object. */
+  /** Whether the policy over the name, or one under a prefix of buckets' names, could be newer than this object. */
   isStaleAt(name: string): boolean {
     return this.#isLookedUp(bucketOf(name)) && readPolicyBuckets(this.view, this.#client)?.changedBy !== this.changedBy;
   }
 
   #isLookedUp(folder: string): boolean {
-    return this.#hasUnlisted && folder !== "" && !this.#listed.has(folder);
+    return this.#hasUnlisted && !this.#listed.has(folder);
   }
 }
 

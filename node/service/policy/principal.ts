@@ -22,7 +22,7 @@ export interface PrincipalParts {
   readonly bucketDenials?: readonly BucketDenials[] | undefined;
   /**
    * Whether `bucketDenials` could give a newer policy for this name than the other parts go with. The principal must not
-   * decide then: an old `Allow` without the old `Deny` is a right that nobody gave.
+   * decide then: an old `Allow` without the old `Deny` is a right that nobody gave. With `""`, it asks about any name.
    */
   readonly isStaleAt?: ((name: string) => boolean) | undefined;
   /** About how much memory the principal keeps alive. */

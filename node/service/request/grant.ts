@@ -4,6 +4,7 @@
  */
 
 import { hash, timingSafeEqual } from "node:crypto";
+import { DepositoError } from "../../base/errors.ts";
 import { filterPaced, type Pacer } from "../../base/flow/pacer.ts";
 import { type ClientId, parseClientId, type Sha256 } from "../../base/ids.ts";
 import { actorFor, isOperatorKey, onlyAdding } from "../../catalog/apply/prechecks.ts";
@@ -275,6 +276,17 @@ export class Grant {
     if (current === undefined || !this.access.follow(current.principal, nowMs)) return false;
     this.#identity = current;
     return true;
+  }
+
+  /**
+   * Call it where a refusal would pass for an absence. The present rights may have decided (`isStaleAt`), and the request
+   * must not omit a name that it has counted on.
+   * @throws {DepositoError} `forbidden`
+   */
+  requireCurrent(): void {
+    const { principal, catalog, nowMs } = this.#identity;
+    if (principal.parts.isStaleAt?.("") && !this.revalidate(catalog, nowMs))
+      throw new DepositoError("forbidden", "the rights of this key were changed during the request: send it again");
   }
 
   /** What the same credentials yield now. Undefined if they have been withdrawn. */

@@ -19,6 +19,7 @@ import { lackOf } from "./missing-right.ts";
  */
 export function requireLookup(grant: Grant, name: FileName, purpose: Action = "get", details?: Details): void {
   if (grant.access.relyOn(() => grant.may("get", name, details) || grant.may(purpose, name, details))) return;
+  grant.requireCurrent();
   const refusal = lackOf(grant, purpose, name, details);
   throw grant.covers(name) ? refusal : fileNotFound(refusal);
 }

@@ -22,8 +22,12 @@ export interface ScanScope {
 /** The prefixes of which a request may have scanned only a part. Rights that it gains later do not fill the gaps. */
 const partial = new WeakMap<Grant, Set<string>>();
 
-/** Whether a listing has every name under the prefix. Rights alone decide, so this reveals nothing about hidden files. */
+/**
+ * Whether a listing has every name under the prefix. Rights alone decide, so this reveals nothing about hidden files.
+ * @throws as `Grant.requireCurrent`
+ */
 export function listsWhole(grant: Grant, prefix: string): boolean {
+  grant.requireCurrent();
   const known = partial.get(grant);
   if (known?.has(prefix)) return false;
   if (!isListable(prefix) || grant.may("list", prefix, { isPrefix: true })) return true;
@@ -58,8 +62,9 @@ function areListedWhole(grant: Grant, folders: readonly string[]): boolean {
 export function requireWholeFolders({ access, hasDocuments }: Grant, right: "list" | "add", prefix: string): void {
   if (!hasDocuments || !isListable(prefix)) return;
   for (const folder of within(prefix, access.prefixes(right))) {
-    const { allows, statement } = access.decide(right, folder, { isPrefix: true });
-    if (allows === "all") continue;
+    const decide = () => access.decide(right, folder, { isPrefix: true });
+    if (access.relyOn(() => decide().allows === "all")) continue;
+    const { statement } = decide();
     const deny = statement?.effect === "Deny" ? statement : undefined;
     const [hidden = folder] = within(folder, deny?.prefixes(access.actionsFor(right)[0], right) ?? []);
     const reason = deny === undefined ? "no policy allows all of them to this request" : `${deny.source} denies them`;

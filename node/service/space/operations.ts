@@ -68,6 +68,7 @@ async function folderTotals(
     for await (const rows of rangePages({ catalog }, range)) {
       const read = rows.map(({ key, value }) => ({ folder: parseBucketKey(key).bucket, ...decodeBucketTotals(value) }));
       folders.push(...(await filterPaced(grant.pacer, read, isShown)));
+      grant.requireCurrent();
       if (folders.length > limit) return { folders: folders.slice(0, limit), next: folders[limit - 1]?.folder };
     }
   }

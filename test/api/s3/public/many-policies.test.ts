@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { allFilesBucket } from "../../../../client/base/bucket-names.ts";
 import { tablesRange } from "../../../../node/catalog/salvage/remains.ts";
 import { table } from "../../../../node/catalog/tables/key-space.ts";
 import { indexRefusal } from "../../../../node/service/folders/bucket-policies.ts";
@@ -63,6 +64,39 @@ test("Unlisted policy: a listing across buckets is whole unless a Deny applies t
 
   await owner("DELETE /hidden?policy");
   assert.deepEqual(await list(), { names: ["hidden/a", "hideout/a"], partial: false });
+});
+
+test("Unlisted policy: a change during a listing or an archive refuses it, and does not shorten it", async (t) => {
+  type Method = (...args: never[]) => unknown;
+  const denyListing = () =>
+    setPolicy("late", toAll({ ...deny("*", "late"), Action: ["s3:ListBucket", "s3:ListBucketVersions"] }));
+  const statuses: number[] = [];
+  /** Makes the change just before the request first calls the method. */
+  async function send<Name extends string>(line: string, at: Record<Name, Method>, name: Name, change = denyListing) {
+    await giveRights({ "": ["list", "get"] });
+    const original: Method = at[name];
+    const { mock } = t.mock.method(at as Record<string, Method>, name as string, async (...args: never[]) => {
+      mock.restore();
+      await change();
+      return await original.apply(at, args);
+    });
+    statuses.push(await statusOf(line));
+    await owner("DELETE /late?policy");
+  }
+  await create("other", toAll(deny("PutObject", "other/*")));
+  await owner("PUT /late");
+
+  await send("GET /v1/records?prefix=la&delimiter=/", replication.catalog, "range");
+  await owner("PUT /late/a");
+  await send("GET /v1/space", replication.catalog, "range");
+  await send("GET /v1/archive?prefix=la", service, "list");
+  await send(`GET /${allFilesBucket}?prefix=la`, service, "list");
+  await send("GET /v1/archive?prefix=late/", service, "retrieve", () =>
+    giveRights({ "own/": ["get"] }).then(denyListing),
+  );
+
+  await owner("DELETE /other?policy");
+  assert.deepEqual(statuses, [403, 403, 403, 403, 403]);
 });
 
 test("Unlisted policy: public writes are a problem until the bucket is unpublished", async () => {
