@@ -68,6 +68,8 @@ interface Result {
   /** Per tenant. Undefined if an earlier run did the set-up. */
   readonly setUpCpuMs: number | undefined;
   readonly getCpuMs: number;
+  /** Before the lists. MinIO's encrypted admin calls add 64 MiB for Argon2. */
+  readonly requestsPeakMib: number;
   readonly peakMib: number;
   readonly lists: ReadonlyMap<string, Cost>;
   /** The longest stall of each step. */
@@ -115,6 +117,7 @@ async function measure(name: string, start: typeof startOurs, tenants: number): 
   const server: Server = await start(running, settings);
   const { pids } = running;
   const stopWatchingMemory = measureUsage(pids, "anonymous");
+  const stopWatchingRequests = measureUsage(pids, "anonymous");
   const stallsMs = new Map<string, number>();
   const watch = async (step: string, task: () => Promise<unknown>, pauseMs = 0): Promise<void> => {
     process.stderr.write(`${name}, ${tenants} tenants: ${step}\n`);
@@ -136,11 +139,12 @@ async function measure(name: string, start: typeof startOurs, tenants: number): 
     writeFileSync(passwordFile, rootPassword, { mode: 0o600 });
   }
   const getCpuMs = (await warmUpAndMeasure("GET", () => getFiles(server, shape))).cpuMs / files;
+  const requestsPeakMib = stopWatchingRequests().peakBytes / 2 ** 20;
   const lists = new Map<string, Cost>();
   for (const [list, read] of Object.entries(server.lists)) lists.set(list, await warmUpAndMeasure(list, read));
   const peakMib = stopWatchingMemory().peakBytes / 2 ** 20;
   await running.stop();
-  return { name, tenants, setUpCpuMs, getCpuMs, peakMib, lists, stallsMs };
+  return { name, tenants, setUpCpuMs, getCpuMs, requestsPeakMib, peakMib, lists, stallsMs };
 }
 
 async function medianCost(pids: readonly number[], task: () => Promise<unknown>): Promise<Cost> {
@@ -162,7 +166,8 @@ function printTable(results: readonly Result[]): void {
   printRow("---", () => "---");
   printRow("set-up, processor time per tenant", ({ setUpCpuMs }) => inMs(setUpCpuMs));
   printRow("GET, processor time", ({ getCpuMs }) => inMs(getCpuMs));
-  printRow("peak anonymous memory", ({ peakMib }) => `${digits(peakMib)} MiB`);
+  printRow("peak anonymous memory, until then", ({ requestsPeakMib }) => `${digits(requestsPeakMib)} MiB`);
+  printRow("peak anonymous memory, with the lists", ({ peakMib }) => `${digits(peakMib)} MiB`);
   for (const list of results[0]?.lists.keys() ?? [])
     printRow(`${list}, time (processor time)`, ({ lists }) => {
       const cost = lists.get(list);

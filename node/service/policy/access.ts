@@ -37,6 +37,8 @@ export interface Details {
    * `/` if the right is one of `folderRights`.
    */
   readonly isPrefix?: boolean | undefined;
+  /** See `Question.isSomeEnough`. */
+  readonly isSomeEnough?: boolean | undefined;
   /** What the request would store with the file. */
   readonly attributes?: FileAttributes | undefined;
 }
@@ -277,6 +279,7 @@ export class Access {
       name,
       isPrefix: details.isPrefix ?? (name === "" || (name.endsWith("/") && folderRights.has(right))),
       isCurrent: details.isCurrent,
+      isSomeEnough: details.isSomeEnough,
       factOf: (key) => factOf(key, this.#sources, question, details.attributes),
     };
     return question;

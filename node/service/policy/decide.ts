@@ -33,6 +33,8 @@ export interface Question {
   readonly isPrefix: boolean;
   /** The request names a version, and that is the current one. */
   readonly isCurrent?: boolean | undefined;
+  /** The caller treats `some` like `all`, so the answer may be either. */
+  readonly isSomeEnough?: boolean | undefined;
   /** `key` is in lower case, except for a tag's name. */
   readonly factOf: (key: string) => Fact;
 }

@@ -91,9 +91,9 @@ export class Principal {
     const sets = this.statements.concerning(question.action, question.right);
     if (this.parts.bucketDenials === undefined) return decide(sets, question);
     if (bucketOf(question.name) === "") {
-      // One bucket's policy never denies everything across buckets, so it can only turn `all` into `some`.
+      // One bucket's policy never denies everything across buckets, so it neither causes nor lifts a refusal.
       const decision = decide(sets, question);
-      if (decision.allows !== "all") return decision;
+      if (decision.allows === "none" || question.isSomeEnough) return decision;
     }
     const ofBuckets = this.bucketDenials(question);
     const [{ denies, allows } = { denies: none, allows: none }, ...others] = sets;

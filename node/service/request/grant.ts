@@ -359,7 +359,7 @@ export class Grant {
   }
 
   mayAnywhere(right: Action | Exception, details?: Details): boolean {
-    return this.access.relyOn(() => this.access.reach(right, "", details) !== "none");
+    return this.access.relyOn(() => this.access.reach(right, "", { ...details, isSomeEnough: true }) !== "none");
   }
 
   /**
