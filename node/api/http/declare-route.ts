@@ -17,8 +17,8 @@ import { invariant } from "../../base/invariant.ts";
 import type { Grant } from "../../service/request/grant.ts";
 import type { OptimisticGrant } from "../../service/types.ts";
 import type { Exchange } from "../exchange.ts";
-import { jsonHeaders, sendCompressed, sendCompressedJson, sendEmpty, sendJson } from "../response.ts";
-import { sendLongJson, type WithLongLists } from "../transfer/long-json.ts";
+import { sendCompressedJson, sendEmpty, sendJson } from "../response.ts";
+import { sendCompressedLongJson, type WithLongLists } from "../transfer/long-json.ts";
 import { sendJsonWithKeepAlive } from "../transfer/slow-response.ts";
 import { type JsonBodyOptions, readJson } from "./json-body.ts";
 import { jsonResponse } from "./openapi/common-schemas.ts";
@@ -170,9 +170,7 @@ class Declaration<Input extends Call> {
     handle: Handler<Input, WithLongLists<NoInfer<Json>>>,
   ): Route {
     return this.respond({ 200: jsonResponse(description, schema) }, async (input) =>
-      sendLongJson(input.exchange, await handle(input), jsonHeaders, (body) =>
-        sendCompressed(input.exchange, { status: 200, headers: jsonHeaders, body }),
-      ),
+      sendCompressedLongJson(input.exchange, await handle(input)),
     );
   }
 

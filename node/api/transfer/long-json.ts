@@ -1,10 +1,12 @@
 /** Writes JSON whose lists are still being read, so that a long list costs neither a stall nor its size in memory. */
 
 import type { OutgoingHttpHeaders } from "node:http";
+import { Readable } from "node:stream";
+import { constants, createGzip } from "node:zlib";
 import type { Clock } from "../../base/clock.ts";
 import { Pacer } from "../../base/flow/pacer.ts";
 import type { Exchange } from "../exchange.ts";
-import { responseIdleMs, securityHeaders } from "../response.ts";
+import { jsonHeaders, responseIdleMs, securityHeaders, sendCompressed, varyBy } from "../response.ts";
 import { sendChunks } from "./send-bytes.ts";
 
 type Source<Item> = Iterable<Item> | AsyncIterable<Item>;
@@ -95,11 +97,36 @@ async function* piecesOf(value: unknown): AsyncGenerator<string, void> {
 }
 
 /** Responds with status 200. A document of one chunk goes to `sendWhole`, and a longer one is streamed. */
-export async function sendLongJson(
+export function sendLongJson(
   exchange: Exchange,
   document: unknown,
   headers: OutgoingHttpHeaders,
   sendWhole: (body: Buffer) => void,
+): Promise<void> {
+  return sendByLength(exchange, document, sendWhole, (chunks) => stream(exchange, chunks, headers));
+}
+
+/** Like `sendLongJson`, but compresses the body if the client accepts that. Never use it for secrets (BREACH attack). */
+export function sendCompressedLongJson(exchange: Exchange, document: unknown): Promise<void> {
+  const sendWhole = (body: Buffer) => sendCompressed(exchange, { status: 200, headers: jsonHeaders, body });
+  return sendByLength(exchange, document, sendWhole, (chunks) => {
+    varyBy(exchange.response, "Accept-Encoding");
+    if (exchange.request.acceptsEncodings("gzip") === false) return stream(exchange, chunks, jsonHeaders);
+    // The middleware behind `sendCompressed` would keep a listener for each wait for the client.
+    const gzipped = Readable.from(chunks, { objectMode: false }).compose(createGzip({ level: constants.Z_BEST_SPEED }));
+    return stream(exchange, gzipped, { ...jsonHeaders, "Content-Encoding": "gzip" });
+  });
+}
+
+function stream(exchange: Exchange, chunks: AsyncIterable<Buffer>, headers: OutgoingHttpHeaders): Promise<void> {
+  return sendChunks(exchange, chunks, { ...securityHeaders, ...headers }, responseIdleMs);
+}
+
+async function sendByLength(
+  exchange: Exchange,
+  document: unknown,
+  sendWhole: (body: Buffer) => void,
+  sendStreamed: (chunks: AsyncIterable<Buffer>) => Promise<void>,
 ): Promise<void> {
   const rest = jsonChunks(exchange.clock, document);
   const first = (await rest.next()).value as Buffer;
@@ -109,5 +136,5 @@ export async function sendLongJson(
     yield* start;
     yield* rest;
   }
-  await sendChunks(exchange, all(first, second.value), { ...securityHeaders, ...headers }, responseIdleMs);
+  await sendStreamed(all(first, second.value));
 }
