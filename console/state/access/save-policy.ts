@@ -157,19 +157,34 @@ async function freeName(client: DepositoClient, wanted: string): Promise<string>
   return name;
 }
 
-/** Sends only what was changed in the form, because the list that it was filled from may be hours old. */
+/**
+ * Sends only what was changed in the form, because the list that it was filled from may be hours old. If that takes
+ * several requests, members leave before the policies change and join after, so nobody gets a right in passing.
+ */
 async function sendGroup(
   client: DepositoClient,
   before: Group | undefined,
   { name, members, policies, disabled }: GroupForm,
 ): Promise<void> {
-  if (before === undefined) await client.addGroup({ name, members, policies });
+  const [addMembers = [], ...joinLater] = batchesOf(without(members, before?.members ?? []));
+  const [removeMembers = [], ...leaveFirst] = batchesOf(without(before?.members ?? [], members));
+  for (const batch of leaveFirst) await client.setGroup(name, { removeMembers: batch });
+  if (before === undefined) await client.addGroup({ name, members: addMembers, policies });
   else
     await client.setGroup(name, {
-      addMembers: without(members, before.members),
-      removeMembers: without(before.members, members),
+      addMembers,
+      removeMembers,
       attach: without(policies, before.policies),
       detach: without(before.policies, policies),
       ...(disabled !== before.disabled && { disabled }),
     });
+  for (const batch of joinLater) await client.setGroup(name, { addMembers: batch });
+}
+
+/** A request takes 1,000 members, but only 64 KiB. Two such batches of names with 128 ASCII characters fit. */
+const batchSize = 200;
+
+function batchesOf(names: readonly string[]): string[][] {
+  const count = Math.ceil(names.length / batchSize);
+  return Array.from({ length: count }, (_, at) => names.slice(at * batchSize, (at + 1) * batchSize));
 }
