@@ -116,6 +116,7 @@ export type {
 export type { PlainCountJson, PlainFilesJson } from "./wire/plain-files.ts";
 export type {
   BucketPolicy,
+  BucketPolicyList,
   Policy,
   PolicyContent,
   PolicyDraft,

@@ -87,14 +87,12 @@ export function policyList(client: DepositoClient): List<Policy> {
   );
 }
 
-/** The node sends this list whole, so its pages are cut here. */
 export function bucketPolicyList(client: DepositoClient): List<BucketPolicy> {
-  return async ({ search, after = "", limit = Number.POSITIVE_INFINITY, signal }) => {
-    const all = await client.policies.listForBuckets({ signal });
-    const found = all.filter(({ bucket }) => `${bucket}/` > after && hasText([bucket], search));
-    const entries = found.slice(0, limit);
-    return { entries, next: found.length > limit ? `${entries.at(-1)?.bucket}/` : undefined };
-  };
+  return listOf(
+    (request) => client.policies.pageForBuckets(request).then(({ policies, next }) => [policies, next]),
+    (options) => client.policies.listForBuckets(options),
+    ({ bucket }) => [bucket],
+  );
 }
 
 export function bucketList(client: DepositoClient): List<Bucket> {

@@ -63,6 +63,12 @@ export class Policies {
     return (await onNewerNode(ability, call)).policies;
   }
 
+  /** One page of `listForBuckets`. An older node refuses it with `invalid-query`. */
+  pageForBuckets({ signal, ...page }: PageRequest & Abortable = {}): Promise<BucketPolicyList> {
+    const request = { method: "GET", path: pagePath("/v1/bucket-policies", page), signal };
+    return onNewerNode(ability, this.#connection.requestJson<BucketPolicyList>(request, { policies: "list" }));
+  }
+
   /** Returns the policy that S3's GetBucketPolicy returns. */
   getForBucket(bucket: string, { signal }: Abortable = {}): Promise<BucketPolicy> {
     const request = { method: "GET", path: bucketPath(bucket), signal };

@@ -63,7 +63,9 @@ export const bucketPolicy = z
 export type BucketPolicy = z.infer<typeof bucketPolicy>;
 
 /** The response to `GET /v1/bucket-policies`. */
-export const bucketPolicyList = z.object({ policies: z.array(bucketPolicy) }).meta({ id: "BucketPolicies" });
+export const bucketPolicyList = z
+  .object({ policies: z.array(bucketPolicy), next: nextPage })
+  .meta({ id: "BucketPolicies" });
 export type BucketPolicyList = z.infer<typeof bucketPolicyList>;
 
 /** The body of `PUT /v1/bucket-policies/{name}`. */

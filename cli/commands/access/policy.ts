@@ -100,7 +100,7 @@ async function list(session: Session, { bucket, search }: Options & SearchOption
   const { output, signal } = session;
   const client = session.client();
   if (bucket) {
-    for (const each of (await bucketPolicyList(client)({ search, signal })).entries) output.result(each, each.bucket);
+    for (const each of await readAll(bucketPolicyList(client), { search, signal })) output.result(each, each.bucket);
     return;
   }
   const policies: Policy[] = [];

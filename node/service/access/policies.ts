@@ -5,7 +5,6 @@ import type { ClientId } from "../../base/ids.ts";
 import { refusePolicyRemoval } from "../../catalog/apply/prechecks.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import { bucketOf, type Folder } from "../../catalog/folders/folder.ts";
-import { folderPages } from "../../catalog/folders/read-folders.ts";
 import { allRights, type Rights } from "../../catalog/model/rights.ts";
 import type { CatalogView, WallMs } from "../../catalog/model/types.ts";
 import { readRootKey } from "../../catalog/tables/access-keys.ts";
@@ -17,6 +16,7 @@ import {
   readPolicy,
 } from "../../catalog/tables/policies.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
+import { type FolderPage, type FoldersQuery, listFolders } from "../folders/folder-list.ts";
 import type { ServiceOptions } from "../options.ts";
 import { bindStatement } from "../policy/bind-statement.ts";
 import { foldersOfDocument } from "../policy/folder-policy.ts";
@@ -169,13 +169,16 @@ export function policyOperations(options: ServiceOptions & ListingOptions) {
       const sets = [parsePolicy(JSON.parse(document), "user").map(bindForAnybody)];
       return { ...summaryOfPolicy(new Principal({ sets, hasDocuments: true })), folders: foldersOfDocument(document) };
     },
-    /** The rows of the buckets that are public or have a policy. */
-    async bucketRows(grant: Grant): Promise<readonly Folder[]> {
+    /** One page of what `entryOf` returns for the buckets' own rows. It returns undefined to omit a bucket. */
+    async bucketPage<Entry>(
+      grant: Grant,
+      query: FoldersQuery,
+      entryOf: (row: Folder) => Entry | undefined,
+    ): Promise<FolderPage<Entry>> {
       requireFullAccess(grant, "manage policies");
-      const found: Folder[] = [];
-      for await (const rows of folderPages(catalog, grant.clientId, [""]))
-        found.push(...rows.filter((row) => row.prefix === bucketOf(row.prefix) && (row.policy ?? row.publication)));
-      return found;
+      return await listFolders(catalog, grant, query, (row) =>
+        row.prefix === bucketOf(row.prefix) ? entryOf(row) : undefined,
+      );
     },
     exists: ({ clientId }: Grant, name: string): boolean => findPolicy(catalog, clientId, name) !== undefined,
     /**

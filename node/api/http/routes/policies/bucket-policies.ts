@@ -1,5 +1,6 @@
 /** HTTP routes with which administrators manage the policies of buckets. */
 
+import { pageQuery } from "../../../../../client/wire/list-page.ts";
 import { bucketPolicy, bucketPolicyContent, bucketPolicyList } from "../../../../../client/wire/policy.ts";
 import { DepositoError } from "../../../../base/errors.ts";
 import type { Folder } from "../../../../catalog/folders/folder.ts";
@@ -9,6 +10,7 @@ import type { Grant } from "../../../../service/request/grant.ts";
 import type { Service } from "../../../../service/service.ts";
 import { hasPolicy, policyOfBucket, withPublicName } from "../../../bucket-policy.ts";
 import type { ApiOptions } from "../../../options.ts";
+import { jsonArray } from "../../../transfer/long-json.ts";
 import { type ClientCall, clientRoute } from "../../declare-route.ts";
 import { idempotencyHeader } from "../../openapi/common-schemas.ts";
 import { restOfPath } from "../../path-parameters.ts";
@@ -30,13 +32,15 @@ export function bucketPolicyRoutes({ service, config }: ApiOptions): readonly Ro
     clientRoute("listBucketPolicies", "get", path, ["s3:GetBucketPolicy"])
       .describe("List the buckets that have a policy, by name")
       .problems("forbidden")
-      .largeJson("The policies", bucketPolicyList, async ({ grant }) => ({
-        policies: (await service.policies.bucketRows(grant)).flatMap((row) => {
+      .query(pageQuery)
+      .longJson("The policies", bucketPolicyList, async ({ grant, query }) => {
+        const { entries, next } = await service.policies.bucketPage(grant, query, (row) => {
           const bucket = row.prefix.slice(0, -1);
           const document = policyOfBucket(bucket, row);
-          return document === undefined ? [] : { bucket, document };
-        }),
-      })),
+          return document === undefined ? undefined : { bucket, document };
+        });
+        return { policies: jsonArray(entries, (entry) => entry), next };
+      }),
     clientRoute("readBucketPolicy", "get", `${path}/{name}`, ["s3:GetBucketPolicy"])
       .describe("Get a bucket's policy")
       .problems("invalid-name", "bucket-not-found")

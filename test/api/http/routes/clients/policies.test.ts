@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { actions, presetActions } from "../../../../../client/base/rights.ts";
-import type { PolicyPreview } from "../../../../../client/index.ts";
+import type { BucketPolicyList, PolicyPreview } from "../../../../../client/index.ts";
 import { useCheapKeyDerivation } from "../../../../support/cheap-key-derivation.ts";
 import { openWithUser } from "../../../s3/support/users.ts";
 
@@ -261,4 +261,20 @@ test("Policies: a dry run for a bucket says what becomes public, also when only 
   await owner("PUT /site/a", { headers: { "x-amz-acl": "public-read" } });
   await owner("PUT /v1/bucket-policies/site", { body: { document: documentOf(denial) } });
   assert.equal((await preview({ bucket: "site" })).becomesPublic, true);
+});
+
+test("Policies: the list of bucket policies has pages and a search", async () => {
+  const names = ["paged-a", "paged-b", "paged-c"];
+  for (const name of names) {
+    await owner(`PUT /${name}`);
+    const document = documentOf(statement("Allow", "s3:GetObject", `${name}/*`, everyone));
+    await owner(`PUT /v1/bucket-policies/${name}`, { body: { document } });
+  }
+  await owner("PUT /paged-d");
+  await owner("PUT /v1/public-folders/paged-d/open/", { body: { name: "paged-open" } });
+  const first = await read("bucket-policies?search=PAGED&limit=2");
+  const second = await read(`bucket-policies?search=PAGED&limit=2&after=${first.next}`);
+  const bucketsIn = (page: BucketPolicyList) => page.policies.map(({ bucket }) => bucket);
+  assert.deepEqual([bucketsIn(first), bucketsIn(second), second.next], [names.slice(0, 2), ["paged-c"], undefined]);
+  assert.equal((await user("GET /v1/bucket-policies?limit=2")).status, 403);
 });
