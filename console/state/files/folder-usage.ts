@@ -2,7 +2,7 @@
 
 import { effect, signal } from "@preact/signals";
 import type { DepositoClient } from "../../../client/index.ts";
-import { owner } from "../session.ts";
+import { account, owner } from "../session.ts";
 import type { FolderUsage, UsageByFolder } from "./entries.ts";
 import { nextRefreshAt } from "./refresh-throttle.ts";
 
@@ -54,10 +54,12 @@ const maxScannedFiles = 100_000;
 
 /** The stored totals of the buckets. Undefined if they have few files, or if a top-level folder has no such totals. */
 async function storedUsage(api: DepositoClient, aborted: AbortSignal): Promise<UsageByFolder | undefined> {
+  // The list of buckets can be long, so it is not read only to learn that they have few files.
+  if ((account.peek() ?? (await api.account({ signal: aborted }))).files <= maxScannedFiles) return undefined;
   const buckets = (await api.buckets({ signal: aborted }).catch(() => [])).flatMap(({ name, usage }) =>
     usage ? { name, ...usage } : [],
   );
-  if (buckets.reduce((sum, { files }) => sum + files, 0) <= maxScannedFiles) return undefined;
+  if (buckets.length === 0) return undefined;
   const stored = new Map(buckets.map((bucket) => [`${bucket.name}/`, shownUsage(bucket)]));
   // A search for `/` skips the files.
   for await (const entry of api.list({ delimiter: "/", search: "/", signal: aborted }))

@@ -119,7 +119,9 @@ async function readInto(
       // Render each time the count doubles, so that all sorts together cost at most twice the last one.
       if (extent !== "coming" || (isNew && found.size >= 2 * shown)) show();
       if (extent !== "coming") return;
-      if (isFirst && isNew && scope.search === "") await readFolders();
+      // After a page without files, such as one of many buckets, the early read would mostly repeat the next pages.
+      const hasFiles = entries.some(({ type }) => type === "file");
+      if (isFirst && isNew && hasFiles && scope.search === "") await readFolders();
     }
   };
   if (scope.search === "") {
