@@ -86,7 +86,7 @@ interface BucketTableProps {
 }
 
 function BucketTable({ page: { entries: rows, isWhole, hasNone }, onOpen, onFree }: BucketTableProps) {
-  const { bucketsPage: strings, nav } = text.value;
+  const { bucketsPage: strings, nav, loading } = text.value;
   const { columns } = strings;
   const names = isWhole ? [""] : rows.flatMap(({ folder }) => folder || []).toSorted();
   const key = JSON.stringify(names);
@@ -94,7 +94,7 @@ function BucketTable({ page: { entries: rows, isWhole, hasNone }, onOpen, onFree
     names.length === 0 ? undefined : await readSettings(names, signal),
   );
   // Until then, a public bucket would be shown as private.
-  if (settings.key !== key) return null;
+  if (settings.key !== key) return <p class="loading">{loading}</p>;
   return (
     <>
       <ErrorMessage error={settings.error} />

@@ -29,7 +29,8 @@ export function RetentionNote({ folder, onChange }: RetentionNoteProps) {
   const { data } = useQuery(`${isOpen}`, (signal) => readRetention(folder, signal));
   const { retention: strings } = text.value.versions;
   if (data === undefined) return null;
-  const { rules, history, leastDays } = data;
+  const { rules, history, leastDays = 0 } = data;
+  const isUnknown = data.leastDays === undefined;
   const days = ruleFor(rules, folder, "keepVersionsDays")?.value ?? 0;
   const inside = rules.filter((each) => each.folder.startsWith(folder) && each.keepVersionsDays !== undefined);
   const hasExceptions = inside.some(({ keepVersionsDays }) => keepVersionsDays !== days);
@@ -46,7 +47,7 @@ export function RetentionNote({ folder, onChange }: RetentionNoteProps) {
         ? strings.none
         : leastDays > 0
           ? allKeep
-          : strings.some;
+          : strings[isUnknown ? "varies" : "some"];
   const expiryDays = ruleFor(rules, folder, "deleteAfterDays")?.value ?? 0;
   const close = () => {
     setOpen(false);
@@ -61,7 +62,7 @@ export function RetentionNote({ folder, onChange }: RetentionNoteProps) {
       </p>
       {may("configure", folder) && (
         <button type="button" class={isOff ? "button" : "button quiet"} onClick={() => setOpen(true)}>
-          {days === 0 && leastDays === 0 ? strings.enable : strings.change}
+          {isOff || (days === 0 && data.leastDays === 0) ? strings.enable : strings.change}
         </button>
       )}
       {isOpen && <SettingsDialog folder={folder} initial="keepVersionsDays" onClose={close} />}
@@ -72,8 +73,8 @@ export function RetentionNote({ folder, onChange }: RetentionNoteProps) {
 interface Retention {
   readonly rules: readonly FolderRulesJson[];
   readonly history: RulesSummary["history"] | undefined;
-  /** The shortest period of the folder's present entries; 0 if there are too many to tell. */
-  readonly leastDays: number;
+  /** The shortest period of the folder's present entries. Undefined if there are too many to tell. */
+  readonly leastDays: number | undefined;
 }
 
 async function readRetention(folder: string, signal: AbortSignal): Promise<Retention | undefined> {
@@ -85,5 +86,5 @@ async function readRetention(folder: string, signal: AbortSignal): Promise<Reten
   if (!may("list", folder)) return { rules, history, leastDays: 0 };
   const { records, prefixes, next } = await api.page({ prefix: folder, delimiter: "/", limit: 1000, signal });
   const entries = [...records.filter(({ name }) => name !== folder), ...prefixes.map((name) => ({ name }))];
-  return { rules, history, leastDays: next === null ? (restorableDays(entries, rules) ?? 0) : 0 };
+  return { rules, history, leastDays: next === null ? (restorableDays(entries, rules) ?? 0) : undefined };
 }
