@@ -40,7 +40,15 @@ export async function* fill(server: Server, { files }: Plan): Figures {
     const { cpuMs, peakBytes } = stopMeasuring();
     yield ["the last million of the fill: processor time, memory", `${seconds(cpuMs / 1000)}, ${mebibytes(peakBytes)}`];
   }
-  if (found === 0) await server.untilIdle();
+  await server.stop("SIGTERM");
+  await settle(server);
+}
+
+/** Lets the server finish what a fill or an earlier run has left, above all the catalog's spare. */
+async function settle(server: Server): Promise<void> {
+  setScrub(server, { replicas: false, catalog: false });
+  server.spawn();
+  await server.untilIdle();
   await server.stop("SIGTERM");
 }
 
@@ -84,6 +92,7 @@ function setScrub(server: Server, due: { readonly replicas: boolean; readonly ca
 }
 
 async function* start(server: Server, plan: Plan): Figures {
+  yield ["disk", mebibytes(server.directoryBytes)];
   setScrub(server, { replicas: false, catalog: false });
   const { ready, work } = await runUntilIdle(server, limited);
   yield ["ready after a clean stop: time, processor time", ready];
@@ -138,7 +147,6 @@ async function* check(server: Server): Figures {
   yield ["a start and the check of the catalog and its spare: processor time, read, memory", work];
   yield ["rows in the catalog", (await server.metric("deposito_scrub_catalog_rows_total")).toLocaleString("en-US")];
   await server.stop("SIGTERM");
-  yield ["disk", mebibytes(server.directoryBytes)];
 }
 
 async function* kill(server: Server): Figures {
@@ -165,11 +173,10 @@ async function* repair(server: Server): Figures {
   await server.stop("SIGTERM");
 }
 
-/** In this order, the check writes a current spare before the others run. */
 export const parts: Readonly<Record<string, (server: Server, plan: Plan) => Figures>> = {
-  check,
   start,
   scrub,
+  check,
   kill,
   repair,
 };

@@ -26,7 +26,8 @@ export class Server {
     this.directory = directory;
     this.#secret = secret;
     this.#addresses = ports.map((port) => `127.0.0.1:${port}`);
-    this.client = new DepositoClient({ endpoints: [`http://${this.#addresses[1]}`], clientId, secret });
+    const retry = { idleTimeoutMs: maxWaitMs };
+    this.client = new DepositoClient({ endpoints: [`http://${this.#addresses[1]}`], clientId, secret, retry });
     process.prependListener("exit", () => this.#child?.kill("SIGKILL"));
   }
 
