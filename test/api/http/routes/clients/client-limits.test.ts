@@ -3,7 +3,8 @@ import { test } from "node:test";
 import { assertProblem } from "../../../support/problem-assertions.ts";
 import { startApi } from "../../../support/running-api.ts";
 
-const { http, client } = await startApi();
+// At level 3, a hundred public folders reach the limit.
+const { http, client } = await startApi({ cluster: { level: 3 } });
 const publish = (name: string) =>
   http.put(`/v1/public-folders/${name}/`).set("Authorization", client.basic).send({ name });
 
