@@ -23,7 +23,7 @@ test("Long JSON: a list is read only as far as its chunks are taken", async () =
 });
 
 test("Long JSON: both APIs stream a list of several chunks, and the HTTP API compresses it on request", async () => {
-  const { cluster, service, owner } = await openWithUser();
+  const { cluster, service, owner, api } = await openWithUser();
   const document = documentAllowing(["s3:GetObject"]).replace("{", `{"Id":"${"x".repeat(19_000)}",`);
   for (let at = 0; at < 60; at += 1) await service.policies.set(cluster.grant, { name: `p${at}`, document });
   const own = await owner("GET /v1/policies");
@@ -31,7 +31,7 @@ test("Long JSON: both APIs stream a list of several chunks, and the HTTP API com
   assert.equal((JSON.parse(own.text) as { policies: unknown[] }).policies.length, 64);
   assert.equal(Object.keys(JSON.parse(minio.text) as object).length, 64);
   for (const { headers } of [own, minio]) assert.equal(headers["transfer-encoding"], "chunked");
-  const { headers, bytes } = await owner("GET /v1/policies", { headers: { "accept-encoding": "gzip, br" } });
+  const { headers, bytes } = await api.request("GET", "/v1/policies", { headers: { "accept-encoding": "gzip, br" } });
   assert.deepEqual([own.headers["content-encoding"], headers["content-encoding"]], [undefined, "gzip"]);
   assert.match(String(headers["vary"]), /Accept-Encoding/);
   assert.equal(String(gunzipSync(bytes)), own.text);
