@@ -158,7 +158,7 @@ export const englishRemotes = {
     losesDefault:
       "This includes the newest recovery point. Until the next one, a restore gives an older state, or lacks files.",
     newestStay: "--before leaves the newest backup, the newest recovery point, and a backup that is becoming a point.",
-    spaceReturns: "The space returns after about an hour.",
+    spaceReturns: "The space returns after about an hour, or up to a day with millions of files.",
   },
   readOnly: "read-only",
   keptBackups: (name: string, backups: number) =>
@@ -360,7 +360,7 @@ export const portugueseRemotes: typeof englishRemotes = {
     losesDefault:
       "Isso inclui o ponto de recuperação mais recente. Até o próximo, a restauração traz um estado mais antigo ou incompleto.",
     newestStay: "--before preserva o último backup, o último ponto de recuperação e um backup prestes a virar ponto.",
-    spaceReturns: "O espaço é liberado em cerca de uma hora.",
+    spaceReturns: "O espaço é liberado em cerca de uma hora, ou em até um dia com milhões de arquivos.",
   },
   readOnly: "somente leitura",
   keptBackups: (name, backups) =>
