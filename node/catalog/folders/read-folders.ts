@@ -89,7 +89,17 @@ export function enclosingRules(
   name: string,
 ): readonly FolderRules[] {
   if (client?.folders === undefined || isHidden(name)) return readRules(view, client);
-  return rulesIn(enclosingRows(view, client.clientId, name));
+  // Every request comes here, so this does without the lists of `enclosingRows` and `rulesIn`.
+  const { clientId } = client;
+  const enclosing: FolderRules[] = [];
+  const add = (prefix: string): void => {
+    const rules = readFolderRow(view, clientId, prefix)?.rules;
+    if (rules !== undefined) enclosing.push({ folder: prefix, ...rules });
+  };
+  const bucket = bucketOf(name);
+  prefixesOf(readPrefixes(view, clientId, ""), name).forEach(add);
+  if (bucket !== "") prefixesOf(readPrefixes(view, clientId, bucket), name).forEach(add);
+  return enclosing;
 }
 
 /** The rows of the folders that contain the name, the outermost first. */

@@ -23,6 +23,7 @@ export function prefixLookup<Entry>(
     return index;
   };
   return (entries, name) => {
+    if (entries.length === 0) return entries;
     if (entries.length < minIndexedLength) return entries.filter((entry) => name.startsWith(prefixOf(entry)));
     const { positions, lengths } = indexes.get(entries) ?? indexOf(entries);
     return lengths

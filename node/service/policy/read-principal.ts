@@ -10,6 +10,7 @@ import type { CatalogView, ClientRecord } from "../../catalog/model/types.ts";
 import {
   type AccessKey,
   foldersOf,
+  hasChangingRights,
   isFullAccess,
   publicIdOf,
   readAccessKey,
@@ -99,7 +100,10 @@ export function readSources(view: CatalogView, clientId: ClientId, names: readon
   });
 }
 
-export function areSameSources(one: readonly Source[] = [], other: readonly Source[] = []): boolean {
+const noSources: readonly Source[] = [];
+
+export function areSameSources(one = noSources, other = noSources): boolean {
+  if (one === other) return true;
   const isSame = ({ origin, written }: Source, at: number) =>
     written === other[at]?.written && origin === other[at].origin;
   return one.length === other.length && one.every(isSame);
@@ -147,7 +151,9 @@ export function readPrincipal(
   if (key === undefined && buckets === undefined) return clientPrincipal;
   const id = key?.keyId ?? client.clientId;
   const cached = principals.get(id);
-  const holding = readHolding(view, key);
+  // A plain key holds nothing but its own row.
+  const isPlain = key === undefined || !hasChangingRights(key);
+  const holding = isPlain && cached !== undefined && cached.key === key ? cached.holding : readHolding(view, key);
   const known =
     cached && cached.key === key && isSameHolding(cached.holding, holding) && areSameSources(cached.role, role)
       ? cached

@@ -315,6 +315,7 @@ const accounts = {
   keys: get(() => "keys", open),
   newKey: refused(() => http("POST", "keys", { can: "write", admin: true })),
   groups: refused(() => http("GET", "groups")),
+  group: refused(() => http("GET", "groups/team")),
   newGroup: refused(({ credentials }) =>
     http("POST", "groups", { name: "own", members: [credentials.clientId], policies: ["readwrite"] }),
   ),

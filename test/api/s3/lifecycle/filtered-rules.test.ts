@@ -49,6 +49,7 @@ async function openBox({ isVersioned = true, headers = {} } = {}) {
       let interference = meanwhile;
       const view: typeof replication = Object.create(replication, {
         catalog: { value: replication.catalog },
+        changes: { value: replication.changes },
         members: { value: () => replication.members() },
         totals: { value: () => replication.totals() },
         propose: {
