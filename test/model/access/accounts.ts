@@ -129,6 +129,8 @@ export interface Abilities {
   may(action: Action, path: string): boolean;
   /** Whether the holder has the action for anything under the path. */
   mayWithin(action: Action, path: string): boolean;
+  /** Each limit must allow `put` or `configure`, but a key's own limit and its user's need not allow the same one. */
+  mayMakePrivate?(path: string): boolean;
   /** Whether a `Deny` has left no action on the files of a subfolder. Rights on the bucket's settings do not open it. */
   isClosed?(path: string): boolean;
   /** Whether a policy's document has a say, and not only rights on folders. */
@@ -313,6 +315,8 @@ export class Accounts {
     return {
       may,
       mayWithin,
+      mayMakePrivate: (path) =>
+        limits.every((rights) => allows(rights, "put", path, false) || allows(rights, "configure", path, false)),
       isClosed,
       hasDocument,
       hasPolicy,

@@ -74,10 +74,11 @@ function isAllowed(
   change: "adds" | "removes" | "changes",
   before: View,
   after: View,
-  { may, mayWithin, locksUploads }: Abilities,
+  { may, mayWithin, mayMakePrivate, locksUploads }: Abilities,
   { wasPublic }: Whereabouts,
 ): boolean {
   const has = (action: Action) => may(action, path);
+  const makesPrivate = has("put") || mayMakePrivate?.(path) === true;
   const [oldFile, newFile] = [before, after].map((view) => view.get("file", path)?.value);
   const [bytes = ""] = value.split(" ");
   const mayWrite = has(oldFile === undefined ? "add" : "put");
@@ -103,7 +104,8 @@ function isAllowed(
     case "acl":
       // A version keeps its ACL when it is moved or restored.
       if (has("configure")) return true;
-      return change === "adds" ? wasPublic(value) : has("put") || (isVersionGone && has("delete"));
+      if (change === "adds") return wasPublic(value);
+      return makesPrivate || (isVersionGone && has("delete"));
     case "upload":
       return has("add") || (change === "removes" && (has("delete") || has("bucket")));
     case "anonymous":
@@ -111,7 +113,7 @@ function isAllowed(
       return (
         has("configure") ||
         oldFile !== newFile ||
-        (change === "removes" && has("put")) ||
+        (change === "removes" && makesPrivate) ||
         losesEntry(before, after, path)
       );
     case "bucket":
