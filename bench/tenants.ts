@@ -55,7 +55,7 @@ const limits = { getGrowth: 1.3, memoryMib: 256, stallMs: 100, listGrowth: 1.2 }
 const rounds = 3;
 /** The server exits through `execve` if it can, and Node would then write no profile. */
 const nodeFlags = values["node-flag"]?.concat("--import=data:text/javascript,delete process.execve") ?? [];
-if (values["cheap-passwords"]) nodeFlags.push(`--import=${new URL("tenants/cheap-passwords.ts", import.meta.url)}`);
+if (values["cheap-passwords"]) nodeFlags.push(`--import=${import.meta.resolve("./tenants/cheap-passwords.ts")}`);
 
 interface Cost {
   readonly ms: number;

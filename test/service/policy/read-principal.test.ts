@@ -18,6 +18,7 @@ import { readPrincipal } from "../../../node/service/policy/read-principal.ts";
 import { narrowPrincipal } from "../../../node/service/policy/session-limits.ts";
 import { summaryOf } from "../../../node/service/policy/summary.ts";
 import { retainedBytes } from "../../support/retained-bytes.ts";
+import { until } from "../../support/until.ts";
 import { deny, documentOf } from "./statements.ts";
 
 /** A client whose buckets deny uploads to everyone under `path`. */
@@ -64,10 +65,13 @@ test("Principal: an idle key, its summary and its session keep no outdated bucke
   const outdated = new WeakRef(readClientPolicies(view, client) ?? assert.fail());
 
   noteChange();
-  await setImmediate();
-  retainedBytes();
 
-  assert.equal(outdated.deref() === undefined, true);
+  // V8's compiler threads can hold a closure for a while, and `deref` holds its target until the next turn.
+  await until("the outdated policies are freed", async () => {
+    await setImmediate();
+    retainedBytes();
+    return outdated.deref() === undefined;
+  });
   assert.equal(narrowPrincipal(view, client.clientId, principal(), limits).parts.sets.length, 2);
 });
 
