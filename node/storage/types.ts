@@ -258,10 +258,11 @@ export interface BlobStore {
   open(blobId: BlobId): Promise<BlobReader>;
   /**
    * Yields the verified bytes of a blob that will be part of a linked blob, and adds them to that blob's `table`. A
-   * chunk is valid only until the iterator is advanced.
+   * chunk is valid only until the iterator is advanced. With `skipsBlocks`, a block whose stored CRC is all that the
+   * table needs is not read, verified or yielded.
    * @throws {DepositoError} `blob-not-found`, `blob-damaged`, `storage-unreadable`
    */
-  readPart(part: BlobInfo, table?: BlockTable): AsyncIterable<Uint8Array>;
+  readPart(part: BlobInfo, table?: BlockTable, skipsBlocks?: boolean): AsyncIterable<Uint8Array>;
   /**
    * Reads a blob's bytes without checking its header or checksums. The caller must verify them by their digest.
    * @throws {DepositoError} `blob-not-found`, `blob-damaged`, `storage-unreadable`

@@ -29,6 +29,8 @@ const maxInlineHashBytes = 2 * 1024 * 1024;
 const provisionalId = "00000000-0000-4000-8000-000000000000" as BlobId;
 /** An estimate of the memory that a part's id takes. */
 const partIdBytes = 128;
+/** A fast read, for an estimate of the time of parts that were not read. */
+const maxReadBytesPerMs = 1024 * 1024;
 
 export interface AssemblyPlan {
   /** The algorithm of the blob's digest. Undefined if another holder computes that. */
@@ -41,7 +43,7 @@ export interface AssemblyPlan {
 
 export interface Assembled {
   readonly checksumsFor: (blobId: BlobId) => Checksums;
-  /** How long it took to read the parts. */
+  /** How long it took to read the parts, or would have taken at least. */
   readonly readMs: number;
   /** The result of the plan's algorithm in hex, without the prefix of a scheme. */
   readonly digest: string | undefined;
@@ -102,10 +104,12 @@ export class Assembly {
   }
 
   /**
-   * Reads the parts, after those of earlier calls.
+   * Reads the parts, after those of earlier calls. `areFresh` says that they arrived less than `maxIdleMs` ago, and so
+   * were verified recently. An assembly without a digest then takes their stored CRCs where it can. The commit compares
+   * the result with that of the holder that has read the bytes.
    * @throws {DepositoError} `upload-aborted` if the assembly is dropped; as `BlobStore.readPart` does
    */
-  add(parts: readonly FileBlob[]): Promise<void> {
+  add(parts: readonly FileBlob[], areFresh = false): Promise<void> {
     invariant(this.#result === undefined, () => `${parts.length} parts were added to a finished assembly`);
     for (const { blobId, sizeBytes } of parts) {
       this.#partIds.push(blobId);
@@ -114,7 +118,7 @@ export class Assembly {
     return this.#enqueue(async () => {
       const { clock } = this.#options;
       const startedMs = clock.monotonicMs();
-      for (const part of parts) await this.#read(part);
+      for (const part of parts) await this.#read(part, areFresh && this.algorithm === undefined);
       this.#readMs += clock.monotonicMs() - startedMs;
     });
   }
@@ -130,7 +134,7 @@ export class Assembly {
       const [digest, sha256] = await unlessAborted(this.ended, digests);
       return {
         checksumsFor: (blobId: BlobId) => reseed(table, this.#sizeBytes, provisionalId, blobId),
-        readMs: this.#readMs,
+        readMs: Math.max(this.#readMs, this.#sizeBytes / maxReadBytesPerMs),
         digest,
         maskedSha256: sha256 && this.#plaintext?.key.mask(sha256),
       };
@@ -164,7 +168,7 @@ export class Assembly {
     return done;
   }
 
-  async #read(part: FileBlob): Promise<void> {
+  async #read(part: FileBlob, skipsBlocks: boolean): Promise<void> {
     const { seal } = part;
     if (seal === undefined) {
       this.#plaintext?.hash.drop();
@@ -172,7 +176,7 @@ export class Assembly {
     }
     const plaintext = this.#plaintext;
     const opener = seal && plaintext && new RangeOpener(plaintext.key, seal, { start: 0, end: seal.sizeBytes });
-    for await (const chunk of this.#options.blobs.readPart(part, this.#table)) {
+    for await (const chunk of this.#options.blobs.readPart(part, this.#table, skipsBlocks)) {
       this.ended.throwIfAborted();
       await this.#hash?.add([chunk]);
       const blocks = [...(opener?.update(chunk) ?? [])];

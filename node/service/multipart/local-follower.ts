@@ -10,10 +10,10 @@ import { DepositoError, isFatalError } from "../../base/errors.ts";
 import type { BlobId, Sha256 } from "../../base/ids.ts";
 import { partName } from "../../catalog/model/multipart-names.ts";
 import { clusterKeyIdOf } from "../../catalog/model/seal.ts";
-import type { FileBlob, FileRecord } from "../../catalog/model/types.ts";
+import type { FileRecord } from "../../catalog/model/types.ts";
 import { presentNodes } from "../../catalog/placement/holders.ts";
 import { readFile } from "../../catalog/tables/read-rows.ts";
-import type { Assembly } from "../../maintenance/disk/assembly.ts";
+import { type Assembly, maxIdleMs } from "../../maintenance/disk/assembly.ts";
 import type { FollowedUpload, UploadFollower } from "../../peers/types.ts";
 import { linkedAlgorithm } from "../deposit/choose-digest.ts";
 import { hashingHolder } from "../deposit/linked-copies.ts";
@@ -28,7 +28,7 @@ export const maxLagBytes = 32 * 1024 * 1024;
 
 type LocalFollowerOptions = Pick<
   ServiceOptions,
-  "self" | "replication" | "holder" | "clusterKeys" | "logger" | "onFatal"
+  "self" | "replication" | "holder" | "clusterKeys" | "clock" | "logger" | "onFatal"
 >;
 
 interface Following {
@@ -109,17 +109,19 @@ export class LocalFollower implements UploadFollower {
     const { upload, assembly, reading } = following;
     if (reading !== undefined || !assembly.isOpen || !this.#hasMemory()) return;
     const next = this.#heldPart(upload, assembly.partIds.length + 1);
-    if (next !== undefined) following.reading = this.#read(following, next.blob);
+    if (next !== undefined) following.reading = this.#read(following, next);
   }
 
-  async #read(following: Following, part: FileBlob): Promise<void> {
-    const { logger, onFatal } = this.#options;
+  async #read(following: Following, { blob, createdAt }: FileRecord): Promise<void> {
+    const { clock, logger, onFatal } = this.#options;
+    // Not `updatedAt`: a part that is sent again with the same bytes keeps its old blob.
+    const isFresh = Math.abs(clock.wallMs() - createdAt) < maxIdleMs;
     try {
-      await following.assembly.add([part]).finally(() => (following.reading = undefined));
+      await following.assembly.add([blob], isFresh).finally(() => (following.reading = undefined));
       this.#readNext(following);
     } catch (error) {
       if (!(error instanceof DepositoError) || isFatalError(error)) onFatal(error);
-      else logger.debug({ blob: part.blobId, err: error }, "stopped assembling a multipart upload");
+      else logger.debug({ blob: blob.blobId, err: error }, "stopped assembling a multipart upload");
     }
   }
 

@@ -288,9 +288,20 @@ export class BlockTable {
    * derived from the old one without reading the bytes.
    */
   addBlock({ bytes, seed, crc }: VerifiedBlock): void {
-    if (this.#filled > 0 || bytes.length !== blockBytes) return this.add(bytes);
-    this.#crc = (crc ^ effectOfSeed(seed ^ this.#crc)) >>> 0;
-    this.#endBlock();
+    if (this.isAligned && bytes.length === blockBytes) this.#addCrc(seed, crc);
+    else this.add(bytes);
+  }
+
+  /** Adds the first blocks of blob `from` by their stored `crcs` alone. They must be full, and this table aligned. */
+  addCrcs(from: BlobId, crcs: Buffer): void {
+    invariant(this.isAligned, () => `the CRCs of blob ${from} were added inside a block`);
+    const source = new BlockChecksums(from);
+    for (let at = 0; at < crcs.length; at += crcBytes) this.#addCrc(source.seed(at / crcBytes), crcs.readUInt32BE(at));
+  }
+
+  /** Whether the next byte starts a block. */
+  get isAligned(): boolean {
+    return this.#filled === 0;
   }
 
   /** Returns the table and its CRC. Nothing may be added afterwards. */
@@ -299,6 +310,11 @@ export class BlockTable {
     this.#endPage();
     const table = Buffer.concat(this.#pages);
     return { table, tableCrc: this.#checksums.table(table) };
+  }
+
+  #addCrc(seed: number, crc: number): void {
+    this.#crc = (crc ^ effectOfSeed(seed ^ this.#crc)) >>> 0;
+    this.#endBlock();
   }
 
   #endBlock(): void {

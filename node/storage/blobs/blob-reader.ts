@@ -11,6 +11,7 @@ import type { BlobRange, BlobReader } from "../types.ts";
 import { type BlobFile, damagedError, fileLength, openBlobFile, readExactly } from "./blob-file.ts";
 import {
   type BlobContent,
+  type BlobHeader,
   BlockChecksums,
   blockBytes,
   blockCount,
@@ -96,6 +97,19 @@ export class VerifyingReader implements BlobReader {
       throw: (error) => thenClose(chunks.throw(error)),
     };
     return { [Symbol.asyncIterator]: () => iterator };
+  }
+
+  /** Returns the verified CRCs of all full blocks, without reading those. @throws as a read does */
+  async crcsOfFullBlocks(): Promise<Buffer> {
+    const { sizeBytes } = this.blob;
+    try {
+      const table = await this.#bytes(crcOffset(sizeBytes, 0), blockCount(sizeBytes) * crcBytes);
+      requireIntactTable(this.#content.header, table);
+      return table.subarray(0, Math.floor(sizeBytes / blockBytes) * crcBytes);
+    } catch (error) {
+      if (isFailedRead(error)) this.#content.onFailure(error);
+      throw error;
+    }
   }
 
   async close(): Promise<void> {
@@ -235,10 +249,13 @@ export function inMemoryContent(
   }: { readonly close?: () => void; readonly location?: RecordLocation },
 ): BlobContent {
   const header = decodeHeader(record, blobId, record.length, location);
-  const table = record.subarray(crcOffset(header.blob.sizeBytes, 0));
-  if (new BlockChecksums(blobId).table(table) !== header.tableCrc)
-    throw damagedError(blobId, "its CRC table does not match its checksum");
+  requireIntactTable(header, record.subarray(crcOffset(header.blob.sizeBytes, 0)));
   return { header, close, onFailure, bytes: (position, length) => record.subarray(position, position + length) };
+}
+
+function requireIntactTable({ blob: { blobId }, tableCrc }: BlobHeader, table: Buffer): void {
+  if (new BlockChecksums(blobId).table(table) !== tableCrc)
+    throw damagedError(blobId, "its CRC table does not match its checksum");
 }
 
 /** Reads only the header. @throws {DepositoError} `blob-not-found`, `blob-damaged`, `storage-unreadable` */

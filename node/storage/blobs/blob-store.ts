@@ -37,7 +37,13 @@ import type {
 } from "../types.ts";
 import { BlobCounter } from "./blob-counter.ts";
 import { type BlobFile, damagedError } from "./blob-file.ts";
-import type { BlockTable, CallerChecksum, StoredBlob, VerifiedBlock } from "./blob-format.ts";
+import {
+  type BlockTable,
+  blockBytes,
+  type CallerChecksum,
+  type StoredBlob,
+  type VerifiedBlock,
+} from "./blob-format.ts";
 import { type BlobMetrics, createBlobMetrics, recordFailedRead, registerUsageGauges } from "./blob-metrics.ts";
 import { isPlainFile, readHeader, readUnverified, VerifyingReader } from "./blob-reader.ts";
 import { inParallel } from "./in-parallel.ts";
@@ -234,13 +240,20 @@ export class BlobStoreOnDisk implements BlobStore {
     return this.#track(() => this.#open(blobId));
   }
 
-  async *readPart({ blobId, sizeBytes, sha256 }: BlobInfo, table?: BlockTable): AsyncGenerator<Uint8Array> {
+  async *readPart(
+    { blobId, sizeBytes, sha256 }: BlobInfo,
+    table?: BlockTable,
+    skipsBlocks = false,
+  ): AsyncGenerator<Uint8Array> {
     if (sizeBytes === 0) return;
     const reader = await this.#track(() => this.#open(blobId, (block) => table?.addBlock(block)));
     try {
       if (reader.blob.sha256 !== sha256 || reader.blob.sizeBytes !== sizeBytes)
         throw damagedError(blobId, "its size or sha256 does not match the catalog");
-      yield* reader.read({ start: 0, end: sizeBytes }, this.#parts.buffers);
+      const skips = skipsBlocks && table?.isAligned === true;
+      if (skips) table.addCrcs(blobId, await reader.crcsOfFullBlocks());
+      const start = skips ? sizeBytes - (sizeBytes % blockBytes) : 0;
+      yield* reader.read({ start, end: sizeBytes }, this.#parts.buffers);
     } finally {
       await reader.close();
     }
@@ -410,7 +423,7 @@ export class BlobStoreOnDisk implements BlobStore {
     return stored;
   }
 
-  async #open(blobId: BlobId, onBlock?: (block: VerifiedBlock) => void): Promise<BlobReader> {
+  async #open(blobId: BlobId, onBlock?: (block: VerifiedBlock) => void): Promise<VerifyingReader> {
     const file = this.#file(blobId);
     const { segments, shards } = this.#parts;
     const onMissing = (error: unknown) => rethrowNotFound(error, this.#parts);

@@ -426,7 +426,7 @@ function storeWith(calls: Partial<BlobStore>): BlobStore {
   const { store } = harness;
   return {
     stage: (blobId, expectedBytes) => store.stage(blobId, expectedBytes),
-    readPart: (part, table) => store.readPart(part, table),
+    readPart: (...part) => store.readPart(...part),
     stageLinked: (blobId) => store.stageLinked(blobId),
     maxSegmentBlobBytes: store.maxSegmentBlobBytes,
     store: (blobs) => store.store(blobs),

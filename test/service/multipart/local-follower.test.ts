@@ -8,6 +8,7 @@ import { newBlobId } from "../../../node/base/ids.ts";
 import { systemRandom } from "../../../node/base/random-source.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
 import type { FileRecord } from "../../../node/catalog/model/types.ts";
+import { presentNodes } from "../../../node/catalog/placement/holders.ts";
 import { shownSha256 } from "../../../node/encryption/digests.ts";
 import type { FileEncryption } from "../../../node/encryption/types.ts";
 import { maxIdleMs } from "../../../node/maintenance/disk/assembly.ts";
@@ -21,6 +22,7 @@ import {
   writePart,
   writeUpload,
 } from "../../../node/service/multipart/upload-store.ts";
+import { blockBytes } from "../../../node/storage/blobs/blob-format.ts";
 import { InProcessCluster } from "../../support/in-process-cluster.ts";
 import { sha256Of } from "../../support/sha256.ts";
 import { testKey, testKeys } from "../../support/test-keys.ts";
@@ -78,6 +80,7 @@ async function startUpload(cluster: InProcessCluster, encryption?: FileEncryptio
       const bytes = Buffer.concat(numbers.map((number) => sent.get(number) ?? assert.fail()));
       assert.equal(shownSha256(testKeys, blob), sha256Of(bytes));
       assert.ok((await cluster.retrieve(0, name)).equals(bytes));
+      assert.equal(presentNodes(holders).length, 2);
       for (const { node } of holders) {
         const chunks = await cluster.holder(node).read(blob.blobId, { start: 0, end: blob.sizeBytes });
         assert.ok(matchesDigest(Buffer.concat(await Array.fromAsync(chunks)), blob.sha256));
@@ -128,6 +131,55 @@ for (const [kind, encryption] of Object.entries({ plain: undefined, encrypted: s
     assert.deepEqual(await upload.complete(t, [1, 2]), [1, 2]);
   });
 }
+
+/** Counts the bytes of parts that each node reads from now on. Returns the counts in descending order. */
+function countReads(t: TestContext): () => readonly number[] {
+  const counters = shared.nodes.map(({ blobs }) => {
+    const counter = { sizeBytes: 0 };
+    const readPart = blobs.readPart.bind(blobs);
+    t.mock.method(blobs, "readPart", async function* (...args: Parameters<typeof readPart>) {
+      for await (const chunk of readPart(...args)) {
+        counter.sizeBytes += chunk.length;
+        yield chunk;
+      }
+    });
+    return counter;
+  });
+  return () => counters.map(({ sizeBytes }) => sizeBytes).sort((one, other) => other - one);
+}
+
+const alignedBytes = 9 * blockBytes;
+const unalignedBytes = alignedBytes + 7;
+
+for (const { claim, sizes, secondReads } of [
+  {
+    claim: "only the hashing holder reads full blocks",
+    sizes: [alignedBytes, alignedBytes, unalignedBytes],
+    secondReads: 7,
+  },
+  {
+    claim: "every holder reads a part that starts inside a block",
+    sizes: [unalignedBytes, alignedBytes, alignedBytes],
+    secondReads: 7 + 2 * alignedBytes,
+  },
+])
+  test(`Assembly: ${claim}`, async (t) => {
+    const reads = countReads(t);
+    const upload = await startUpload(shared);
+    for (const number of [2, 1, 3]) await upload.put(number, sizes[number - 1]);
+    assert.deepEqual(await upload.complete(t, [1, 2, 3]), []);
+    assert.deepEqual(reads(), [3 * alignedBytes + 7, secondReads, 0]);
+  });
+
+test("Assembly: every holder reads a part that has waited long for its turn", async (t) => {
+  const reads = countReads(t);
+  const upload = await startUpload(shared);
+  await upload.put(2, alignedBytes);
+  shared.clock.advance(maxIdleMs);
+  await upload.put(1, alignedBytes);
+  await upload.complete(t, [1, 2]);
+  assert.deepEqual(reads(), [2 * alignedBytes, alignedBytes, 0]);
+});
 
 test("Assembly: the coordinator hashes the plaintext if the holders lacked the key", async (t) => {
   const upload = await startUpload(shared, sealed);

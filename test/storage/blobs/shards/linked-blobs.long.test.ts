@@ -4,7 +4,13 @@ import { dirname, join } from "node:path";
 import { test } from "node:test";
 import { setImmediate } from "node:timers/promises";
 import { hasCode } from "../../../../node/base/errors.ts";
-import { BlockTable, checksumsOf, headerBytes } from "../../../../node/storage/blobs/blob-format.ts";
+import {
+  BlockTable,
+  blockBytes,
+  checksumsOf,
+  crcOffset,
+  headerBytes,
+} from "../../../../node/storage/blobs/blob-format.ts";
 import { listDirectory } from "../../../../node/storage/disk/directories.ts";
 import type { StorageDisk } from "../../../../node/storage/disk/storage-disk.ts";
 import type { BlobStore } from "../../../../node/storage/types.ts";
@@ -65,6 +71,24 @@ onEachDisk((newLocation) => {
     await harness.counted();
     return { disk, harness, [Symbol.asyncDispose]: () => harness.close() };
   }
+
+  test("Linked blob: a part's stored CRCs replace its full blocks, unless they are damaged", async () => {
+    await using opened = await open();
+    const { disk, harness } = opened;
+    const part = blobOf(9 * blockBytes + 7);
+    await stream(harness.store, part);
+    const { blobId } = blobOf(0).info;
+    const table = new BlockTable(blobId);
+    const read = (into: BlockTable) => Array.fromAsync(harness.store.readPart(part.info, into, true));
+    disk.done.length = 0;
+    await read(table);
+    assert.deepEqual(table.finish(), checksumsOf(blobId, part.bytes));
+    const readBytes = disk.done.reduce((sum, { operation, bytes }) => sum + (operation === "read" ? bytes : 0), 0);
+    assert.ok(readBytes > 0 && readBytes < 1000, `${readBytes} bytes were read`);
+
+    await flipByte(disk, harness.pathOf(part.info.blobId), crcOffset(part.info.sizeBytes, 3));
+    await rejectsWith("blob-damaged", read(new BlockTable(blobId)));
+  });
 
   test("Linked blob: only parts in segments are copied, and any range is readable after the parts are removed", async () => {
     await using opened = await open();
