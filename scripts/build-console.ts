@@ -7,7 +7,7 @@ import { createHash } from "node:crypto";
 import { existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { build, type InlineConfig, type Plugin } from "vite";
+import type { InlineConfig, Plugin } from "vite";
 
 const root = fileURLToPath(new URL("..", import.meta.url));
 const folder = join(root, "console");
@@ -61,6 +61,8 @@ export async function buildConsole(): Promise<boolean> {
   const sources = digestOfSources();
   const stampPath = join(page, stampName);
   if (existsSync(stampPath) && readFileSync(stampPath, "utf8") === sources) return false;
+  // Loaded only now, because it would stay in the memory of `npm start`.
+  const { build } = await import("vite");
   const tempDir = `${page}.${process.pid}`;
   try {
     await build({ ...viteConfig, build: { ...viteConfig.build, outDir: tempDir, emptyOutDir: true } });

@@ -93,8 +93,8 @@ export function budgetsFor({ sizeBytes, isChosen }: MemoryLimit = { sizeBytes: a
     earlyGcPercent: Math.min(30, Math.round(10 / share)),
     /** The most for each of the two halves of V8's young generation. Undefined leaves the size to V8. */
     semiSpaceBytes: share < 1 / 2 ? Math.min(8, 1 + Math.floor(spareBytes / (16 * mebibyte))) * mebibyte : undefined,
-    /** Whether an idle server may keep its garbage for a while, and with it its optimized code. */
-    canPostponeRelease: share === 1,
+    /** How long an idle server keeps what makes its next requests fast: optimized code, threads and connections. */
+    keepWarmMs: share === 1 ? 600_000 : 60_000,
   };
 }
 

@@ -15,7 +15,6 @@ const checkEveryMs = 1000;
 /** The process is idle if its event loop worked for less than this share of the last interval. */
 const idleUtilization = 0.05;
 const idleChecksPerRelease = 60;
-const postponedIdleChecks = 10 * idleChecksPerRelease;
 /** A machine with less available memory has a better use for a server's garbage. */
 const plentifulBytes = 1 << 30;
 /** Less growth is not worth a full collection, which costs more than all else that an idle server does in a minute. */
@@ -45,7 +44,7 @@ export function releaseMemoryWhenIdle(clock: Clock): void {
 /** A release also discards optimized code, which takes thousands of requests to come back. So it waits if it can. */
 function isReleaseDue(idleChecks: number): boolean {
   if (idleChecks % idleChecksPerRelease !== 0) return false;
-  return idleChecks >= postponedIdleChecks || !memoryBudgets().canPostponeRelease || freemem() < plentifulBytes;
+  return idleChecks * checkEveryMs >= memoryBudgets().keepWarmMs || freemem() < plentifulBytes;
 }
 
 /**

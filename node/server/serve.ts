@@ -7,6 +7,7 @@ import { type Config, loadConfig, type NodeConfig } from "../config/config.ts";
 import type { RepeatedSetting, RepeatListener } from "../config/repeated-settings.ts";
 import { environmentWith } from "../config/settings-file.ts";
 import { runUntilStopped } from "../node.ts";
+import { releaseMemoryWhenIdle } from "../process/release-memory.ts";
 import { readNotifyVariable } from "../service/notifications/target.ts";
 import { systemEnvironment } from "../startup/environment.ts";
 import type { NodeOptions } from "../startup/node-context.ts";
@@ -77,6 +78,7 @@ export async function serve(options: ServeOptions, terminal: Terminal): Promise<
   for (const warning of await dropRoot(configuredJob(self, files))) logger.warn(warning);
   for (const warning of fileSystemWarnings(self.dataDir)) logger.warn(warning);
   await runNodeProcess(logger, terminal, memoryLimit, async ({ stop, die }) => {
+    releaseMemoryWhenIdle(systemEnvironment.clock);
     await restrictDataDirectory(self.dataDir, logger);
     const prepare = rootKeyPreparation(environmentWith(options.secrets), logger, onRepeat);
     await runUntilStopped({

@@ -4,6 +4,8 @@
  * if it runs or opens one.
  */
 
+import { loadUnoptimized } from "../process/v8-flags.ts";
+
 export type { CheckOptions } from "./check-config.ts";
 export { findsMinioFiles } from "./directory/minio-state.ts";
 export { findServerDirectory, type LocalServer, readServerDirectory } from "./directory/server-directory.ts";
@@ -28,7 +30,7 @@ export { readVariables } from "./settings/variables.ts";
 export const server = onDemand(async () => (await import("./start-server.ts")).startServer);
 export const lend = onDemand(async () => (await import("./lend/lend.ts")).lend);
 export const standbySource = onDemand(async () => (await import("./lend/lent-bucket.ts")).standbySource);
-export const serve = onDemand(async () => (await import("./serve.ts")).serve);
+export const serve = onDemand(async () => (await loadUnoptimized(() => import("./serve.ts"))).serve);
 export const s3Codecs = onDemand(async () => (await import("./s3-codecs.ts")).s3Codecs);
 export const checkConfig = onDemand(async () => (await import("./check-config.ts")).checkConfig);
 export const backup = onDemand(async () => (await import("./recovery/recover.ts")).backup);

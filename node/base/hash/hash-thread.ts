@@ -48,8 +48,6 @@ interface Receiver {
 const cores = availableParallelism();
 /** Below this size, handing the chunks to a second thread costs more than it gains. */
 const minStagedBytes = 4 << 20;
-/** A thread takes about 15 MiB, so it ends after this long without work. */
-const idleThreadMs = 60_000;
 /** How many chunks, of about 1 MiB at most, a thread may have at once: enough to fill the lanes of MD5. */
 const slots = 12;
 /** By default the garbage of its messages would grow a thread's heap by tens of megabytes. */
@@ -133,7 +131,8 @@ class HashThread {
   #becomeIdle(): void {
     // An idle thread must not keep the process alive.
     this.#worker.unref();
-    this.#cancelEnd = systemClock.after(idleThreadMs, () => {
+    // A thread takes about 15 MiB, but starting one costs more than hashing 20 MiB.
+    this.#cancelEnd = systemClock.after(memoryBudgets().keepWarmMs, () => {
       this.#pool.delete(this);
       void this.#worker.terminate();
     });

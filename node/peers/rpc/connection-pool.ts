@@ -6,6 +6,7 @@
 import type { Clock } from "../../base/clock.ts";
 import { DepositoError } from "../../base/errors.ts";
 import type { NodeId } from "../../base/ids.ts";
+import { memoryBudgets } from "../../base/memory-budgets.ts";
 import type { PeerDirectory } from "../peer-directory.ts";
 import type { PeerConnection } from "../transport/connection.ts";
 import { type EncodedFrame, frameTypes } from "../transport/frames.ts";
@@ -187,9 +188,7 @@ export class ConnectionPool {
       kind,
       clock,
       onIdle: (idleConnection) => {
-        if (kind !== "own") return;
-        const end = () => idleConnection.close(new DepositoError("peer-unreachable", "an idle connection was closed"));
-        this.#idle.set(idleConnection, clock.after(idleTimeoutMs, end));
+        if (kind === "own") this.#keepIdle(idleConnection);
       },
       onClosed: (closed) => {
         this.#connections.delete(closed);
@@ -200,6 +199,17 @@ export class ConnectionPool {
     });
     this.#connections.add(connection);
     return connection;
+  }
+
+  /** What a burst has opened is closed soon. A few connections stay, because a handshake costs more than sending 1 MiB. */
+  #keepIdle(connection: CallConnection): void {
+    const after = (delayMs: number, act: () => void) =>
+      this.#idle.set(connection, this.#options.clock.after(delayMs, act));
+    const close = () => connection.close(new DepositoError("peer-unreachable", "an idle connection was closed"));
+    after(surplusIdleMs, () => {
+      if (this.#idle.size > keptConnections) close();
+      else after(memoryBudgets().keepWarmMs - surplusIdleMs, close);
+    });
   }
 }
 
@@ -232,4 +242,5 @@ export async function awaitResponse(
 }
 
 const maxUnanswered = 2;
-const idleTimeoutMs = 30_000;
+const keptConnections = 8;
+const surplusIdleMs = 30_000;

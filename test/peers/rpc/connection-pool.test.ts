@@ -14,6 +14,7 @@ import {
 } from "../../../node/peers/transport/connection.ts";
 import { type EncodedFrame, frameTypes } from "../../../node/peers/transport/frames.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
+import { until } from "../../support/until.ts";
 import { blobInfoOf, ok } from "../support/nodes.ts";
 import { bytesOf, failsWith, neverAborted, pair, readAll, startFakePeer } from "../support/pair.ts";
 import { storeOne } from "../support/store-one.ts";
@@ -44,6 +45,7 @@ async function withFakePeer(response: (received: ReceivedCall) => void, clock?: 
   return {
     store: () => storeOne(client, holder.id, blobInfoOf(bytes), bytes),
     connections: () => sockets.length,
+    openConnections: () => sockets.filter(({ destroyed }) => !destroyed).length,
     client,
     holder,
   };
@@ -124,19 +126,27 @@ test("Connection pool: a read response of the wrong length is rejected, and an a
   await assert.rejects(read(), reason);
 });
 
-test("Connection pool: a connection for long calls is reused, and closed once idle", async () => {
+test("Connection pool: eight connections for long calls outlast a pause, and all are closed after ten minutes", async () => {
   const clock = new ManualClock();
-  const closed = Promise.withResolvers<void>();
-  const { client, holder, connections } = await withFakePeer(({ number, socket, send }) => {
-    socket.once("close", () => closed.resolve());
+  const { client, holder, connections, openConnections } = await withFakePeer(({ number, send }) => {
     send(encodeMessage("answer", number, [true]));
   }, clock);
-  for (let again = 0; again < 3; again++) await client.verify(holder.id, [blobInfoOf(bytes)], neverAborted);
-  assert.equal(connections(), 1);
-  clock.advance(30_000);
-  await closed.promise;
-  await client.verify(holder.id, [blobInfoOf(bytes)], neverAborted);
-  assert.equal(connections(), 2);
+  const callAtOnce = (length: number) =>
+    Promise.all(Array.from({ length }, () => client.verify(holder.id, [blobInfoOf(bytes)], neverAborted)));
+  await callAtOnce(12);
+  // A steady trickle rotates through all connections, and must not leave each with the short timeout.
+  for (let again = 0; again < 20; again++) await callAtOnce(1);
+  assert.equal(connections(), 12);
+
+  clock.advance(300_000);
+  await until("the surplus is closed", () => openConnections() === 8);
+  await callAtOnce(8);
+  assert.equal(connections(), 12);
+
+  clock.advance(600_000);
+  await until("all are closed", () => openConnections() === 0);
+  await callAtOnce(1);
+  assert.equal(connections(), 13);
 });
 
 test("Connection pool: abortCalls fails pending calls, whether the peer is being dialed or is processing them", async () => {
