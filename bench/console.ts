@@ -26,7 +26,7 @@ const usage = `node bench/console.ts [--only grid|list|upload] [OPTIONS]
   --photos COUNT    photos of 12 megapixels in the grid (5000). Each takes about 2 MiB in the temporary folder
   --stops COUNT     how often the grid stops to wait for its thumbnails (15)
   --files COUNT     files in the list (100000)
-  --against DIR     also measures the list of another checkout, with its dependencies installed
+  --against DIR     also measures the list of another checkout, which must be built
   --uploads COUNT   files of 1 to 20 KiB to upload (3000)
   --rounds COUNT    rounds of the list and the upload, of which the median is shown (3)
 `;
@@ -210,8 +210,6 @@ async function upload(page: Page, folder: string): Promise<Upload> {
 }
 
 async function start(checkout: string, shape: typeof threeReplicas): Promise<StartedNodes> {
-  const script = 'await (await import("./scripts/build-console.ts")).buildConsole()';
-  execFileSync(process.execPath, ["--input-type=module", "--eval", script], { cwd: checkout });
   const processes = new Processes(join(workDir, `nodes-${started.length}`));
   started.push(processes);
   return await startNodes(checkout, processes, shape);

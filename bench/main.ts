@@ -3,12 +3,11 @@
  * another checkout of deposito. A machine's speed drifts within minutes, so in every round each workload runs on all
  * systems back to back.
  */
-import { execFile, spawnSync } from "node:child_process";
+import { spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import { promisify } from "node:util";
 import { exitWithUsage, integerOption, readOptions } from "../scripts/options.ts";
 import { runOnHardDisk } from "./hard-disk/run-on-hard-disk.ts";
 import { describeMachine } from "./machine.ts";
@@ -36,7 +35,7 @@ interface Comparison {
 const usage = `npm run bench [-- [--against DIR] [--s3] [--hard-disk] [--beside REGEXP] [--only REGEXP] [--rounds COUNT] [--quick]]
 
   --against DIR    compares with another checkout of deposito, instead of MinIO, SeaweedFS and etcd;
-                   with --beside, adds that checkout to their tables (run npm run build in it first)
+                   with --beside, adds that checkout to their tables. Run npm run build in it first
   --s3             compares the HTTP API with S3; with --against, uses S3 for both checkouts
   --hard-disk      compares writes with MinIO on a modelled hard disk; needs root, FUSE and loop devices
   --beside REGEXP  only the tables whose titles match, such as 'MinIO, three'
@@ -64,6 +63,7 @@ const settleMs = 2500 * seconds;
 const freshTitle = "idle after the start, for a second";
 const idleTitle = "idle after 2,000 deposits, for a second";
 const emptyRound: Round = { perSecond: NaN, p50Ms: NaN, p99Ms: NaN, cpuMs: NaN, peakBytes: NaN, failures: [] };
+const twoReplicas: ClusterShape = { nodeCount: 3, replicas: 2, throughS3: true };
 const here = join(import.meta.dirname, "..");
 const only = new RegExp(values.only ?? "");
 
@@ -79,7 +79,6 @@ const parentFolder = values["hard-disk"] === true ? await runOnHardDisk() : tmpd
 const folder = mkdtempSync(join(parentFolder, "deposito-bench-"));
 const started: Processes[] = [];
 let madeCertsDir: string | undefined;
-let build: Promise<unknown> | undefined;
 process.on("exit", () => {
   for (const processes of started) processes.kill();
   rmSync(folder, { recursive: true, force: true, maxRetries: 20 }); // a killed process may write for a moment
@@ -98,17 +97,18 @@ function comparisons(): readonly Comparison[] {
   const { against, s3 } = values;
   const checkouts = [{ name: "deposito", path: here }];
   if (against !== undefined) checkouts.push({ name: against, path: resolve(against) });
-  const clusters = (shape: ClusterShape): readonly Start[] =>
+  const clusters = (shape: ClusterShape, settings?: () => ServerSettings): readonly Start[] =>
     checkouts.map(
       ({ name, path }) =>
         (processes) =>
-          startDeposito(name, path, shape, processes),
+          startDeposito(name, path, { ...shape, ...settings?.() }, processes),
     );
   const servers = (settings?: () => ServerSettings): readonly Start[] =>
-    checkouts.map(({ name, path }) => async (processes) => {
-      await (build ??= promisify(execFile)(process.execPath, [join(here, "scripts", "build.ts")]));
-      return await startServer(name, path, processes, settings?.());
-    });
+    checkouts.map(
+      ({ name, path }) =>
+        (processes) =>
+          startServer(name, path, processes, settings?.()),
+    );
   if (values["hard-disk"] === true) {
     const starts: readonly Start[] = [...servers(), (processes) => startMinio(1, processes)];
     return [{ title: "MinIO, one node, on a hard disk", peer: "MinIO on a hard disk", starts }];
@@ -155,7 +155,12 @@ function comparisons(): readonly Comparison[] {
       memory: "anonymous",
       starts: [...servers(withMemoryLimit), (processes) => startMinio(1, processes, withMemoryLimit())],
     },
-    minio("MinIO, three nodes", 3, clusters({ nodeCount: 3, replicas: 2, throughS3: true })),
+    minio("MinIO, three nodes, unencrypted", 3, clusters(twoReplicas)),
+    {
+      title: "MinIO, three nodes, TLS",
+      peer: "MinIO",
+      starts: [...clusters(twoReplicas, withTls), (processes) => startMinio(3, processes, withTls())],
+    },
     threeCopies,
   ];
 }

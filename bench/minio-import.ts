@@ -54,7 +54,6 @@ const smallBytes = integerOption(usage, "small-bytes", values["small-bytes"], { 
 if (![undefined, "large", "small"].includes(values.only)) exitWithUsage(usage, "--only must be large or small.");
 if (lacks("minio", "mc")) exitWithUsage(usage, "minio and mc must be on the path.");
 
-const checkout = join(import.meta.dirname, "..");
 const bucket = "bench";
 const pollMs = 25;
 const keptIn = values.keep === undefined ? undefined : resolve(values.keep);
@@ -134,7 +133,7 @@ async function withServer(directory: string, use: (s3: S3Port) => Promise<void>)
   const flags = ["address", "console-address", "peer-address"].map((flag, at) => `--${flag}=127.0.0.1:${ports[at]}`);
   const s3 = new S3Port(ports[0] ?? 0);
   const env = { ...process.env, DEPOSITO_ROOT_USER: root.clientId, DEPOSITO_ROOT_PASSWORD: root.secret };
-  const args = [join(checkout, "dist", "node", "main.js"), "server", directory, ...flags];
+  const args = [builtCommand(), "server", directory, ...flags];
   const startMs = performance.now();
   const child = spawn(process.execPath, args, { env });
   killServer = () => void child.kill("SIGKILL");
@@ -240,7 +239,7 @@ async function compareWithMirror(shape: Shape): Promise<void> {
   );
 }
 
-execFileSync(process.execPath, [join(checkout, "scripts", "build.ts")]);
+builtCommand(); // before anything is timed
 const empty = await withServer(join(scratch, "empty"), async () => undefined);
 process.stdout.write(
   "An import's time runs from the start of the process until it is ready. A ratio above 1 means that the import is faster.\n" +

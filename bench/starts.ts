@@ -3,7 +3,6 @@
  * number of its files (`starts/parts.ts`). Linux only.
  */
 
-import { execFileSync } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -12,6 +11,7 @@ import { exitWithUsage, integerOption, readOptions } from "../scripts/options.ts
 import { freePorts } from "../test/support/free-ports.ts";
 import { fill, parts, writers } from "./starts/parts.ts";
 import { Server } from "./starts/server.ts";
+import { builtCommand } from "./systems/build.ts";
 
 const usage = `node bench/starts.ts [--files COUNT …] [--only PART …] [--minutes M] [--folder PATH]
 
@@ -32,6 +32,7 @@ const idleMinutes = integerOption(usage, "minutes", values.minutes, { from: 1 })
 const sizes = values.files.map((files) => integerOption(usage, "files", files, { from: writers }) ?? 0);
 const chosen = values.only.map((name) => parts[name] ?? exitWithUsage(usage, `there is no part ${name}`));
 
+builtCommand(); // before any start is timed
 const folder = values.folder ?? mkdtempSync(join(tmpdir(), "deposito-starts-"));
 // A killed process may write for a moment.
 if (values.folder === undefined)
@@ -40,7 +41,6 @@ for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => process.exi
 mkdirSync(folder, { recursive: true });
 const secretPath = join(folder, "secret");
 if (!existsSync(secretPath)) writeFileSync(secretPath, randomUUID(), { mode: 0o600 });
-execFileSync(process.execPath, [join(import.meta.dirname, "..", "scripts", "build.ts")]);
 
 const rows = new Map<string, string[]>();
 for (const [column, files] of sizes.entries()) {

@@ -3,7 +3,6 @@
  * tenant has a bucket with versioning, a policy and a user. It exits with 1 if a figure is above its limit. Linux only.
  */
 
-import { execFileSync } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -85,7 +84,6 @@ process.on("exit", () => {
 });
 for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => process.exit(1));
 
-execFileSync(process.execPath, [join(import.meta.dirname, "..", "scripts", "build.ts")]);
 print(`${describeMachine()}\n`);
 const ours: Result[] = [];
 for (const tenants of sizes) ours.push(await measure("deposito", startOurs, tenants));

@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { DepositoClient } from "../../client/index.ts";
 import { cpuSecondsOf } from "../../test/support/process-stats.ts";
+import { builtCommand } from "../systems/build.ts";
 import { fetchWhenReady } from "../systems/system.ts";
 
 const clientId = "bench";
@@ -59,7 +60,7 @@ export class Server {
     const [s3, api, peer] = this.#addresses;
     const flags = [`--address=${s3}`, `--console-address=${api}`, `--peer-address=${peer}`];
     const env = { ...process.env, ...variables, DEPOSITO_ROOT_USER: clientId, DEPOSITO_ROOT_PASSWORD: this.#secret };
-    const main = join(import.meta.dirname, "..", "..", "dist", "node", "main.js");
+    const main = builtCommand();
     this.#child = spawn(process.execPath, [main, "server", this.directory, ...flags], { env, stdio: "ignore" });
   }
 

@@ -6,6 +6,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { freePorts } from "../../test/support/free-ports.ts";
+import { builtCommand } from "./build.ts";
 import type { Processes } from "./processes.ts";
 import { retrieveAsUser, type S3Access, s3Requests } from "./s3.ts";
 import { fetchWhenReady, keyEnvironment, pageLimit, requestOf, type ServerSettings, type System } from "./system.ts";
@@ -15,6 +16,8 @@ export interface ClusterShape {
   readonly replicas: number;
   /** Whether to use the S3 API. Multipart uploads always use it. */
   readonly throughS3: boolean;
+  /** With it, clients and peers use TLS. Without it, neither does. */
+  readonly certsDir?: string;
 }
 
 export const threeReplicas: ClusterShape = { nodeCount: 3, replicas: 3, throughS3: false };
@@ -25,11 +28,11 @@ export interface StartedNodes extends S3Access {
   readonly dataDirs: readonly string[];
 }
 
-/** Starts the nodes from the source in `checkout` with default settings, and registers a client. */
+/** Starts the nodes from the build in `checkout` with default settings, and registers a client. */
 export async function startNodes(
   checkout: string,
   processes: Processes,
-  { nodeCount, replicas }: ClusterShape = threeReplicas,
+  { nodeCount, replicas, certsDir }: ClusterShape = threeReplicas,
 ): Promise<StartedNodes> {
   const ports = await freePorts(3 * nodeCount);
   const address = (at: number) => ({ host: "127.0.0.1", port: ports[at] });
@@ -44,10 +47,16 @@ export async function startNodes(
   }));
   const configFile = join(processes.folder, "cluster.json");
   const [secret, adminToken] = [randomBytes(32).toString("hex"), randomBytes(32).toString("hex")];
-  writeFileSync(configFile, JSON.stringify({ cluster: "bench", secret, adminToken, defaultReplicas: replicas, nodes }));
+  const encryption = certsDir !== undefined && {
+    tls: { certificate: join(certsDir, "public.crt"), key: join(certsDir, "private.key") },
+    peerEncryption: "on", // the default exempts loopback addresses
+  };
+  const config = { cluster: "bench", secret, adminToken, defaultReplicas: replicas, nodes, ...encryption };
+  writeFileSync(configFile, JSON.stringify(config));
   for (const { id } of nodes)
-    processes.start(process.execPath, [mainOf(checkout), "serve"], { config: configFile, node: id });
-  const urls = (listener: "api" | "s3") => nodes.map((node) => `http://127.0.0.1:${node[listener].port}`);
+    processes.start(process.execPath, [builtCommand(checkout), "serve"], { config: configFile, node: id });
+  const scheme = certsDir === undefined ? "http" : "https";
+  const urls = (listener: "api" | "s3") => nodes.map((node) => `${scheme}://127.0.0.1:${node[listener].port}`);
   const api = urls("api");
   for (const url of api) await fetchWhenReady(`${url}/readyz`);
   const client = JSON.parse(await fetchWhenReady(`${api[0]}/v1/clients`, { method: "POST" })) as Record<string, string>;
@@ -87,7 +96,7 @@ export async function startServerProcess(
   const { certsDir, memoryLimit, nodeFlags = [] } = settings;
   const [s3, api, peer] = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
   const [clientId, secret] = ["bench", settings.rootPassword ?? randomUUID()];
-  const command = [join(checkout, "dist", "node", "main.js"), "server", join(processes.folder, "data")];
+  const command = [builtCommand(checkout), "server", join(processes.folder, "data")];
   const flags = [`--address=${s3}`, `--console-address=${api}`, `--peer-address=${peer}`];
   if (certsDir !== undefined) flags.push(`--certs-dir=${certsDir}`);
   const url = `${certsDir === undefined ? "http" : "https"}://${s3}`;
@@ -143,12 +152,8 @@ export async function systemOf(
       return requestOf("PATCH", `/v1/records/${file}`, fields, Buffer.from(JSON.stringify({ replicas })));
     },
     putFolder: async (folder, prefix) => {
-      const args = [mainOf(checkout), "put", folder, "--prefix", prefix, "--quiet"];
+      const args = [builtCommand(checkout), "put", folder, "--prefix", prefix, "--quiet"];
       await promisify(execFile)(process.execPath, args, { env, maxBuffer: 2 ** 28 });
     },
   };
-}
-
-function mainOf(checkout: string): string {
-  return join(checkout, "node", "main.ts");
 }

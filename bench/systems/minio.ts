@@ -11,7 +11,7 @@ import { fetchWhenReady, keyEnvironment, type ServerSettings, type System } from
 /** Set inside the benchmark's own network namespace. */
 const addressVariable = "DEPOSITO_BENCH_ADDRESS";
 /** From the range for benchmarks (RFC 2544). */
-const namespaceAddress = "198.18.0.1";
+export const namespaceAddress = "198.18.0.1";
 
 /**
  * In a container, a multi-node MinIO refuses loopback addresses. In that case, this re-executes the benchmark in its
