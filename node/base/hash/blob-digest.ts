@@ -35,6 +35,11 @@ export function schemeOf(digest: Sha256): DigestScheme {
   return { algorithm: "crc64nvme", prefix: digest.slice(0, crcPrefixDigits) };
 }
 
+/** The CRC-64 in a stored digest, or undefined for a SHA-256. */
+export function crcIn(digest: Sha256): Buffer | undefined {
+  return digest.startsWith(crcMarker) ? Buffer.from(digest.slice(crcPrefixDigits), "hex") : undefined;
+}
+
 export function digestOf(bytes: Uint8Array, { algorithm, prefix }: DigestScheme): Sha256 {
   // One call is faster for the many small bodies.
   if (algorithm === "sha256") return hash(algorithm, bytes) as Sha256;

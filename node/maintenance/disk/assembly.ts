@@ -11,8 +11,10 @@
 import type { Clock } from "../../base/clock.ts";
 import { DepositoError } from "../../base/errors.ts";
 import { unlessAborted } from "../../base/flow/abort.ts";
-import type { DigestScheme } from "../../base/hash/blob-digest.ts";
+import { crcIn, type DigestScheme } from "../../base/hash/blob-digest.ts";
 import { type BodyHash, hashInline, hashInWorker } from "../../base/hash/body-hash.ts";
+import { combineCrcs } from "../../base/hash/combine-crcs.ts";
+import { Crc64Nvme } from "../../base/hash/crc64nvme.ts";
 import type { BlobId, Sha256 } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import { freeBuffer } from "../../base/transient-buffers.ts";
@@ -64,6 +66,8 @@ export class Assembly {
   readonly #hash: BodyHash | undefined;
   readonly #ended = new AbortController();
   #plaintext: { readonly key: FileKey; readonly hash: BodyHash } | undefined;
+  /** The CRC-64 so far, if that is the algorithm. Most parts have theirs in their digest, so their bytes need no pass. */
+  #crc: Buffer | undefined;
   #sizeBytes = 0;
   #readMs = 0;
   /** The step that was queued last. */
@@ -75,7 +79,8 @@ export class Assembly {
     const startHash = minBytes > maxInlineHashBytes ? hashInWorker : hashInline;
     this.#options = options;
     this.algorithm = algorithm;
-    this.#hash = algorithm && startHash([], { algorithm, prefix: "" });
+    this.#hash = algorithm === "sha256" ? startHash() : undefined;
+    this.#crc = algorithm === "crc64nvme" ? new Crc64Nvme().digest() : undefined;
     this.#plaintext = key && { key, hash: startHash() };
   }
 
@@ -135,7 +140,7 @@ export class Assembly {
       return {
         checksumsFor: (blobId: BlobId) => reseed(table, this.#sizeBytes, provisionalId, blobId),
         readMs: Math.max(this.#readMs, this.#sizeBytes / maxReadBytesPerMs),
-        digest,
+        digest: digest ?? this.#crc?.toString("hex"),
         maskedSha256: sha256 && this.#plaintext?.key.mask(sha256),
       };
     }));
@@ -176,13 +181,19 @@ export class Assembly {
     }
     const plaintext = this.#plaintext;
     const opener = seal && plaintext && new RangeOpener(plaintext.key, seal, { start: 0, end: seal.sizeBytes });
+    const storedCrc = crcIn(part.sha256);
+    const running = this.#crc !== undefined && storedCrc === undefined ? new Crc64Nvme() : undefined;
     for await (const chunk of this.#options.blobs.readPart(part, this.#table, skipsBlocks)) {
       this.ended.throwIfAborted();
+      running?.update(chunk);
       await this.#hash?.add([chunk]);
       const blocks = [...(opener?.update(chunk) ?? [])];
       await plaintext?.hash.add(blocks);
       for (const block of blocks) freeBuffer(block);
     }
     opener?.end();
+    const crc = storedCrc ?? running?.digest();
+    if (this.#crc !== undefined && crc !== undefined)
+      this.#crc = combineCrcs("crc64nvme", [{ sizeBytes: part.sizeBytes, crc }], this.#crc);
   }
 }

@@ -4,6 +4,7 @@ import { Readable } from "node:stream";
 import { type TestContext, test } from "node:test";
 import { DepositoError } from "../../../node/base/errors.ts";
 import { matchesDigest } from "../../../node/base/hash/blob-digest.ts";
+import { Crc64Nvme } from "../../../node/base/hash/crc64nvme.ts";
 import { newBlobId } from "../../../node/base/ids.ts";
 import { systemRandom } from "../../../node/base/random-source.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
@@ -179,6 +180,23 @@ test("Assembly: every holder reads a part that has waited long for its turn", as
   await upload.put(1, alignedBytes);
   await upload.complete(t, [1, 2]);
   assert.deepEqual(reads(), [2 * alignedBytes, alignedBytes, 0]);
+});
+
+test("Assembly: the digest of encrypted parts is combined from theirs, except for a part with a SHA-256", async (t) => {
+  const upload = await startUpload(shared, sealed);
+  const { update } = Crc64Nvme.prototype;
+  let hashedBytes = 0;
+  t.mock.method(Crc64Nvme.prototype, "update", function (this: Crc64Nvme, bytes: Uint8Array) {
+    hashedBytes += bytes.length;
+    update.call(this, bytes);
+  });
+  await upload.put(2);
+  const small = await upload.put(3, 1000);
+  const forOnePart = hashedBytes;
+  await upload.put(1);
+  await shared.settle();
+  assert.equal(hashedBytes, 2 * forOnePart + small.blob.sizeBytes);
+  await upload.complete(t, [1, 2, 3]);
 });
 
 test("Assembly: the coordinator hashes the plaintext if the holders lacked the key", async (t) => {
