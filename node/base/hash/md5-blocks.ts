@@ -1,6 +1,7 @@
 /**
  * MD5's block function (RFC 1321 §3.4) for up to eight messages at once. Each step of MD5 needs the result of the one
- * before, so one message leaves most of a processor idle. Here each message has a lane: one word of each vector.
+ * before, so one message leaves most of a processor idle. Here each message has a lane: integers of its own, or one word
+ * of each vector.
  */
 
 import {
@@ -22,8 +23,10 @@ import {
 export const blockBytes = 64;
 const lanesPerVector = 4;
 /** A second group of four lanes runs while the first waits for its results. */
-const maxGroups = 2;
-export const maxLanes = maxGroups * lanesPerVector;
+const vectorGroups = 2;
+export const maxLanes = vectorGroups * lanesPerVector;
+/** Up to here integers are faster than vectors, which have no instruction to rotate. */
+const maxScalarLanes = 4;
 /** How many bytes of each lane are hashed in one call. They are copied, and should stay in the processor's cache. */
 export const maxSliceBytes = 16 * 1024;
 
@@ -42,9 +45,11 @@ export type HashBlocks = (lanes: readonly Lane[], sizeBytes: number) => void;
 // vectors for each group with the words of its current blocks; and a slice of input for each lane.
 const constantAt = (step: number): number => step * vectorBytes;
 const stateAt = (group: number, word: number): number => constantAt(64) + (4 * group + word) * vectorBytes;
-const wordAt = (group: number, word: number): number => stateAt(maxGroups, 0) + (16 * group + word) * vectorBytes;
+const laneStateAt = (lane: number, word: number): number =>
+  stateAt(Math.floor(lane / lanesPerVector), word) + 4 * (lane % lanesPerVector);
+const wordAt = (group: number, word: number): number => stateAt(vectorGroups, 0) + (16 * group + word) * vectorBytes;
 /** The padding keeps the lanes from competing for the same sets of the cache. */
-const inputAt = (lane: number): number => wordAt(maxGroups, 0) + lane * (maxSliceBytes + 3 * blockBytes);
+const inputAt = (lane: number): number => wordAt(vectorGroups, 0) + lane * (maxSliceBytes + 3 * blockBytes);
 
 /** Requires `hasVectors()`. */
 export function compileMd5(): HashBlocks {
@@ -54,56 +59,54 @@ export function compileMd5(): HashBlocks {
     const sine = Math.floor(Math.abs(Math.sin(step + 1)) * 2 ** 32);
     for (const lane of range(lanesPerVector)) view.setUint32(constantAt(step) + 4 * lane, sine, true);
   }
-  const oneLane = compileLoop(memory, scalarLoop());
-  const [oneGroup, twoGroups] = [compileLoop(memory, vectorLoop(1)), compileLoop(memory, vectorLoop(2))];
-  const laneStateAt = (lane: number, word: number) =>
-    stateAt(Math.floor(lane / lanesPerVector), word) + 4 * (lane % lanesPerVector);
+  /** By the number of lanes, and compiled at their first use. */
+  const loops: ((sizeBytes: number) => void)[] = [];
   return (lanes, sizeBytes) => {
     for (const [index, lane] of lanes.entries()) {
       for (let word = 0; word < 4; word += 1) view.setInt32(laneStateAt(index, word), lane.state[word] as number, true);
       lane.read(new Uint8Array(memory.buffer, inputAt(index), sizeBytes));
     }
     // An unused lane hashes whatever was left in it, and nothing reads its result.
-    if (lanes.length === 1) oneLane(sizeBytes);
-    else (lanes.length <= lanesPerVector ? oneGroup : twoGroups)(sizeBytes);
+    const width = lanes.length <= maxScalarLanes ? lanes.length : maxLanes;
+    (loops[width] ??= compileLoop(memory, width === maxLanes ? vectorLoop() : scalarLoop(width)))(sizeBytes);
     for (const [index, { state }] of lanes.entries())
       for (let word = 0; word < 4; word += 1) state[word] = view.getInt32(laneStateAt(index, word), true);
   };
 }
 
-/** For a single message, integers are faster than vectors, which have no instruction to rotate. */
-function scalarLoop(): Loop {
-  return blockLoop(i32, 1, [], (_, word) => i32.load(position, inputAt(0) + 4 * word));
+/** Each lane is a group of its own, so the processor works on one while another waits for its results. */
+function scalarLoop(laneCount: number): Loop {
+  return blockLoop(i32, laneCount, [], laneStateAt, (lane, word) => i32.load(position, inputAt(lane) + 4 * word));
 }
 
-function vectorLoop(groupCount: number): Loop {
-  const gather = range(groupCount).map((group) => range(4).map((quarter) => transpose(group, 4 * quarter)));
-  return blockLoop(i32x4, groupCount, gather, (group, word) => i32x4.load(origin, wordAt(group, word)));
+function vectorLoop(): Loop {
+  const gather = range(vectorGroups).map((group) => range(4).map((quarter) => transpose(group, 4 * quarter)));
+  return blockLoop(i32x4, vectorGroups, gather, stateAt, (group, word) => i32x4.load(origin, wordAt(group, word)));
 }
 
-/** The variables are A, B, C and D of each group, and then eight for `transpose`. */
-const stateVariable = (group: number, word: number): Local => variable(4 * group + word);
-const row = (index: number): Local => variable(4 * maxGroups + index);
-const pair = (index: number): Local => variable(4 * maxGroups + 4 + index);
-const variableCount = 4 * maxGroups + 8;
+/** The variables are eight for `transpose`, and then A, B, C and D of each group. */
+const row = (index: number): Local => variable(index);
+const pair = (index: number): Local => variable(4 + index);
+const stateVariable = (group: number, word: number): Local => variable(8 + 4 * group + word);
 
 /** Hashes one block of each lane in each iteration. `prepare` runs first, and `wordOf` reads a word of the blocks. */
 function blockLoop(
   type: ValueType,
   groupCount: number,
   prepare: Code,
+  stateOf: (group: number, word: number) => number,
   wordOf: (group: number, word: number) => Code,
 ): Loop {
   const groups = range(groupCount);
   const forEachStateWord = (code: (local: Local, at: number) => Code) =>
-    groups.map((group) => range(4).map((word) => code(stateVariable(group, word), stateAt(group, word))));
+    groups.map((group) => range(4).map((word) => code(stateVariable(group, word), stateOf(group, word))));
   const steps = range(64).map((step) => groups.map((group) => stepCode(type, group, step, wordOf)));
   const addPreviousState = forEachStateWord((local, at) => [
     local.set(type.add(local.get, type.load(origin, at))),
     type.store(origin, at, local.get),
   ]);
   return {
-    variables: { type, count: variableCount },
+    variables: { type, count: 8 + 4 * groupCount },
     before: forEachStateWord((local, at) => local.set(type.load(origin, at))),
     body: [prepare, steps, addPreviousState],
     stepBytes: blockBytes,
