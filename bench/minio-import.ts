@@ -19,6 +19,7 @@ import { cleanUpOnExit } from "../test/support/exit-cleanup.ts";
 import { freePorts } from "../test/support/free-ports.ts";
 import { peakMemoryBytes } from "../test/support/process-stats.ts";
 import { percentile } from "./load/run.ts";
+import { builtCommand } from "./systems/build.ts";
 
 const usage = `node bench/minio-import.ts [options]
 

@@ -3,7 +3,6 @@
 import { type ChildProcess, execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
-import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { DepositoClient } from "../../client/index.ts";
 import { cpuSecondsOf } from "../../test/support/process-stats.ts";
