@@ -53,12 +53,13 @@ export class CallConnection {
   constructor(options: CallConnectionOptions) {
     this.#options = options;
     // A call that has not reached the peer yet is queued behind other calls' bytes, so any sending counts as its
-    // progress.
+    // progress. So it does for a call with its own connection, where a slow link may need minutes for one piece.
     let lastProgressMs = options.clock.monotonicMs();
     const noteSendProgress = () => {
       if (options.clock.monotonicMs() - lastProgressMs < keepAliveEveryMs) return;
       lastProgressMs = options.clock.monotonicMs();
-      for (const exchange of this.#exchanges.values()) if (!exchange.isDelivered) exchange.noteProgress();
+      for (const exchange of this.#exchanges.values())
+        if (options.kind === "own" || !exchange.isDelivered) exchange.noteProgress();
     };
     options.connection.listen({
       drained: noteSendProgress,

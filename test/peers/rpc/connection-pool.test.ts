@@ -5,7 +5,7 @@ import { test } from "node:test";
 import type { Clock } from "../../../node/base/clock.ts";
 import { DepositoError } from "../../../node/base/errors.ts";
 import { newBlobId } from "../../../node/base/ids.ts";
-import { awaitResponse, CallConnection } from "../../../node/peers/rpc/connection-pool.ts";
+import { awaitResponse, CallConnection, type ConnectionKind } from "../../../node/peers/rpc/connection-pool.ts";
 import { encodeMessage } from "../../../node/peers/rpc/exchange.ts";
 import {
   type ConnectionEvents,
@@ -191,7 +191,7 @@ test("Connection pool: a node that stops closes its connections and is then unre
 });
 
 /** A connection whose remote end the test controls, with one call that times out after ten seconds. */
-function fakeCall() {
+function fakeCall(kind: ConnectionKind = "shared") {
   const clock = new ManualClock();
   let events: ConnectionEvents | undefined;
   const connection: PeerConnection = {
@@ -202,7 +202,7 @@ function fakeCall() {
     listen: (given) => void (events = given),
     close: () => undefined,
   };
-  const call = new CallConnection({ peer: "node n2", connection, kind: "shared", clock }).call("store", []);
+  const call = new CallConnection({ peer: "node n2", connection, kind, clock }).call("store", []);
   const receive = (type: keyof typeof frameTypes, number: number, payload = Buffer.alloc(0)) =>
     events?.frame({ type: frameTypes[type], number, payload });
   return { clock, events: ok(events), receive, response: awaitResponse(call, 10_000) };
@@ -218,6 +218,17 @@ test("Connection pool: a call does not time out while its bytes are still moving
   const [head, ...rest] = encodeMessage("answer", 1, "stored");
   assert.equal(head?.length, 9);
   receive("answer", 1, Buffer.concat(rest));
+  assert.equal((await response).args, "stored");
+});
+
+test("Connection pool: a call on its own connection does not time out while the peer receives a piece", async () => {
+  const { clock, receive, response } = fakeCall("own");
+  receive("piece", 1); // the peer is ready for a blob
+  for (let times = 0; times < 5; times += 1) {
+    clock.advance(9_000);
+    receive("working", 0);
+  }
+  receive("answer", 1, Buffer.concat(encodeMessage("answer", 1, "stored").slice(1)));
   assert.equal((await response).args, "stored");
 });
 
