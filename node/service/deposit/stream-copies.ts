@@ -45,12 +45,14 @@ export async function streamCopies(
   const { clock, clients } = options;
   const permit = new BodyPermit({ ...plan, semaphore: clients.transferMemory, clock, owner: plan.share });
   const fullBytes = reservePieces(clients.pieceMemory, plan.share, expectedBytes);
+  // Each piece wakes several threads on every holder, so a short body starts at the full size. The pieces of any other
+  // body start small and grow, so that holders can start, or refuse, early.
+  const firstBytes = isShort(expectedBytes) ? fullBytes : 0;
   let sentBytes = 0;
   const wantedBytes = () => {
     if (permit.isContended) return pieceBytes.small;
     const defaultBytes = fanOut.isWriting ? pieceBytes.medium : pieceBytes.small;
-    // Pieces start small and grow to their full size, so that holders can start, or refuse, early.
-    return Math.max(defaultBytes, Math.min(8 * sentBytes, fullBytes));
+    return Math.max(defaultBytes, firstBytes, Math.min(8 * sentBytes, fullBytes));
   };
   try {
     await permit.acquire();
@@ -102,9 +104,16 @@ export async function streamCopies(
   }
 }
 
-/** Returns the size of piece that the body may wait for, or 0. A short body leaves the large ones to others. */
-function reservePieces(memory: FairSharePool, owner: string, expectedBytes = Number.POSITIVE_INFINITY): number {
-  const sizes = expectedBytes > 2 * pieceBytes.large ? [pieceBytes.large, pieceBytes.medium] : [pieceBytes.medium];
+function isShort(expectedBytes: number | undefined): expectedBytes is number {
+  return expectedBytes !== undefined && expectedBytes <= 2 * pieceBytes.large;
+}
+
+/** Returns the size of piece that the body may wait for, or 0. A short body leaves the last large ones to others. */
+function reservePieces(memory: FairSharePool, owner: string, expectedBytes: number | undefined): number {
+  const wantsLarge =
+    !isShort(expectedBytes) ||
+    (expectedBytes > 2 * pieceBytes.medium && memory.canAcquire(owner, 4 * pieceBytes.large));
+  const sizes = wantsLarge ? [pieceBytes.large, pieceBytes.medium] : [pieceBytes.medium];
   return sizes.find((sizeBytes) => memory.tryAcquire(owner, sizeBytes)) ?? 0;
 }
 

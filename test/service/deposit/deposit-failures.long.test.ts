@@ -153,7 +153,7 @@ test("Deposit: a failure is reported even while the client sends nothing", async
     yield someBytes(100_000);
     await silence.promise;
   }
-  await assert.rejects(cluster.deposit(0, "silent", someBytes(0), { body: silent(), declaredBytes: megabyte }), {
+  await assert.rejects(cluster.deposit(0, "silent", someBytes(0), { body: silent(), declaredBytes: 8 * megabyte }), {
     code: "not-enough-nodes",
   });
   silence.resolve();

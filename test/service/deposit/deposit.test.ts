@@ -255,7 +255,8 @@ async function remainingChunkBytes(name: string): Promise<readonly number[]> {
   const body = (async function* () {
     yield* chunks;
   })();
-  await cluster.deposit(0, name, bytes, { body, replicas: 2 });
+  // Without a size, the first piece is small, so that the first chunk is sent itself and not a copy.
+  await cluster.deposit(0, name, bytes, { body, declaredBytes: undefined, replicas: 2 });
   assert.ok((await cluster.retrieve(0, name)).equals(bytes));
   return chunks.map(({ length }) => length);
 }
