@@ -45,8 +45,11 @@ export function budgetsFor({ sizeBytes, isChosen }: MemoryLimit = { sizeBytes: a
     clientBufferBytes: admitted(64, 16) * mebibyte,
     /** The most that one request reserves of that. A request that asked for more than all would wait forever. */
     maxReservationBytes: admitted(24, 6) * mebibyte,
-    /** For large pieces of bodies. One client gets half, which at full size suits the ten parts of the AWS CLI. */
-    pieceBytes: mebibytes(20, 2),
+    /**
+     * For large pieces of bodies. One client gets half, which at full size suits the ten parts of the AWS CLI, and at
+     * least four uploads.
+     */
+    pieceBytes: mebibytes(20, 8),
     /** What the buffer pool keeps while nobody uses it. */
     idleBufferBytes: mebibytes(32),
     /** For each queue in front of a disk, a peer or the readers of events. They fill only while those fall behind. */
@@ -90,7 +93,7 @@ export function budgetsFor({ sizeBytes, isChosen }: MemoryLimit = { sizeBytes: a
     /** Above this much buffer memory, collections start earlier. */
     earlyGcBytes: mebibytes(160, 32),
     /** They then start at this percentage of the allowed growth. The larger that growth, the smaller its part. */
-    earlyGcPercent: Math.min(30, Math.round(10 / share)),
+    earlyGcPercent: Math.min(30, Math.round(4 / share)),
     /** The most for each of the two halves of V8's young generation. Undefined leaves the size to V8. */
     semiSpaceBytes: share < 1 / 2 ? Math.min(8, 1 + Math.floor(spareBytes / (16 * mebibyte))) * mebibyte : undefined,
     /** How long an idle server keeps what makes its next requests fast: optimized code, threads and connections. */

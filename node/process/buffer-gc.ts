@@ -24,6 +24,8 @@ export function countBuffersInHeapLimit(): void {
  * cannot use it. So the heap's garbage would add to the peak even while an overload ebbs.
  */
 const usualHeapBytes = 64 << 20;
+/** Early collections themselves take memory use below the watermark, so they go on down to this share of it. */
+const ebbShare = 3 / 4;
 const pollEveryMs = 250;
 /** The poll interval while buffer memory is below the watermark and has changed by less than `steadyBytes`. */
 const idlePollEveryMs = 1000;
@@ -41,7 +43,8 @@ export function startBufferGcMonitor(clock: Clock): () => void {
   let cancel = clock.after(pollEveryMs, poll);
   function poll(): void {
     const { external_memory: bytes, used_heap_size: heapBytes } = getHeapStatistics();
-    const isAboveWatermark = bytes + Math.max(0, heapBytes - usualHeapBytes) >= highWatermarkBytes;
+    const watermarkBytes = wasAboveWatermark ? ebbShare * highWatermarkBytes : highWatermarkBytes;
+    const isAboveWatermark = bytes + Math.max(0, heapBytes - usualHeapBytes) >= watermarkBytes;
     if (isAboveWatermark !== wasAboveWatermark)
       setFlagsFromString(`--incremental-marking-hard-trigger=${isAboveWatermark ? earlyGcPercent : 0}`);
     const isIdle = !isAboveWatermark && Math.abs(bytes - lastBytes) < steadyBytes;

@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { largeChunkBytes } from "../../node/base/buffer-pool.ts";
+import { FairSharePool } from "../../node/base/flow/fair-share-pool.ts";
 import { budgetsFor } from "../../node/base/memory-budgets.ts";
 
 const mebibyte = 1 << 20;
@@ -42,6 +44,11 @@ test("Memory budgets: a container's limit shrinks caches, but only a chosen limi
     assert.equal(found[name], full[name], name);
     assert.ok(chosen[name] < full[name], name);
   }
+});
+
+test("Memory budgets: within 256 MiB, four uploads of one client get large pieces", () => {
+  const pool = new FairSharePool(budgetsFor({ sizeBytes: 256 * mebibyte, isChosen: true }).pieceBytes);
+  for (let upload = 0; upload < 4; upload += 1) assert.ok(pool.tryAcquire("client", largeChunkBytes));
 });
 
 test("Memory budgets: the young heap grows only with memory above 256 MiB", () => {

@@ -86,7 +86,7 @@ const ebbing = `
   import { startBufferGcMonitor } from ${JSON.stringify(new URL("../../node/process/buffer-gc.ts", import.meta.url).href)};
   let poll;
   startBufferGcMonitor({ monotonicMs: () => 0, wallMs: () => 0, after: (_ms, task) => void (poll = task) });
-  for (const [buffers, heap] of [[150, 60], [170, 60], [120, 120], [120, 70]]) {
+  for (const [buffers, heap] of [[150, 60], [170, 60], [80, 120], [130, 60], [110, 70], [150, 60]]) {
     v8.getHeapStatistics = () => ({ external_memory: buffers << 20, used_heap_size: heap << 20 });
     v8.setFlagsFromString = (flag) => console.log(buffers + " " + heap + " " + flag);
     syncBuiltinESMExports();
@@ -94,7 +94,7 @@ const ebbing = `
   }
 `;
 
-test("Buffer GC: collections stay early while the heap grows in the place of freed buffers", async () => {
+test("Buffer GC: collections stay early until buffers and heap together are well below the watermark", async () => {
   const { stdout } = await promisify(execFile)(process.execPath, ["--input-type=module", "--eval", ebbing]);
-  assert.match(stdout, /^170 60 \S+trigger=[1-9]\d\n120 70 \S+trigger=0\n$/);
+  assert.match(stdout, /^170 60 \S+trigger=[1-9]\d?\n110 70 \S+trigger=0\n$/);
 });
