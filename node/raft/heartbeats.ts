@@ -39,9 +39,8 @@ export function onHeartbeatTick(state: RaftState, leaderState: LeaderState): voi
   }
   leaderState.progress.forEach((progress, peer) => {
     if (!isIdle(state, leaderState, progress)) {
-      const isDue = nowMs - progress.lastHeartbeatMs + nextTickMs > options.heartbeatMs;
-      // The last heartbeat may have been a read round's, which leaves out the newest commits (`groupedCommit`).
-      if (isDue || progress.sentCommit < state.commitIndex) sendHeartbeat(state, leaderState, peer, progress);
+      if (nowMs - progress.lastHeartbeatMs + nextTickMs > options.heartbeatMs)
+        sendHeartbeat(state, leaderState, peer, progress);
     } else if (nowMs - Math.max(progress.lastHeartbeatMs, progress.lastNoticeMs) + nextTickMs > idleMs)
       sendIdleKeepAlive(state, leaderState, peer, progress);
   });

@@ -9,7 +9,7 @@ import { entryBytes } from "./log.ts";
 import { continueChange, finishChange, trackMembers } from "./membership.ts";
 import { isQuorum, reachedByQuorum } from "./quorum.ts";
 import { type Read, ReadRounds } from "./read-index.ts";
-import { groupedCommit, sendAppends, sendCommit, sendHeartbeat } from "./replicate.ts";
+import { sendAppends, sendCommit, sendHeartbeat } from "./replicate.ts";
 import { setLeader } from "./roles.ts";
 import { commitThrough, type LeaderState, type RaftState, send } from "./state.ts";
 import { continueTransfer } from "./transfer.ts";
@@ -125,8 +125,7 @@ function advanceReads(state: RaftState, leaderState: LeaderState): void {
     reads.startRound(commitIndex);
     for (const voter of votersOf(configurations.current)) {
       const voterProgress = progress.get(voter);
-      if (voterProgress !== undefined)
-        sendHeartbeat(state, leaderState, voter, voterProgress, groupedCommit(state, voterProgress));
+      if (voterProgress !== undefined) sendHeartbeat(state, leaderState, voter, voterProgress);
     }
   }
 }

@@ -14,9 +14,6 @@ import type { Entry, RaftMessage } from "./types.ts";
 
 type Message<Type extends RaftMessage["type"]> = Extract<RaftMessage, { type: Type }>;
 
-/** Small, because a read on a follower may have to apply a whole group first. */
-const commitGroupEntries = 16;
-
 /** Sends as many appends as the follower's window allows. */
 export function sendAppends(state: RaftState, peer: NodeId, progress: Progress): void {
   const { log, options, nowMs } = state;
@@ -33,20 +30,11 @@ export function sendAppends(state: RaftState, peer: NodeId, progress: Progress):
 }
 
 function sendAppend(state: RaftState, peer: NodeId, progress: Progress, entries: readonly Entry[]): void {
-  const { log, nowMs } = state;
-  const commitIndex = groupedCommit(state, progress);
+  const { log, commitIndex, nowMs } = state;
   const previous = log.positionAt(logIndex(progress.nextIndex - 1));
   send(state, peer, { type: "append-request", term: state.term, previous, entries, commitIndex });
   recordSentCommit(progress, Math.min(commitIndex, previous.index + entries.length));
   progress.onAppendSent(entries.length, nowMs, state.leaderState?.reads.round ?? 0);
-}
-
-/**
- * The commit index for the messages that requests cause: appends and read rounds. Much of the work of applying is done
- * once for each batch. So a follower that is not waiting learns of commits in groups, or from the timer's heartbeat.
- */
-export function groupedCommit({ commitIndex }: RaftState, { isAwaitingCommit, sentCommit }: Progress): LogIndex {
-  return isAwaitingCommit || commitIndex - sentCommit >= commitGroupEntries ? commitIndex : sentCommit;
 }
 
 function requestSnapshot(state: RaftState, peer: NodeId, progress: Progress): void {
@@ -124,15 +112,9 @@ export function onHeartbeatResponse(
   progress.onHeartbeatResponse(round, nowMs, options.heartbeatMs, log.last.index);
 }
 
-/** Sends a heartbeat with the index that the follower may commit, at most `committed`, and the newest read round. */
-export function sendHeartbeat(
-  state: RaftState,
-  leaderState: LeaderState,
-  peer: NodeId,
-  progress: Progress,
-  committed = state.commitIndex,
-): void {
-  const { commitIndex, commitTerm } = followerCommit(state, progress, committed);
+/** Sends a heartbeat with the index that the follower may commit and the newest read round. */
+export function sendHeartbeat(state: RaftState, leaderState: LeaderState, peer: NodeId, progress: Progress): void {
+  const { commitIndex, commitTerm } = followerCommit(state, progress);
   recordSentCommit(progress, commitIndex);
   progress.lastHeartbeatMs = state.nowMs;
   progress.onRequestSent(state.nowMs);
@@ -147,7 +129,7 @@ export function sendHeartbeat(
 
 /**
  * Sends the new commit index if the follower is waiting for it and no other message of this step carried it. Other
- * followers get it with a later append or heartbeat. They do not count as idle, so that takes at most `heartbeatMs`.
+ * followers get it with the next append or heartbeat. They do not count as idle, so that takes at most `heartbeatMs`.
  */
 export function sendCommit(state: RaftState, peer: NodeId, progress: Progress): void {
   if (progress.isAwaitingCommit && followerCommit(state, progress).commitIndex > progress.sentCommit)
@@ -165,12 +147,8 @@ export function sendCommitNotice(state: RaftState, peer: NodeId, progress: Progr
  * The last committed entry that the follower is known to have. Index 0 if the leader has trimmed that entry, in which
  * case the follower needs a snapshot anyway.
  */
-function followerCommit(
-  state: RaftState,
-  { matchIndex }: Progress,
-  committed = state.commitIndex,
-): { commitIndex: LogIndex; commitTerm: Term } {
-  const commitIndex = logIndex(Math.min(matchIndex, committed));
+function followerCommit(state: RaftState, { matchIndex }: Progress): { commitIndex: LogIndex; commitTerm: Term } {
+  const commitIndex = logIndex(Math.min(matchIndex, state.commitIndex));
   const commitTerm = state.log.termAt(commitIndex);
   return commitTerm === undefined ? { commitIndex: logIndex(0), commitTerm: term(0) } : { commitIndex, commitTerm };
 }

@@ -204,30 +204,6 @@ test("Raft: the proposer learns of a commit immediately and other followers with
   assert.deepEqual(appliedIn(group), [2, 2, 2]);
 });
 
-test("Raft: between heartbeat ticks, a follower that waits for nothing learns of commits in groups of 16", () => {
-  const group = groupWithLeader();
-  const appliedByThird = new Set<number | undefined>();
-  for (let count = 0; count < 40; count += 1) {
-    group.proposeFor(n2, n1, `p${count}`);
-    group.settle();
-    group.read(n1);
-    group.settle();
-    appliedByThird.add(appliedIn(group)[2]);
-  }
-  assert.deepEqual([...appliedByThird], [1, 17, 33]);
-  assert.deepEqual(appliedIn(group), [41, 41, 33]);
-});
-
-test("Raft: a read round just before the heartbeat tick does not keep a commit from the followers", () => {
-  const solo = leaderOf([]);
-  for (const follower of [n2, n3]) solo.match(follower, 1);
-  solo.propose("a");
-  for (const follower of [n2, n3]) solo.match(follower, 2);
-  solo.nowMs = solo.core.deadlineMs;
-  solo.step({ type: "read", position: 1 });
-  assert.equal(only(messagesOf(solo.step({ type: "tick" }), "heartbeat-request", n3)).commitIndex, 2);
-});
-
 test("Raft: a follower that reads learns immediately of the commits up to its read index", () => {
   const group = groupWithLeader();
   group.propose(n1, "a");
