@@ -91,7 +91,7 @@ export function budgetsFor({ sizeBytes, isChosen }: MemoryLimit = { sizeBytes: a
     /** By how much the heap and the buffers may grow between two full collections. */
     heapGrowthPercent: count(200, 30),
     /** Above this much buffer memory, collections start earlier. */
-    earlyGcBytes: mebibytes(160, 32),
+    earlyGcBytes: mebibytes(160, 48),
     /** They then start at this percentage of the allowed growth. The larger that growth, the smaller its part. */
     earlyGcPercent: Math.min(30, Math.round(4 / share)),
     /** The most for each of the two halves of V8's young generation. Undefined leaves the size to V8. */
