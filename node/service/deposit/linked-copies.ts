@@ -1,10 +1,10 @@
 /**
  * Creates the copies of a file that was uploaded in parts by linking the stored parts, without writing the bytes again.
  *
- *   each holder verifies and links its parts ──► one also computes the digest ──► all commit with that digest
+ *   each holder links its parts ──► one also reads them for the digest ──► all commit with that digest
  *
- * A holder that has followed the upload has verified and hashed the parts already (`multipart/local-follower.ts`). On
- * commit, each holder compares its own checksum with the first holder's.
+ * A holder that has followed the upload has its checksums already (`multipart/local-follower.ts`), and only the first
+ * must have read every byte for them. On commit, each holder compares its own checksum with the first holder's.
  */
 
 import type { NodeId } from "../../base/ids.ts";
