@@ -32,6 +32,7 @@ import { BucketConfig } from "./operations/bucket-config.ts";
 import { type FollowOptions, followCluster, type WatchEvent } from "./operations/cluster-events.ts";
 import { type CopyOptions, copyFile } from "./operations/copy.ts";
 import { changePassword, endSessions } from "./operations/credentials.ts";
+import { FolderLinks } from "./operations/folder-links.ts";
 import { withHealth } from "./operations/legacy-records.ts";
 import { type CommonPrefix, sortedEntries } from "./operations/listing.ts";
 import { abilities, onNewerNode } from "./operations/newer-routes.ts";
@@ -128,6 +129,7 @@ export class DepositoClient extends ClusterView {
   readonly bucketConfig: BucketConfig;
   readonly versions: Versions;
   readonly space: Space;
+  readonly folderLinks: FolderLinks;
 
   constructor(options: ClientOptions) {
     super(new Connection(options, basic(options.clientId, options.secret)));
@@ -136,6 +138,7 @@ export class DepositoClient extends ClusterView {
     this.rules = new Rules(this.connection);
     this.bucketConfig = new BucketConfig(this.connection);
     this.space = new Space(this.connection);
+    this.folderLinks = new FolderLinks(this.connection);
     this.versions = new Versions(this.connection);
   }
 

@@ -7,6 +7,7 @@ import type { Publishing as PublishOptions } from "./wire/publish.ts";
 import type { GroupLevel as ClusterLevel, MadeKey as CreatedKey, DepositAnswerJson as DepositResult } from "./wire.ts";
 
 export { isBucketName, suggestBucketName } from "./base/bucket-names.ts";
+export { type LinkKind, visitFolder } from "./base/folder-links.ts";
 export type { RequestFilter } from "./base/request-filter.ts";
 export type { Right } from "./base/rights.ts";
 export { type Action, allows, presetActions } from "./base/rights.ts";
@@ -39,6 +40,7 @@ export type { ByteRange, GetOptions, Retrieval } from "./download/retrieval.ts";
 export { DepositoProblem, DigestMismatch, NodesUnreachable } from "./errors.ts";
 export type { ClusterEvent, WatchEvent } from "./operations/cluster-events.ts";
 export type { CopyOptions } from "./operations/copy.ts";
+export type { FolderLinks } from "./operations/folder-links.ts";
 export type { CommonPrefix } from "./operations/listing.ts";
 export type { Mirrors } from "./operations/mirrors.ts";
 export type { Notifications } from "./operations/notifications.ts";
@@ -94,6 +96,14 @@ export type {
   VersioningPlan,
 } from "./wire/bucket.ts";
 export type { EncryptionKeyChangeJson, EncryptionKeysJson } from "./wire/encryption-keys.ts";
+export type {
+  CreatedFolderLink,
+  FolderLinkJson,
+  FolderLinkList,
+  FolderLinkRequest,
+  FolderLinksQuery,
+  OwnLinkJson,
+} from "./wire/folder-links.ts";
 export type {
   DomainCostJson,
   FailureCostJson,

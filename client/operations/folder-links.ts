@@ -1,0 +1,56 @@
+/** Implements `client.folderLinks`: links with which guests see a folder, or send files to it. */
+
+import type { Abortable, Connection } from "../connection/connection.ts";
+import { collect, pagePath, pagesOf } from "../connection/paging.ts";
+import type {
+  CreatedFolderLink,
+  FolderLinkJson,
+  FolderLinkList,
+  FolderLinkRequest,
+  FolderLinksQuery,
+  OwnLinkJson,
+} from "../wire/folder-links.ts";
+import { onNewerNode } from "./newer-routes.ts";
+
+const ability = "share folders by link";
+const path = "/v1/folder-links";
+
+/** A user manages its own links, and a key with full access manages all. */
+export class FolderLinks {
+  readonly #connection: Connection;
+
+  /** @internal */
+  constructor(connection: Connection) {
+    this.#connection = connection;
+  }
+
+  /** Creates a link. Its `url` ends in `<id>.<secret>`, which are a guest's credentials, and is not shown again. */
+  create(json: FolderLinkRequest, { signal }: Abortable = {}): Promise<CreatedFolderLink> {
+    const request = { method: "POST", path, json, isChange: true, signal };
+    return onNewerNode(ability, this.#connection.requestJson<CreatedFolderLink>(request, { url: "string" }));
+  }
+
+  /** Lists the links that have not expired, oldest first. */
+  async list(query: Omit<FolderLinksQuery, "after" | "limit"> & Abortable = {}): Promise<readonly FolderLinkJson[]> {
+    const pages = await collect(pagesOf((after) => this.page({ ...query, after, limit: 1000 })));
+    return pages.flatMap(({ links }) => links);
+  }
+
+  /** One page of `list`. */
+  page({ signal, ...page }: FolderLinksQuery & Abortable = {}): Promise<FolderLinkList> {
+    const request = { method: "GET", path: pagePath(path, page), signal };
+    return onNewerNode(ability, this.#connection.requestJson<FolderLinkList>(request, { links: "list" }));
+  }
+
+  /** Ends a link, and its running transfers. @throws {DepositoProblem} `key-not-found` */
+  async end(id: string, { signal }: Abortable = {}): Promise<void> {
+    const request = { method: "DELETE", path: `${path}/${encodeURIComponent(id)}`, isChange: true, signal };
+    await onNewerNode(ability, this.#connection.requestNoContent(request));
+  }
+
+  /** For a client with a link's credentials: what the link is for. */
+  own({ signal }: Abortable = {}): Promise<OwnLinkJson> {
+    const request = { method: "GET", path: "/v1/link", signal };
+    return onNewerNode(ability, this.#connection.requestJson<OwnLinkJson>(request, { folder: "string" }));
+  }
+}
