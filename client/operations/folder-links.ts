@@ -1,7 +1,9 @@
 /** Implements `client.folderLinks`: links with which guests see a folder, or send files to it. */
 
-import type { Abortable, Connection } from "../connection/connection.ts";
+import { encodeName } from "../base/names.ts";
+import { type Abortable, type Connection, readJson } from "../connection/connection.ts";
 import { collect, pagePath, pagesOf } from "../connection/paging.ts";
+import { DepositoProblem } from "../errors.ts";
 import type {
   CreatedFolderLink,
   FolderLinkJson,
@@ -10,7 +12,9 @@ import type {
   FolderLinksQuery,
   OwnLinkJson,
 } from "../wire/folder-links.ts";
+import type { LinkJson } from "../wire/session.ts";
 import { onNewerNode } from "./newer-routes.ts";
+import { atEndpoint } from "./share-link.ts";
 
 const ability = "share folders by link";
 const path = "/v1/folder-links";
@@ -27,7 +31,14 @@ export class FolderLinks {
   /** Creates a link. Its `url` ends in `<id>.<secret>`, which are a guest's credentials, and is not shown again. */
   create(json: FolderLinkRequest, { signal }: Abortable = {}): Promise<CreatedFolderLink> {
     const request = { method: "POST", path, json, isChange: true, signal };
-    return onNewerNode(ability, this.#connection.requestJson<CreatedFolderLink>(request, { url: "string" }));
+    const call = this.#connection.request(request, async (open) => {
+      const link = await readJson<CreatedFolderLink>(open, { url: "string" });
+      // Only the caller knows a proxy's scheme and path.
+      return link.isAddressConfigured
+        ? link
+        : { ...link, url: open.endpoint + link.url.slice(link.url.indexOf("/console#")) };
+    });
+    return onNewerNode(ability, call);
   }
 
   /** Lists the links that have not expired, oldest first. */
@@ -52,5 +63,27 @@ export class FolderLinks {
   own({ signal }: Abortable = {}): Promise<OwnLinkJson> {
     const request = { method: "GET", path: "/v1/link", signal };
     return onNewerNode(ability, this.#connection.requestJson<OwnLinkJson>(request, { folder: "string" }));
+  }
+
+  /**
+   * For a client with a link's credentials: a URL at its endpoint, from which a browser can stream one file. The URL
+   * ends with the link.
+   * @throws {TypeError} if the node does not serve S3.
+   */
+  async fileUrl(name: string, { seconds, signal }: { readonly seconds: number } & Abortable): Promise<string> {
+    const request = {
+      method: "POST",
+      path: `/v1/links/${encodeName(name)}`,
+      json: { expiresInSeconds: seconds },
+      signal,
+    };
+    try {
+      return await this.#connection.request(request, async (open) =>
+        atEndpoint((await readJson<LinkJson>(open, { url: "string" })).url, name, open.endpoint),
+      );
+    } catch (error) {
+      const needsS3 = error instanceof DepositoProblem && error.message.includes("links need S3");
+      throw needsS3 ? new TypeError("the node does not serve S3", { cause: error }) : error;
+    }
   }
 }

@@ -79,8 +79,7 @@ export async function createLink(connection: Connection, options: ShareOptions):
   const s3 = apiUrl ?? status.s3;
   if (s3 === undefined || s3 === null)
     throw new TypeError("the node does not serve S3: its configuration has no S3 address");
-  const reachable = (link: string, base: string) =>
-    apiUrl === undefined ? link : base + link.slice(link.indexOf(`/all-files/${escapedName(name)}?`));
+  const reachable = (link: string, base: string) => (apiUrl === undefined ? link : atEndpoint(link, name, base));
   // A link that is signed here cannot be ended, and lets its readers test guesses of the secret.
   if (status.level >= featureLevels.temporaryKeys || isSessionToken(secret)) {
     const request = {
@@ -98,6 +97,11 @@ export async function createLink(connection: Connection, options: ShareOptions):
   const endsAt = await options.keyExpiry();
   const keySeconds = endsAt === null ? seconds : Math.max(1, Math.floor((Date.parse(endsAt) - now.getTime()) / 1000));
   return reachable(shareLink({ s3, clientId, secret, name, seconds: Math.min(seconds, keySeconds), now }), endpoint);
+}
+
+/** Makes a link that the API port serves start with the URL at which the caller reaches that port. */
+export function atEndpoint(link: string, name: string, endpoint: string): string {
+  return endpoint + link.slice(link.indexOf(`/all-files/${escapedName(name)}?`));
 }
 
 export async function endLinks(connection: Connection, { signal }: Abortable): Promise<void> {

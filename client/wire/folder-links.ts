@@ -51,6 +51,9 @@ export const createdFolderLink = z
   .object({
     ...folderLink.shape,
     url: z.string().meta({ description: "Has the link's secret, and is not shown again" }),
+    isAddressConfigured: z.boolean().meta({
+      description: "True if `url` starts with the node's `consoleUrl`, and false if with the address of the request",
+    }),
   })
   .meta({ id: "CreatedFolderLink" });
 export type CreatedFolderLink = z.infer<typeof createdFolderLink>;

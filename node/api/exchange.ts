@@ -91,6 +91,8 @@ export interface ResponseLocals {
   access: CredentialGuard | undefined;
   /** When the request's session or temporary key expires. */
   expiresAtMs?: number;
+  /** Set if the request comes from a link to a folder. See `guest-answers.ts`. */
+  isGuest?: true;
   /** The request slots that it holds. */
   slots?: { readonly pool: FairSharePool; readonly owner: string; readonly size: number }[];
   /** Set by whatever reports an error to the sender, also inside a response with status 200. */

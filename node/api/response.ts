@@ -9,6 +9,7 @@ import compression from "compression";
 import type { Clock } from "../base/clock.ts";
 import { freeBuffer } from "../base/transient-buffers.ts";
 import type { ApiResponse, Exchange } from "./exchange.ts";
+import { guestHeaders } from "./guest-answers.ts";
 
 export interface Payload {
   readonly status: number;
@@ -23,8 +24,9 @@ export type HeaderList = readonly OutgoingHttpHeader[];
  * Writes the status line and headers of any response, adding the common headers. They are added here because each
  * header set in advance costs `node:http` extra work.
  */
-export function startResponse(response: ApiResponse, status: number, headers: OutgoingHttpHeaders | HeaderList): void {
-  const { requestId, vary } = response.locals;
+export function startResponse(response: ApiResponse, status: number, given: OutgoingHttpHeaders | HeaderList): void {
+  const { requestId, vary, isGuest } = response.locals;
+  const headers = isGuest ? guestHeaders(isList(given) ? given : Object.entries(given).flat()) : given;
   if (isList(headers))
     response.writeHead(status, headers.concat(vary === undefined ? [] : ["Vary", vary], "X-Request-Id", requestId));
   else response.writeHead(status, { ...headers, ...(vary !== undefined && { Vary: vary }), "X-Request-Id": requestId });

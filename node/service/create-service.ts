@@ -26,6 +26,7 @@ import {
 } from "./access/authentication.ts";
 import { ChosenSecrets } from "./access/chosen-secrets.ts";
 import { editClient, listClients } from "./access/client-admin.ts";
+import { folderLinkOperations } from "./access/folder-links.ts";
 import { groupOperations } from "./access/groups.ts";
 import { GuessLimit } from "./access/guess-limit.ts";
 import { policyOperations } from "./access/policies.ts";
@@ -192,6 +193,7 @@ export function createService(node: NotifierOptions): RunningService {
     resetSecret: (clientId, context) => replaceSecret({ ...options, signers }, { clientId }, context),
     ...keyOperations({ ...options, signers, chosenSecrets, ticks, throttle: urgentThrottle, closing: closing.signal }),
     users: userOperations({ ...options, signers, chosenSecrets, guesses, ticks }),
+    folderLinks: folderLinkOperations({ ...options, signers, chosenSecrets, ticks }),
     groups: groupOperations({ ...options, ticks }),
     policies: policyOperations({ ...options, ticks }),
     publications: publicationOperations(folders, barrier),

@@ -18,6 +18,7 @@ import type { UploadHolder } from "../storage/uploads/upload-holder.ts";
 import type { KeyOperations } from "./access/access-keys.ts";
 import type { RegisterClientContext } from "./access/authentication.ts";
 import type { ClientEdit, ClientPage, ClientPageRequest } from "./access/client-admin.ts";
+import type { FolderLinkOperations } from "./access/folder-links.ts";
 import type { GroupOperations } from "./access/groups.ts";
 import type { GuessLimit, Sender } from "./access/guess-limit.ts";
 import type { PolicyOperations } from "./access/policies.ts";
@@ -77,6 +78,7 @@ export interface Service extends FileOperations, KeyOperations, BatchOperations,
   /** Skips the read barrier if this node already knows the client. For operations that accept `confirm`. */
   authenticateOptimistically(credentials: Proof, sender?: Sender): Promise<OptimisticGrant>;
   readonly users: UserOperations;
+  readonly folderLinks: FolderLinkOperations;
   readonly groups: GroupOperations;
   readonly policies: PolicyOperations;
   readonly clusterKeys: ClusterKeys;

@@ -53,6 +53,7 @@ export class ClientAccess {
   async admit(grant: Grant, response: ApiResponse, reauthenticate: () => Promise<unknown>): Promise<void> {
     const { anonymous, key } = grant;
     response.locals.client = grant.clientId;
+    if (grant.isGuest) response.locals.isGuest = true;
     if (anonymous === undefined) response.locals.requester = requesterOf(grant);
     if (grant.hasDocuments) await this.#starts.next();
     if (response.destroyed) throw new DepositoError("upload-aborted", "the client disconnected before it was admitted");

@@ -50,6 +50,7 @@ import { bucketRoutes } from "./routes/files/buckets.ts";
 import { copyRoute } from "./routes/files/copy.ts";
 import { depositRoute } from "./routes/files/deposit.ts";
 import { depositArchiveRoute } from "./routes/files/deposit-archive.ts";
+import { folderLinkRoutes } from "./routes/files/folder-links.ts";
 import { endLinksRoute, linkRoute } from "./routes/files/links.ts";
 import { pointRoutes } from "./routes/files/points.ts";
 import { publicationRoutes } from "./routes/files/publications.ts";
@@ -113,6 +114,7 @@ export function apiRoutes(
     ...signInRoutes(options),
     linkRoute(options),
     endLinksRoute(options),
+    ...folderLinkRoutes(options),
     ...publicationRoutes(options),
     resetSecretRoute(options),
     ...bucketRoutes(options),

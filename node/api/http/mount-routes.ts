@@ -16,6 +16,7 @@ import { requestTarget } from "../request-target.ts";
 import { sendEmpty } from "../response.ts";
 import { hasBody, skipBody } from "../transfer/unused-body.ts";
 import type { Authenticator } from "./authenticator.ts";
+import { requireGuestRoute } from "./guests.ts";
 import type { ProblemHandler } from "./problems/problem-handler.ts";
 import { isChange, type Route, refusesConditions } from "./route.ts";
 import { noQuery, readQuery } from "./validation.ts";
@@ -74,6 +75,7 @@ async function handle(
   if ("handleOptimistically" in route) {
     const { grant, confirm } = await authenticator.authenticateOptimistically(request, response);
     await access.admit(grant, response, reauthenticate);
+    requireGuestRoute(grant, route, exchange);
     grant.access.declare(route.actions);
     if (hasUnusedBody) await skipBody(exchange, config.limits.uploadIdleMs);
     return route.handleOptimistically(exchange, {
@@ -90,6 +92,7 @@ async function handle(
   if (response.destroyed) return;
   const grant = caller.type === "client" ? caller.grant : undefined;
   if (grant !== undefined) await access.admit(grant, response, reauthenticate);
+  if (grant !== undefined) requireGuestRoute(grant, route, exchange);
   grant?.access.declare(route.actions);
   const root = caller.type === "operator" ? caller.grant : undefined;
   if (root !== undefined) access.admitRoot(root, response, reauthenticate);

@@ -1,6 +1,5 @@
 /** Works out the URLs for S3 and for share links that the HTTP API advertises to clients. */
 
-import type { Request } from "express";
 import { baseUrlOf, isWildcardAddress } from "../../base/addresses.ts";
 import { pathStyleHost } from "../bucket-host.ts";
 import type { ApiOptions } from "../options.ts";
@@ -30,6 +29,8 @@ export function s3Url(
   );
 }
 
+type Requested = { readonly protocol?: string | undefined; readonly host?: string | undefined };
+
 /** Where the API port serves share links to one caller. */
 export interface LinkAddress {
   /** The URL by which the request arrived. Behind an untrusted proxy, only its host is right. */
@@ -44,22 +45,33 @@ export interface LinkAddress {
 }
 
 /** Returns undefined if share links use `s3Url`. */
-export function linkAddress(
-  options: S3UrlOptions,
-  { protocol, host = "" }: Partial<Pick<Request, "protocol" | "host">>,
-): LinkAddress | undefined {
+export function linkAddress(options: S3UrlOptions, { protocol, host = "" }: Requested): LinkAddress | undefined {
   const { config, shareLinks, self, endpoints, certificate } = options;
   if (shareLinks === undefined || config?.s3?.url !== undefined) return undefined;
   const api = endpoints?.().find(({ id }) => id === self)?.api;
   const isDirect = api === undefined || namesPort(host, api.port, certificate !== undefined);
   const isConfigured = config?.s3?.linksOnApiPort === true;
   if (isDirect && !isConfigured) return undefined;
-  const url =
-    requestedConsoleUrl(options, host) ?? URL.parse(`${protocol === "https" ? "https" : "http"}://${host}/`)?.origin;
+  return addressOnApiPort(options, { protocol, host }, isConfigured);
+}
+
+/** Also for a caller who could reach S3. Undefined if the API port serves no links, or the host is not valid. */
+export function addressOnApiPort(
+  options: S3UrlOptions,
+  request: Requested,
+  isConfigured: boolean,
+): LinkAddress | undefined {
+  const { config, shareLinks } = options;
+  const url = shareLinks && (requestedConsoleUrl(options, request.host) ?? requestedOrigin(request));
   if (url === undefined) return undefined;
   const signed = new URL(url);
   signed.hostname = pathStyleHost(signed.hostname, config?.s3?.domains);
   return { url, signedUrl: signed.href.replace(/\/$/, ""), isConfigured };
+}
+
+/** Behind an untrusted proxy, only its host is right. Undefined if the host is not valid. */
+export function requestedOrigin({ protocol, host = "" }: Requested): string | undefined {
+  return URL.parse(`${protocol === "https" ? "https" : "http"}://${host}/`)?.origin;
 }
 
 /** Returns the configured `consoleUrl` if `host` is its host. The server may be reached at other addresses too. */

@@ -32,7 +32,9 @@ export type KeyList =
   | "keys"
   | `accounts,${KeyId}`
   | `lasting,${KeyId}`
-  /** Those of them whose own policy may have a `Deny`. */
+  /** The links to folders, oldest first. They are missing from `keys` and `lasting`, but not from `accounts`. */
+  | "links"
+  /** The keys whose own policy may have a `Deny`. */
   | "denying-keys"
   /** Those of them that expire and are not a person's, by that time. */
   | "expiring";
@@ -40,7 +42,7 @@ export type KeyList =
 /** `attached` are the groups to which a policy is attached. */
 export type AccessList = KeyList | "groups" | `attached,${string}` | "policies" | "denying-policies";
 
-/** `keys` includes the users. `external` counts the people from an identity provider and their keys. */
+/** `keys` includes the users and the links. `external` counts the people from an identity provider and their keys. */
 export type AccessCounter = "keys" | "external" | "groups" | "policies";
 
 export interface AccessEntry {
@@ -64,7 +66,7 @@ function positionAt(timeMs: number, key: AccessKey): string {
 
 export function entriesOfKey(key: AccessKey | undefined): readonly AccessEntry[] {
   if (key === undefined) return [];
-  const { keyId, parent, madeBy, endsAt, isUser, isExternal } = key;
+  const { keyId, parent, madeBy, endsAt, isUser, isExternal, link } = key;
   const position = positionOfKey(key);
   const lists: KeyList[] = [
     ...(key.groups ?? []).map((group) => `members,${group}` as const),
@@ -72,10 +74,10 @@ export function entriesOfKey(key: AccessKey | undefined): readonly AccessEntry[]
   ];
   if (key.isAdministrator ?? key.promotedThrough) lists.push("administrators");
   if (parent !== undefined) lists.push(`accounts,${parent}`);
-  if (madeBy !== undefined && madeBy.keyId !== parent) lists.push(`lasting,${madeBy.keyId}`);
+  if (madeBy !== undefined && madeBy.keyId !== parent && link === undefined) lists.push(`lasting,${madeBy.keyId}`);
   if (key.isPolicyExact && mayDeny(key.policyDocument ?? "")) lists.push("denying-keys");
   const entries: AccessEntry[] = [
-    { list: isUser ? "users" : "keys", position, keyId, counter: isExternal ? "external" : "keys" },
+    { list: isUser ? "users" : link ? "links" : "keys", position, keyId, counter: isExternal ? "external" : "keys" },
     ...lists.map((list) => ({ list, position, keyId })),
   ];
   if (endsAt !== undefined && !isUser && !isExternal)

@@ -9,10 +9,11 @@
 export { refuseRootClient } from "./access/decide-client.ts";
 export { hasLapsed } from "./access/decide-people.ts";
 export { refusePolicyRemoval } from "./access/decide-users.ts";
+export { refuseOverLinkLimit } from "./access/folder-links.ts";
 export { changesAdministrator, hasOperators, isOperatorKey, operatorsOnly } from "./access/operators.ts";
 export { readReplacedRootKeys } from "./access/replaced-root-keys.ts";
 export { actorFor, onlyAdding } from "./access/resolve-actor.ts";
-export { canBeParent, maxMadeKeys } from "./access/service-accounts.ts";
+export { canBeParent, madeLike } from "./access/service-accounts.ts";
 export { refuseByNewName, refuseMove } from "./decide-edit.ts";
 export { copiesToEncrypt, refuseLeavingRemote, refuseWeakerCopies } from "./decide-encrypt.ts";
 export { refuseByVersioning } from "./decide-folders.ts";

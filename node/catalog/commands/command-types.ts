@@ -149,6 +149,7 @@ export type Command =
         | "promotedWith"
         | "person"
         | "isExternal"
+        | "receivedBytes"
         | "issuedAt"
         | "authority"
       >)

@@ -243,6 +243,8 @@ export const featureLevels = {
   manyBucketPolicies: 10,
   /** A client can have more keys, people, groups and policies, which have indexes and counts. */
   manyKeys: 10,
+  /** A service account can be a link to a folder, which counts the bytes that it receives (`access/folder-links.ts`). */
+  folderLinks: 10,
 } as const satisfies Readonly<Record<string, number>>;
 
 export type Feature = keyof typeof featureLevels;

@@ -28,7 +28,7 @@ import {
   textOf,
   uuidField,
 } from "../codec/fields.ts";
-import { integer, repeated, rowOf, verbatim } from "../codec/layouts.ts";
+import { choice, integer, optional, repeated, rowOf, verbatim } from "../codec/layouts.ts";
 import { fieldsWithExtrasOf, OptionalFields } from "../codec/optional-fields.ts";
 import { type KeyName, parseKeyName } from "../model/key-names.ts";
 import { featureLevels } from "../model/level.ts";
@@ -50,6 +50,17 @@ export type KeyId = ClientId;
 interface KeyMaker {
   readonly keyId: KeyId;
   readonly name: string;
+}
+
+const linkKinds = ["view", "upload"] as const;
+
+/** What makes a service account a link to a folder. It never changes. */
+interface FolderLink {
+  readonly kind: (typeof linkKinds)[number];
+  /** The prefix of the link's `rights`. */
+  readonly folder: string;
+  /** Set for the kind `upload`. */
+  readonly limitBytes: number | undefined;
 }
 
 export interface AccessKey extends TokenOrigin {
@@ -112,6 +123,18 @@ export interface AccessKey extends TokenOrigin {
   readonly person?: Person | undefined;
   /** Set for such a person and for their service accounts, which have an index and a limit of their own. */
   readonly isExternal?: true | undefined;
+  readonly link?: FolderLink | undefined;
+  /** What a link's files count towards its limit. */
+  readonly receivedBytes?: number | undefined;
+}
+
+export interface LinkKey extends AccessKey {
+  readonly link: FolderLink;
+  readonly endsAt: WallMs;
+}
+
+export function isLink(key: AccessKey): key is LinkKey {
+  return key.link !== undefined;
 }
 
 /** Whether a plain key has all of the client's permissions, including the permission to create keys. */
@@ -174,6 +197,15 @@ export const userKeyFields = {
     }),
   },
   isPolicyExact: { number: 18, ...flag, level: featureLevels.exactPolicies },
+  link: {
+    number: 32,
+    level: featureLevels.folderLinks,
+    ...rowOf<FolderLink>({
+      kind: choice(linkKinds),
+      folder: verbatim((value) => textOf(value, maxNameBytes)),
+      limitBytes: optional(integer),
+    }),
+  },
 } as const;
 
 type ExtraName =
@@ -186,6 +218,7 @@ type ExtraName =
   | "promotedWith"
   | "person"
   | "isExternal"
+  | "receivedBytes"
   | keyof TokenOrigin
   | keyof typeof chosenKeyFields
   | keyof typeof userKeyFields;
@@ -201,6 +234,7 @@ const extras = new OptionalFields<Pick<AccessKey, ExtraName>>({
   person: { number: 19, level: featureLevels.people, ...personField },
   isExternal: { number: 20, ...flag, level: featureLevels.people },
   promotedWith: { number: 25, level: featureLevels.administrators, ...repeated(policyNameField) },
+  receivedBytes: { number: 33, level: featureLevels.folderLinks, ...integer },
   ...tokenOriginFields,
 });
 const decodeCache = new DecodeCache<AccessKey>();

@@ -9,7 +9,7 @@ import type { Throttle } from "../../base/flow/background-throttle.ts";
 import type { TickLimiter } from "../../base/flow/tick-limiter.ts";
 import { type ClientId, newClientId, parseClientId } from "../../base/ids.ts";
 import { type KeyList, positionOfKey } from "../../catalog/access/access-index.ts";
-import { canBeParent, maxMadeKeys } from "../../catalog/apply/prechecks.ts";
+import { canBeParent, madeLike } from "../../catalog/apply/prechecks.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import { hasFeature } from "../../catalog/model/level.ts";
 import { type Action, presetActions, type Rights } from "../../catalog/model/rights.ts";
@@ -18,6 +18,7 @@ import {
   type AccessKey,
   foldersOf,
   isFullAccess,
+  type KeyId,
   publicIdOf,
   readAccessKey,
   readKeyByPublicId,
@@ -33,7 +34,7 @@ import { storedPolicy } from "../policy/stored-policy.ts";
 import { type RightExceptions, summaryOf } from "../policy/summary.ts";
 import { usage } from "../read/usage.ts";
 import type { ChangeListener } from "../request/audit-changes.ts";
-import type { Grant } from "../request/grant.ts";
+import { type Grant, hashSecret } from "../request/grant.ts";
 import { forbidden, requireFullAccess } from "../request/permissions.ts";
 import { proposeAs } from "../request/propose.ts";
 import { proposeSetting, type SettingContext } from "../request/propose-once.ts";
@@ -70,6 +71,7 @@ const keyFields = [
   "parent",
   "rights",
   "policyDocument",
+  "link",
 ] as const;
 type KeySettings = Pick<AccessKey, "label" | "can" | "folder" | "otherFolders" | "endsAt"> & ChosenCredentials;
 export interface NewKey extends KeySettings {
@@ -80,7 +82,14 @@ export interface NewKey extends KeySettings {
 }
 type ServiceAccountFields = Pick<
   AccessKey,
-  "parent" | "rights" | "description" | "policyDocument" | "isPolicyExact" | "hasPublishedPassword" | "isDisabled"
+  | "parent"
+  | "rights"
+  | "description"
+  | "policyDocument"
+  | "isPolicyExact"
+  | "hasPublishedPassword"
+  | "isDisabled"
+  | "link"
 >;
 
 /**
@@ -197,7 +206,7 @@ async function* listKeys(
   const isFound = searchFor(selection.search);
   let bytes = 0;
   for await (const key of selectedKeys(options, grant, selection)) {
-    if (!isFound(publicIdOf(key), key.label)) continue;
+    if (key.link !== undefined || !isFound(publicIdOf(key), key.label)) continue;
     await options.ticks.acquire();
     const described = uses.withPendingUse(describeKey(options, grant, key));
     if (selection.limit === undefined && bytes <= maxPageBytes) bytes += bytesOf(described);
@@ -342,10 +351,15 @@ function fieldsOfNewKey(catalog: CatalogView, grant: Grant, { isAdmin, byFolder,
   return { ...key, isNotAdmin: true };
 }
 
+/** The parent of the service accounts that the caller makes for itself. */
+export function ownParentId(catalog: CatalogView, { key, clientId }: Grant): KeyId {
+  return key !== undefined && canBeParent(catalog, key) ? key.keyId : clientId;
+}
+
 /** Only a policy can deny, but plain rights can tell adding from replacing. So a policy is used only for denials. */
 function accountFields(catalog: CatalogView, grant: Grant, folders: PolicyFolders): ServiceAccountFields {
   requireAccountsLevel(catalog, "keys whose rights differ by folder");
-  const parent = grant.key !== undefined && canBeParent(catalog, grant.key) ? grant.keyId : grant.clientId;
+  const parent = ownParentId(catalog, grant);
   if (folders.denied.length === 0) return { parent, rights: folders.rights };
   const { document, rights, isExact } = storedPolicy(documentOfFolders(folders), readLevel(catalog));
   return { parent, rights, policyDocument: document, isPolicyExact: isExact };
@@ -371,11 +385,11 @@ export async function addKey(
   const keyId = parseClientId(credentials?.clientId ?? "") ?? newClientId(random);
   const { clientId } = grant;
   const parent = key.parent && readAccessKey(replication.catalog, key.parent);
-  const made = (parent?.madeKeys ?? []).flatMap((each) => readAccessKey(replication.catalog, each) ?? []);
+  const made = parent && madeLike(replication.catalog, parent, key);
   // A retry, or a request for an id that is taken, needs no place.
   const isNew = readKeyByPublicId(replication.catalog, key.name ?? keyId) === undefined;
-  if (isNew && made.length >= maxMadeKeys && (parent?.isExternal || parent?.keyId === grant.keyId))
-    await removeOneExpired(options, grant, made);
+  if (isNew && made?.isFull && (parent?.isExternal || parent?.keyId === grant.keyId))
+    await removeOneExpired(options, grant, made.keys);
   if (parent?.isExternal) {
     // A retry keeps the expiry that its first attempt got.
     const wanted = key.endsAt ?? readAccessKey(replication.catalog, keyId)?.endsAt;
@@ -383,7 +397,10 @@ export async function addKey(
     await requireRoomForExternal(replication.catalog, clientId);
   } else if (isNew) await requireRoomForKey(options, grant);
   const secret = chosenSecret ?? credentials?.secret ?? newSecret(random);
-  const stored = await secretFields(options, { keyId, clientId }, { secret, isChosen: chosenSecret !== undefined });
+  // Only S3 needs a readable copy of a secret, and a link cannot use S3.
+  const stored = key.link
+    ? { secretHash: hashSecret(secret) }
+    : await secretFields(options, { keyId, clientId }, { secret, isChosen: chosenSecret !== undefined });
   const fields = { ...key, keyId, clientId, ...stored, madeBy: makerOf(replication.catalog, grant) };
   const outcome = await proposeAs(grant, replication, {
     type: "add-key",
@@ -430,7 +447,8 @@ async function removeKey(options: Options, grant: Grant, id: string, context: Se
     if (key?.parent !== grant.keyId) throw notOwnKey(id);
     requireAccountsLevel(catalog, "keys that users remove");
   }
-  if (key?.clientId !== grant.clientId) throw new DepositoError("key-not-found", `the client has no key ${id}`);
+  if (key?.clientId !== grant.clientId || key.link !== undefined)
+    throw new DepositoError("key-not-found", `the client has no key ${id}`);
   if (key.isUser) throw new DepositoError("key-not-found", `${id} is a user: run \`deposito user remove ${id}\``);
   await removeWithAccounts(options, grant, key, context);
 }

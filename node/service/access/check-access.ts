@@ -64,7 +64,7 @@ function requireSubject(catalog: CatalogView, asker: Grant, name: string): Acces
   const key = readKeyByPublicId(catalog, name);
   const isOwn = name === asker.publicId || (key?.parent !== undefined && key.parent === asker.keyId);
   if (!isOwn) requireFullAccess(asker, "ask about other users or keys");
-  if (key?.clientId === asker.clientId) return key;
+  if (key?.clientId === asker.clientId && key.link === undefined) return key;
   throw new DepositoError("key-not-found", `there is no user or key ${name}`);
 }
 

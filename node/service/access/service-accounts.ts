@@ -104,17 +104,22 @@ export function serviceAccountOperations(options: Options) {
       const list =
         parent === undefined ? managedList(grant) : (`accounts,${parentIdOf(catalog, grant, parent)}` as const);
       for await (const key of new AccessLists(options, grant.clientId).keys(list))
-        if (key.parent !== undefined) yield { key, parent: parentNameOf(catalog, key) ?? "" };
+        if (isServiceAccount(key)) yield { key, parent: parentNameOf(catalog, key) ?? "" };
     },
     /** Undefined unless the grant manages a service account with this id. */
     serviceAccount(grant: Grant, id: string): ServiceAccount | undefined {
       requireManagesKeys(grant);
       const key = readKeyByPublicId(catalog, id);
-      if (key?.clientId !== grant.clientId || key.parent === undefined) return undefined;
+      if (key?.clientId !== grant.clientId || !isServiceAccount(key)) return undefined;
       const isManaged = grant.hasFullAccess || key.parent === grant.keyId;
       return isManaged ? { key, parent: parentNameOf(catalog, key) ?? "" } : undefined;
     },
   };
+}
+
+/** A link is stored as a service account, but only `folder-links.ts` manages it. */
+function isServiceAccount({ parent, link }: AccessKey): boolean {
+  return parent !== undefined && link === undefined;
 }
 
 async function editAccount(
@@ -129,7 +134,7 @@ async function editAccount(
   requireFullAccess(grant, "edit service accounts");
   requireAccountsLevel(catalog, "way to edit a service account", "keyEdits");
   const key = readKeyByPublicId(catalog, id);
-  if (key?.clientId !== grant.clientId || key.parent === undefined)
+  if (key?.clientId !== grant.clientId || !isServiceAccount(key))
     throw new DepositoError("key-not-found", `there is no service account ${id}`);
   // Extending an expired account would make its secret and links valid again, although nobody guards them any more.
   if (key.endsAt !== undefined && key.endsAt <= clock.wallMs())
@@ -177,7 +182,7 @@ function parentIdOf(catalog: CatalogView, grant: Grant, name: string): KeyId {
 }
 
 /** See `ServiceAccount.parent`. Undefined for other keys. */
-function parentNameOf(catalog: CatalogView, { clientId, parent }: AccessKey): string | undefined {
+export function parentNameOf(catalog: CatalogView, { clientId, parent }: AccessKey): string | undefined {
   if (parent === undefined) return undefined;
   const key = parent === clientId ? readRootKey(catalog) : readAccessKey(catalog, parent);
   return key?.clientId === clientId ? publicIdOf(key) : parent;

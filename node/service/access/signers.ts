@@ -47,7 +47,7 @@ export class Signers {
   /** Seals and stores the secret that a client has just authenticated with, if the catalog has no usable copy. */
   sealIfMissing({ client, key, keyId: clientId }: Grant, secret: string): void {
     const { secretHash, sealedSecret } = key ?? client;
-    if (this.#options.sealedSecrets === undefined || this.#sealing.has(clientId)) return;
+    if (this.#options.sealedSecrets === undefined || key?.link !== undefined || this.#sealing.has(clientId)) return;
     if (sealedSecret !== undefined && !this.#unopened.has(clientId)) return;
     this.#sealing.add(clientId);
     this.#storeSealed(clientId, secretHash, secret)
@@ -87,7 +87,7 @@ export class Signers {
     await barrier;
     const { replication, sealedSecrets, clock, openid } = this.#options;
     const row = readSecretRow(replication.catalog, accessKey, clock.wallMs(), openid);
-    if (row === undefined || row.key?.person !== undefined) return undefined;
+    if (row === undefined || row.key?.person !== undefined || row.key?.link !== undefined) return undefined;
     const clientId = row.key?.keyId ?? row.client.clientId;
     const { secretHash, sealedSecret } = row;
     const secret = await sealedSecrets?.open({

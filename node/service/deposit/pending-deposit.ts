@@ -8,6 +8,7 @@ import { DepositoError } from "../../base/errors.ts";
 import { type BlobId, parseReplicaCount, type ReplicaCount, type Sha256 } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import { isDerivedType, mediaTypeOf } from "../../base/media-type.ts";
+import { refuseOverLinkLimit } from "../../catalog/apply/prechecks.ts";
 import type { CommandOf, Preconditions } from "../../catalog/commands/command-types.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import { rulesOf } from "../../catalog/folders/read-folders.ts";
@@ -90,6 +91,7 @@ export class PendingDeposit {
     const refusal =
       refuseByFile(request.preconditions, this.existing, level) ??
       (request.isAddOnly && this.existing && refuseReplacing()) ??
+      (this.existing ? undefined : refuseOverLinkLimit(grant.key, sizeBytes)) ??
       precheckQuota(options, grant, { name, sizeBytes, completes });
     if (refusal?.type === "refused") throw refusalError(refusal);
   }

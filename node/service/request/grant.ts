@@ -148,12 +148,18 @@ export class Grant {
   }
 
   /**
-   * Whose share of a node's slots, queues and memory the request takes. Anonymous readers and users have shares of
+   * Whose share of a node's slots, queues and memory the request takes. Anonymous readers, guests and users have shares of
    * their own, so that they cannot shut out the owner.
    */
   get share(): string {
     if (this.anonymous !== undefined) return `everyone ${this.anonymous.name}`;
+    if (this.isGuest) return `guests of ${this.clientId}`;
     return this.canChange ? `users of ${this.clientId}` : this.clientId;
+  }
+
+  /** Whether the credentials are those of a link to a folder. */
+  get isGuest(): boolean {
+    return this.key?.link !== undefined;
   }
 
   /** The id in the credentials. */

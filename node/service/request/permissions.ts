@@ -21,6 +21,7 @@ import type { DepositResult } from "../types.ts";
 import type { DepositLimits, DepositRequest, EditRequest } from "./file-requests.ts";
 import type { Grant } from "./grant.ts";
 import { checkNewBucket, risksDeniedBucket } from "./implied-actions.ts";
+import { requireGuestDeposit } from "./link-deposits.ts";
 import { closedFolder, lackOf, missingRight } from "./missing-right.ts";
 import { fileNotFound } from "./read-record.ts";
 import type { ReadConsistency } from "./run-change.ts";
@@ -81,6 +82,7 @@ export async function depositAsAllowed(
   deposit: (allowed: DepositRequest) => Promise<DepositResult>,
 ): Promise<DepositResult> {
   const { grant, name, metadata, version } = request;
+  requireGuestDeposit(request);
   const limited = { ...request, ...depositLimits(grant, request) };
   requireAttributes(grant, "add", name, metadata.attributes, version?.aclOf !== undefined);
   if (risksDeniedBucket(options, grant, name)) await checkNewBucket(options, grant, name);

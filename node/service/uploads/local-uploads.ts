@@ -14,10 +14,13 @@ import { steadyBackoff } from "../../base/flow/backoff.ts";
 import type { Job } from "../../base/flow/job.ts";
 import { newUploadId, type UploadId } from "../../base/ids.ts";
 import { meterOf } from "../../base/telemetry/metrics.ts";
+import { refuseOverLinkLimit } from "../../catalog/apply/prechecks.ts";
+import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import { defaultEncryption } from "../../catalog/folders/encryption.ts";
 import { rulesOf } from "../../catalog/folders/read-folders.ts";
 import type { SecretFingerprint } from "../../catalog/model/secret-fingerprint.ts";
 import type { ServerSealKind } from "../../catalog/model/types.ts";
+import { readAccessKey } from "../../catalog/tables/access-keys.ts";
 import type { Reservation } from "../../maintenance/disk/space-budget.ts";
 import type { OpenUpload } from "../../storage/uploads/upload-file.ts";
 import type { UploadHolder, UploadKey, UploadPart, UploadState } from "../../storage/uploads/upload-holder.ts";
@@ -259,7 +262,12 @@ export class LocalUploads implements UploadHolder {
   }
 
   #checkQuota(uploadId: UploadId, facts: UploadInfo): void {
-    this.#options.checkQuota(facts, this.#index.otherUploadBytes(uploadId, ownerOf(facts), this.#receiving));
+    const otherBytes = (keyId?: UploadKey["clientId"]) =>
+      this.#index.otherUploadBytes(uploadId, ownerOf(facts), this.#receiving, keyId);
+    const key = readAccessKey(this.#options.replication.catalog, facts.clientId);
+    const refusal = key?.link && refuseOverLinkLimit(key, facts.sizeBytes, otherBytes(key.keyId));
+    if (refusal?.type === "refused") throw refusalError(refusal);
+    this.#options.checkQuota(facts, otherBytes());
   }
 
   /** Hides uploads of other clients. @throws {DepositoError} `upload-not-found` */

@@ -61,9 +61,11 @@ export class UploadIndex {
     return { uploads: open.length, bytes: open.reduce((sum, { keptBytes }) => sum + keptBytes, 0) };
   }
 
-  /** The bytes used by the client's other uploads. Those in `growing` count with their full size. */
-  otherUploadBytes(uploadId: UploadId, owner: ClientId, growing: ReadonlySet<UploadId>): number {
-    const others = this.#ofOwner(owner).filter((entry) => entry.uploadId !== uploadId);
+  /** The bytes used by the client's other uploads, or by one key's. Those in `growing` count with their full size. */
+  otherUploadBytes(uploadId: UploadId, owner: ClientId, growing: ReadonlySet<UploadId>, keyId?: ClientId): number {
+    const others = this.#ofOwner(owner).filter(
+      (entry) => entry.uploadId !== uploadId && (keyId === undefined || entry.clientId === keyId),
+    );
     return others.reduce((sum, entry) => sum + (growing.has(entry.uploadId) ? entry.sizeBytes : entry.keptBytes), 0);
   }
 

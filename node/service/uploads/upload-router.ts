@@ -17,6 +17,7 @@ import type { ServiceOptions } from "../options.ts";
 import type { DepositLimits } from "../request/file-requests.ts";
 import type { Grant } from "../request/grant.ts";
 import { checkNewBucket } from "../request/implied-actions.ts";
+import { requireGuestDeposit } from "../request/link-deposits.ts";
 import {
   depositLimits,
   redactDepositError,
@@ -51,13 +52,14 @@ export class UploadRouter {
   async #create(grant: Grant, fields: Omit<UploadInfo, "clientId">, signal?: AbortSignal): Promise<UploadState> {
     const { self, precheck, replication } = this.#options;
     const { clientId, keyId, provenBy } = grant;
+    requireGuestDeposit({ grant, name: fields.name, declaredBytes: fields.sizeBytes, metadata: fields });
     const sessionLimits = this.#sessionLimitsOf(grant);
     // The upload is stored under the key's id, so the client's other keys cannot see it.
     const info = { ...fields, clientId: keyId, owner: keyId === clientId ? undefined : clientId };
     // The limits are not stored: the deposit that ends the upload gets those that the key has by then.
     const candidates = precheck(grant, { ...info, ...depositLimits(grant, fields) });
     await checkNewBucket(this.#options, grant, fields.name);
-    const hasQuota = readClient(replication.catalog, clientId)?.quotaBytes !== undefined;
+    const hasQuota = grant.isGuest || readClient(replication.catalog, clientId)?.quotaBytes !== undefined;
     const first = hasQuota ? quotaNodeFor(clientId, candidates) : self;
     let failure: DepositoError | undefined;
     for (const node of candidates.toSorted((one, other) => Number(other === first) - Number(one === first))) {
@@ -130,7 +132,7 @@ export class UploadRouter {
   }
 }
 
-/** All uploads of a client with a quota go to one node, so that this node knows their total size. */
+/** All uploads of a client with a quota, or of a link, go to one node, so that this node knows their total size. */
 function quotaNodeFor(clientId: ClientId, candidates: readonly NodeId[]): NodeId | undefined {
   return candidates.toSorted()[Number.parseInt(clientId.slice(0, 8), 16) % candidates.length];
 }

@@ -675,6 +675,7 @@ const userKey = {
   isAdministrator: anyTrue,
   madeBy: record({ keyId: anyClientId, name: anyText }),
   promotedThrough: fc.constant(["staff"]),
+  link: record({ kind: fc.constantFrom("view", "upload"), folder: anyText, limitBytes: optional(anyInteger) }),
 };
 
 export const anyCommand: fc.Arbitrary<Command> = fc.oneof(

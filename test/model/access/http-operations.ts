@@ -41,6 +41,13 @@ const replacesConfig =
     const { revision = "of a missing bucket" } = JSON.parse(text) as { revision?: string };
     return http("PUT", path, { ...body, revision });
   };
+/** Only users may make links, which the abilities do not tell. `FolderLinks` checks what a link gives. */
+const folderLink = (kind: string, action: "get" | "add"): Operation => ({
+  request: ({ folder }) => http("POST", "folder-links", { folder, kind, expiresInSeconds: 600_000 }),
+  rule: ({ mayWithin }, { folder }) => (mayWithin(action, folder) ? "open" : "refused"),
+  keeps: "folder link",
+});
+
 const listing = (path: (context: Context) => string): Operation => ({
   ...get(path, listsInFolder),
   shows: ["list"],
@@ -140,6 +147,11 @@ const files = {
     rule: onName("get"),
     keeps: "link",
   },
+  viewLink: folderLink("view", "get"),
+  uploadLink: folderLink("upload", "add"),
+  folderLinks: get(() => "folder-links", open),
+  endFolderLink: { request: () => http("DELETE", "folder-links/nosuchlink00"), rule: ownerOnly },
+  ownLink: get(() => "link", ownerOnly),
   list: listing(({ folder }) => `records?prefix=${folder}`),
   listFolder: listing(({ folder }) => `records?prefix=${folder}&delimiter=/`),
   search: listing(({ folder }) => `records?prefix=${folder}&search=a`),

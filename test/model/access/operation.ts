@@ -60,7 +60,7 @@ export interface Operation {
   /** The operations that prepare this one. */
   readonly after?: readonly string[];
   /** What the caller keeps of the response. */
-  readonly keeps?: "upload" | "part" | "resumable" | "link";
+  readonly keeps?: "upload" | "part" | "resumable" | "link" | "folder link";
   /** Set if it may shorten the period of the trash in `folder`, which a `Deny` of deletions there refuses. */
   readonly setsTrash?: true;
   /** Set if it manages keys, users or policies. */

@@ -12,7 +12,19 @@ test("Access: every operation of both APIs declares its actions", async (t) => {
   const withoutActions = routes.filter(({ actions }) => actions.length === 0);
   assert.deepEqual(
     [...new Set(withoutActions.map(({ path }) => path.split("/")[2] ?? ""))].toSorted(),
-    ["clients", "groups", "keys", "password", "policies", "remotes", "requests", "sessions", "users"],
+    [
+      "clients",
+      "folder-links",
+      "groups",
+      "keys",
+      "link",
+      "password",
+      "policies",
+      "remotes",
+      "requests",
+      "sessions",
+      "users",
+    ],
     "only a route that reads and changes no file may have no action",
   );
 

@@ -19,6 +19,7 @@ import {
 import { checkChanges, checkReceived, Whereabouts } from "./confinement.ts";
 import { Contexts } from "./contexts.ts";
 import { checkEffects, checkStillDenied, type Denied } from "./denials.ts";
+import { FolderLinks } from "./folder-links.ts";
 import { httpOperations } from "./http-operations.ts";
 import { Keyring, type Link } from "./keyring.ts";
 import { bucketOf, contentIn, type Name, names, pathsIn } from "./markers.ts";
@@ -74,6 +75,7 @@ class Sequence {
   readonly #accounts = new Accounts();
   readonly #whereabouts = new Whereabouts();
   readonly #keyring: Keyring;
+  readonly #folderLinks: FolderLinks;
   readonly #streams: Listener[] = [];
   readonly #contexts = new Contexts(this.#accounts);
   #links: Link[] = [];
@@ -86,6 +88,7 @@ class Sequence {
     this.#nodes = nodes;
     this.#coverage = coverage;
     this.#keyring = new Keyring(nodes, this.#accounts);
+    this.#folderLinks = new FolderLinks(nodes, this.#accounts);
     this.#nowMs = nodes.advance(0);
     this.#past = iso(this.#nowMs + (opening.length - 2.5) * stepMs);
   }
@@ -104,6 +107,7 @@ class Sequence {
     else if ("makeKey" in step) await this.#makeKey();
     else if ("account" in step || "signOn" in step) await this.#changeRights(step);
     else await this.#changeFiles(step);
+    for (const outcome of await this.#folderLinks.check()) this.#coverage.outcomes.add(outcome);
     for (const listener of this.#streams) {
       const { by, stream } = listener;
       const events = stream.read();
@@ -144,6 +148,7 @@ class Sequence {
     this.#nowMs = this.#nodes.advance(longestLifeMs);
     this.#keyring.forgetExpired();
     this.#links = [];
+    this.#folderLinks.end();
   }
 
   /** Takes a step that names no policy, so every denial must outlast it. */
@@ -233,6 +238,7 @@ class Sequence {
     if (isByUser) this.#coverage.routes.add(routeOf(request, response.route));
     if (changed && oldSecret && oldSecret !== accounts.credentials(changed).secret)
       this.#keyring.oldSecrets.set(changed, oldSecret);
+    if (step.account === "endLinks") this.#folderLinks.end(step.user);
     if (step.account === "signIn") {
       const { token } = JSON.parse(response.text) as { token: string };
       this.#keyring.sessions.set(step.user, {
@@ -367,6 +373,8 @@ class Sequence {
     }
     // As at Amazon, a `Deny` does not hide a bucket's name.
     if (what === "listBuckets" || what === "buckets") return this.#accounts.allowedBuckets(by, token);
+    // A user's own links name folders on which the user may have no right any more.
+    if (what === "folderLinks") return this.#folderLinks.foldersOf(by);
     if (what === "get policy") return this.#accounts.prefixesNamedFor(by);
     if (what === "account") return this.#accounts.describedPrefixes(by, token);
     // These lists describe the user and its keys, whichever session asks.
@@ -422,6 +430,8 @@ class Sequence {
   #keep(step: FileStep, context: Context, response: Response, known: string, token?: Token): void {
     const { operation, by, name } = step;
     this.#contexts.keepUpload(step, context, response, known);
+    if (operationNamed(operation).keeps === "folder link" && by !== undefined)
+      this.#folderLinks.keep(by, response.text);
     if (operationNamed(operation).keeps === "link" && by !== undefined) {
       const url = new URL((JSON.parse(response.text) as { url: string }).url);
       const link = { by, epoch: this.#accounts.linkEpoch(by), name, url, token };

@@ -7,6 +7,7 @@ import type { RefusedFile } from "../../../../client/wire/batch.ts";
 import { DepositoError } from "../../../base/errors.ts";
 import type { ItemResult } from "../../../service/batch/types.ts";
 import type { ApiResponse } from "../../exchange.ts";
+import { guestDetail } from "../../guest-answers.ts";
 import { problemDocument } from "../problems/problem-document.ts";
 import { type ProblemCode, problemOf } from "../problems/problems.ts";
 
@@ -40,14 +41,18 @@ export function refusedFile(name: string, error: unknown, { locals }: ApiRespons
   const { code, message } = expectedFailure(error);
   locals.failure ??= { code, message, error, name };
   locals.audit?.logUnchanged(name, code);
-  return { name, outcome: "refused", problem: problemDocument(code, message, locals.requestId) };
+  return { name, outcome: "refused", problem: problemFor(locals, code, message, error) };
 }
 
 /** Records an error that ends a bulk request midway. @throws {Error} `error` itself, if it is an internal error */
 export function problemFromError(error: unknown, { locals }: ApiResponse): RefusedFile["problem"] {
   const { code, message } = expectedFailure(error);
   locals.failure = { code, message, error };
-  return problemDocument(code, message, locals.requestId);
+  return problemFor(locals, code, message, error);
+}
+
+function problemFor({ isGuest, requestId }: ApiResponse["locals"], code: ProblemCode, message: string, error: unknown) {
+  return problemDocument(code, isGuest ? guestDetail(code, message, error) : message, requestId);
 }
 
 function expectedFailure(error: unknown): { readonly code: ProblemCode; readonly message: string } {

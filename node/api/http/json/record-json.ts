@@ -3,12 +3,13 @@
 import type { FileRecordJson } from "../../../../client/wire.ts";
 import { lockedUntil } from "../../../catalog/model/locks.ts";
 import { fileTag } from "../../../catalog/model/preconditions.ts";
+import { modifiedAtOf } from "../../../catalog/model/record-updates.ts";
 import { sizeOf } from "../../../catalog/model/seal.ts";
 import type { FileRecord } from "../../../catalog/model/types.ts";
 import { shownSha256, staysMasked } from "../../../encryption/digests.ts";
 import type { FileHealth } from "../../../service/health/types.ts";
 import type { Service } from "../../../service/service.ts";
-import { metadataJson } from "../../headers/file-metadata.ts";
+import { attributesJson, metadataJson } from "../../headers/file-metadata.ts";
 import { isoTime } from "../../iso-time.ts";
 
 export type RecordSource = Pick<Service, "health" | "clusterKeys">;
@@ -33,6 +34,31 @@ export function recordJson(service: RecordSource, record: FileRecord): FileRecor
     updatedAt: isoTime(record.updatedAt),
     ...(record.modifiedAt === undefined ? {} : { modifiedAt: isoTime(record.modifiedAt) }),
     ...healthJson(service.health(record)),
+  };
+}
+
+/** For a link's guest. The fields about versions and replicas are required, so they have the same values for every file. */
+export function guestRecordJson(
+  { clusterKeys }: Pick<Service, "clusterKeys">,
+  record: FileRecord,
+  hasAttributes = true,
+): FileRecordJson {
+  const sha256 = shownSha256(clusterKeys, record.blob);
+  const modifiedAt = isoTime(modifiedAtOf(record));
+  return {
+    name: record.name,
+    size: sizeOf(record),
+    sha256,
+    contentType: record.contentType,
+    ...(hasAttributes && attributesJson(record)),
+    ...(staysMasked(clusterKeys, record.blob.seal) && { masked: true }),
+    etag: fileTag(sha256),
+    createdAt: modifiedAt,
+    updatedAt: modifiedAt,
+    replicas: 1,
+    version: 0,
+    state: "safe",
+    placement: [],
   };
 }
 

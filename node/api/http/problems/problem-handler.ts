@@ -7,6 +7,7 @@ import type { IncomingMessage } from "node:http";
 import { DepositoError, hasCode } from "../../../base/errors.ts";
 import { InvariantError } from "../../../base/invariant.ts";
 import type { ApiResponse } from "../../exchange.ts";
+import { guestDetail } from "../../guest-answers.ts";
 import type { ApiOptions } from "../../options.ts";
 import { send } from "../../response.ts";
 import { problemDocument, problemMediaType } from "./problem-document.ts";
@@ -31,7 +32,7 @@ export class ProblemHandler {
    * Sends the error response. The caller must already have set any special headers (`Allow`, `WWW-Authenticate`, …).
    */
   respond(error: unknown, request: IncomingMessage, response: ApiResponse): void {
-    const { requestId } = response.locals;
+    const { requestId, isGuest } = response.locals;
     const { code, problem, detail } = adjustForTus(request, this.#translate(error, requestId));
     response.locals.failure = { code, message: detail, error };
     if (problem.status >= 500) this.#log(error, problem, { requestId, method: request.method, code });
@@ -49,7 +50,7 @@ export class ProblemHandler {
         {
           status: problem.status,
           headers: { "Cache-Control": "no-store", "Content-Type": problemMediaType },
-          body: JSON.stringify(problemDocument(code, detail, requestId)),
+          body: JSON.stringify(problemDocument(code, isGuest ? guestDetail(code, detail, error) : detail, requestId)),
         },
       );
     }

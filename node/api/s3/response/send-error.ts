@@ -8,6 +8,7 @@ import { ConditionError } from "../../../catalog/commands/refusal-error.ts";
 import { minioErrorHeaders, S3Error, toS3Error } from "../../../s3-format/errors.ts";
 import { xmlDocumentWithoutNamespace } from "../../../s3-format/xml/writer.ts";
 import type { Exchange } from "../../exchange.ts";
+import { guestDetail } from "../../guest-answers.ts";
 import { isPageRequest } from "../../headers/browser-display.ts";
 import { escapeHtml, sendPlainPage, standalonePage } from "../../pages/plain-page.ts";
 import { send } from "../../response.ts";
@@ -77,7 +78,9 @@ export function sendError(
       logger.warn({ requestId, method: request.method, err: error }, "aborted a response that had already started");
     response.destroy();
   } else {
-    const message = standardMessage(failure);
+    const message = response.locals.isGuest
+      ? guestDetail(error instanceof DepositoError ? error.code : "", standardMessage(failure), error)
+      : standardMessage(failure);
     const details = { Condition: failedCondition(error, request.headers), ...failure.details };
     const fields = { Code: failure.code, Message: message, ...details, Resource: target.path };
     const seconds = (error instanceof DepositoError ? error.retryAfterSeconds : undefined) ?? 1;

@@ -61,7 +61,8 @@ export function decideEditKey(draft: Draft, edit: CommandOf<"edit-key">): Outcom
   const refusal = refuseByClient(readClient(draft, clientId), edit);
   if (refusal !== undefined) return refusal;
   const key = readAccessKey(draft, edit.keyId);
-  if (key?.clientId !== clientId || key.parent === undefined) return refuseMissingServiceAccount();
+  if (key?.clientId !== clientId || key.parent === undefined || key.link !== undefined)
+    return refuseMissingServiceAccount();
   const { label = key.label, description = key.description, isDisabled = key.isDisabled } = edit;
   const endsAt = edit.endsAt === noExpiry ? undefined : (edit.endsAt ?? key.endsAt);
   // The identity provider does not report that a person has left, so the expiry must remain to end that person's

@@ -75,6 +75,7 @@ function nameIn(command: Command): string {
 function mayPropose(view: CatalogView, key: AccessKey, rights: Rights, command: Command): boolean {
   if (isFullAccess(key) || administers(view, key)) return true;
   const { type } = command;
+  if (key.link !== undefined) return key.link.kind === "upload" && type === "deposit";
   if (type === "set-rules" || type === "set-bucket-rules" || type === "set-publication")
     return allows(rights, "configure", command.folder) || followsDocument(view, key, command.folder);
   if (type === "end-sessions") return command.keyId === key.keyId;

@@ -11,6 +11,20 @@ import { readLevel } from "../../tables/read-rows.ts";
 
 /** How many service accounts a user can make itself. The log counts them, so concurrent requests cannot pass this. */
 export const maxMadeKeys = 20;
+/** Likewise for links to folders, which are counted apart. */
+const maxMadeLinks = 100;
+
+/** The user's `madeKeys` that share a limit with a new key or link, and whether they have reached it. */
+export function madeLike(
+  view: CatalogView,
+  user: AccessKey,
+  { link }: Pick<AccessKey, "link">,
+): { readonly keys: readonly AccessKey[]; readonly isFull: boolean } {
+  const keys = (user.madeKeys ?? [])
+    .flatMap((each) => readAccessKey(view, each) ?? [])
+    .filter((each) => (each.link === undefined) === (link === undefined));
+  return { keys, isFull: keys.length >= (link === undefined ? maxMadeKeys : maxMadeLinks) };
+}
 
 /**
  * Whether the key can have service accounts: a user can, and from level 6 so can a key with full access. The root key
@@ -38,11 +52,13 @@ export function isOwnAccountChange(view: CatalogView, key: AccessKey, command: C
 export function countMadeKey(
   draft: Draft,
   user: AccessKey,
-  { keyId, endsAt }: Pick<AccessKey, "keyId" | "endsAt">,
+  { keyId, endsAt, link }: Pick<AccessKey, "keyId" | "endsAt" | "link">,
 ): Outcome | undefined {
   const made = (user.madeKeys ?? []).filter((each) => readAccessKey(draft, each) !== undefined);
-  if (made.length >= maxMadeKeys)
-    return refuse("forbidden", `a user can make at most ${maxMadeKeys} keys: remove one first`);
+  if (madeLike(draft, user, { link }).isFull)
+    return link === undefined
+      ? refuse("forbidden", `a user can make at most ${maxMadeKeys} keys: remove one first`)
+      : refuse("forbidden", `a user can have at most ${maxMadeLinks} links to folders: end one first`);
   if (user.isExternal && endsAt === undefined) return refuse("forbidden", "a person's key must expire");
   const lasting = user.isExternal && { endsAt: Math.max(user.endsAt ?? 0, endsAt ?? 0) };
   draft.putAccessKey({ ...user, ...lasting, madeKeys: [...made, keyId] });

@@ -25,7 +25,7 @@ import { batchContextOf } from "../../batch/batch-context.ts";
 import { problemFromError, refusedFile } from "../../batch/item-refusals.ts";
 import { parseArchiveConditions } from "../../batch/parse-archive-entry.ts";
 import { clientRoute } from "../../declare-route.ts";
-import { type RecordSource, recordJson } from "../../json/record-json.ts";
+import { guestRecordJson, type RecordSource, recordJson } from "../../json/record-json.ts";
 import { idempotencyHeader, optionalHeader } from "../../openapi/common-schemas.ts";
 import type { Route, RouteDoc, RouteOptions } from "../../route.ts";
 import { readQuery } from "../../validation.ts";
@@ -86,7 +86,7 @@ async function receive(options: RouteOptions, exchange: Exchange, grant: Grant):
 function lineOf(source: RecordSource, { name, result }: EntryResult, response: Exchange["response"]): DepositedLine {
   if ("refusal" in result) return refusedFile(name, result.refusal, response);
   const { record, outcome } = result.value;
-  return { ...recordJson(source, record), outcome };
+  return { ...(response.locals.isGuest ? guestRecordJson : recordJson)(source, record), outcome };
 }
 
 const ndjsonMediaType = "application/x-ndjson";

@@ -19,7 +19,7 @@ import { requestContextOf } from "../../../request-context.ts";
 import { sendJson } from "../../../response.ts";
 import { fileBody } from "../../../transfer/file-body.ts";
 import { optimisticRoute } from "../../declare-route.ts";
-import { recordJson } from "../../json/record-json.ts";
+import { guestRecordJson, recordJson } from "../../json/record-json.ts";
 import { refuseContentCoding } from "../../json-body.ts";
 import {
   fileNameParameter,
@@ -74,7 +74,10 @@ async function deposit(options: RouteOptions, exchange: Exchange, { grant, confi
     const { record: latest, headers: applied } = await applyWaitPreference(options.service, exchange, result.record);
     // Another key may have edited the file during the wait.
     const record = latest.version === result.record.version || grant.mayAlso("get", name) ? latest : result.record;
-    const json: DepositAnswerJson = { ...recordJson(options.service, record), outcome: result.outcome };
+    const json: DepositAnswerJson = {
+      ...(grant.isGuest ? guestRecordJson : recordJson)(options.service, record),
+      outcome: result.outcome,
+    };
     const responseHeaders = { ETag: json.etag, ...applied };
     if (result.outcome === "created") sendJson(exchange, 201, json, { ...responseHeaders, Location: filePath(name) });
     else sendJson(exchange, 200, json, responseHeaders);

@@ -9,6 +9,7 @@ import { DepositoError, hasCode } from "../../../../base/errors.ts";
 import { parseFileName } from "../../../../catalog/model/names.ts";
 import { unauthenticated } from "../../../../service/access/authentication.ts";
 import type { Grant } from "../../../../service/request/grant.ts";
+import { GuestRefusal } from "../../../../service/request/link-deposits.ts";
 import { isoTime } from "../../../iso-time.ts";
 import type { ApiOptions } from "../../../options.ts";
 import { requestContextOf } from "../../../request-context.ts";
@@ -16,7 +17,7 @@ import { clientRoute } from "../../declare-route.ts";
 import { idempotencyHeader } from "../../openapi/common-schemas.ts";
 import { fileParameter } from "../../path-parameters.ts";
 import type { Route, RouteOptions } from "../../route.ts";
-import { linkAddress, s3Url } from "../../s3-url.ts";
+import { addressOnApiPort, linkAddress, s3Url } from "../../s3-url.ts";
 
 type Signer = Pick<SharedFile, "clientId" | "secret" | "token">;
 
@@ -38,11 +39,11 @@ export function linkRoute(options: RouteOptions): Route {
       const { request } = exchange;
       const { expiresInSeconds, throughProxy } = body;
       await service.record(grant, name);
-      const offered = linkAddress(options, request);
+      // A guest may be able to reach only the console's port.
+      const offered = grant.isGuest ? addressOnApiPort(options, request, true) : linkAddress(options, request);
       const address = offered?.isConfigured || throughProxy ? offered : undefined;
-      const s3 = address?.signedUrl ?? s3Url(options, request.headers.host);
-      if (s3 === null)
-        throw new DepositoError("forbidden", "links need S3, which this node does not serve: give it an S3 address");
+      const s3 = address?.signedUrl ?? (grant.isGuest ? null : s3Url(options, request.headers.host));
+      if (s3 === null) throw new GuestRefusal("links need S3, which this node does not serve: give it an S3 address");
       if (!URL.canParse(s3)) throw new DepositoError("invalid-request", "the Host header is not a valid host");
       // A signature carries its time in whole seconds.
       const nowMs = 1000 * Math.floor(clock.wallMs() / 1000);
@@ -58,12 +59,13 @@ export function linkRoute(options: RouteOptions): Route {
 export function endLinksRoute({ service }: ApiOptions): Route {
   return clientRoute("endLinks", "delete", "/v1/links", ["s3:GetObject", "s3:PutObject"])
     .describe(
-      "End all links that nodes have made for the calling user or key. Links that were signed with the secret itself last until it changes",
+      "End all links to files and folders that nodes have made for the calling user or key. Links that were signed with the secret itself last until it changes",
     )
     .problems("invalid-header", "forbidden")
     .headers(idempotencyHeader)
     .empty("The links have ended", async ({ exchange, grant }) => {
       const context = requestContextOf(exchange, grant, { name: parseFileName("links"), operation: "set" });
+      await service.folderLinks.endOwn(grant);
       await service.users.endLinks(grant, context);
     });
 }

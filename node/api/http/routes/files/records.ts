@@ -20,6 +20,7 @@ import { approximateBytes } from "../../../../base/approximate-bytes.ts";
 import { DepositoError } from "../../../../base/errors.ts";
 import { parseFileName } from "../../../../catalog/model/names.ts";
 import { recordTag } from "../../../../catalog/model/preconditions.ts";
+import { modifiedAtOf } from "../../../../catalog/model/record-updates.ts";
 import type { FileRecord } from "../../../../catalog/model/types.ts";
 import type { ListRequest } from "../../../../service/read/list-types.ts";
 import type { SearchRequest } from "../../../../service/read/search.ts";
@@ -35,7 +36,7 @@ import { jsonHeaders, sendCompressed, sendJson } from "../../../response.ts";
 import { delayForRemote, sendJsonWithKeepAlive } from "../../../transfer/slow-response.ts";
 import { clientRoute, optimisticRoute } from "../../declare-route.ts";
 import { partialMark } from "../../json/partial-mark.ts";
-import { recordJson } from "../../json/record-json.ts";
+import { guestRecordJson, recordJson } from "../../json/record-json.ts";
 import { serializeRecordList } from "../../json/record-list.ts";
 import { idempotencyHeader, jsonResponse, optionalHeader, recordHeaders } from "../../openapi/common-schemas.ts";
 import { fileParameter } from "../../path-parameters.ts";
@@ -62,9 +63,9 @@ export function recordRoute({ service }: ApiOptions): Route {
       { 200: jsonResponse("The record", fileRecord, recordHeaders.pick({ ETag: true })) },
       async ({ exchange, grant, name, query: { verify } }) => {
         const record = await service.record(grant, name);
-        const etag = recordTag(record.version);
+        const etag = grant.isGuest ? shownFileTag(service.clusterKeys, record) : recordTag(record.version);
         const { headers } = exchange.request;
-        const changedMs = record.updatedAt;
+        const changedMs = grant.isGuest ? modifiedAtOf(record) : record.updatedAt;
         // Accept the file's entity tag too, because callers can take it from the record's `etag` field.
         const tags = [etag, shownFileTag(service.clusterKeys, record)];
         const validators = { tags, changedMs, modifiedMs: lastModifiedMs(changedMs), staleUpTo: record.staleUpTo };
@@ -81,7 +82,7 @@ export function recordRoute({ service }: ApiOptions): Route {
             send: ({ json, etag }) => sendJson(exchange, 200, json, { ETag: etag }),
           });
         }
-        sendJson(exchange, 200, recordJson(service, record), { ETag: etag });
+        sendJson(exchange, 200, (grant.isGuest ? guestRecordJson : recordJson)(service, record), { ETag: etag });
       },
     );
 }
@@ -204,7 +205,11 @@ export function listRoute({ service, largeRequests }: RouteOptions): Route {
         ...partialMark(grant, prefix),
       };
       const source = { healthView: service.healthView(), clusterKeys: service.clusterKeys };
-      const body = serializeRecordList(page.records, source, rest, await grant.readableAmong(page.records));
+      const mayRead = await grant.readableAmong(page.records);
+      const guestJson = (record: FileRecord) => guestRecordJson(service, record, mayRead(record.name));
+      const body = grant.isGuest
+        ? Buffer.from(JSON.stringify({ records: page.records.map(guestJson), ...rest }))
+        : serializeRecordList(page.records, source, rest, mayRead);
       sendCompressed(exchange, { status: 200, headers: jsonHeaders, body });
     });
 }

@@ -1,0 +1,40 @@
+/** The log's rules for a link that receives files: it counts what the link has received, and enforces the limit. */
+
+import type { Command } from "../../commands/command-types.ts";
+import { refuse } from "../../model/preconditions.ts";
+import { contentOf } from "../../model/seal.ts";
+import type { CatalogView, Outcome } from "../../model/types.ts";
+import type { AccessKey } from "../../tables/access-keys.ts";
+import type { Draft } from "../../tables/draft.ts";
+import { readFile } from "../../tables/read-rows.ts";
+
+/** What a smaller file counts, so that the limit also bounds the number of files. */
+const minCountedBytes = 4096;
+
+/** Refuses a new file that does not fit into the link's limit beside `pendingBytes`. Other keys have no such limit. */
+export function refuseOverLinkLimit(
+  key: AccessKey | undefined,
+  sizeBytes: number,
+  pendingBytes = 0,
+): Outcome | undefined {
+  if (key?.link?.limitBytes === undefined) return undefined;
+  if (receivedWith(key, sizeBytes) + pendingBytes <= key.link.limitBytes) return undefined;
+  return refuse("not-enough-space", "this file would exceed the limit of the link: ask for another link");
+}
+
+/** A name that has a file needs no space: the deposit is then refused, or restores the lost bytes of a counted file. */
+export function refuseByLink(view: CatalogView, key: AccessKey | undefined, command: Command): Outcome | undefined {
+  if (key?.link === undefined || command.type !== "deposit") return undefined;
+  if (readFile(view, command.clientId, command.name) !== undefined) return undefined;
+  return refuseOverLinkLimit(key, contentOf(command).sizeBytes);
+}
+
+/** The count never falls, so that moving the received files away does not let a link take more. */
+export function countReceived(draft: Draft, key: AccessKey | undefined, outcome: Outcome): void {
+  if (key?.link === undefined || outcome.type !== "deposited" || outcome.how !== "created") return;
+  draft.putAccessKey({ ...key, receivedBytes: receivedWith(key, contentOf(outcome.record.blob).sizeBytes) });
+}
+
+function receivedWith({ receivedBytes = 0 }: AccessKey, sizeBytes: number): number {
+  return receivedBytes + Math.max(sizeBytes, minCountedBytes);
+}

@@ -1,0 +1,152 @@
+/**
+ * Service operations on links to folders (decision 76). A link is a service account of its maker, so it has the maker's
+ * current rights, narrowed to one folder, and ends with the maker. `api/http/guests.ts` has the routes that it may use.
+ */
+
+import { defaultLinkLimitBytes, type LinkKind } from "../../../client/base/folder-links.ts";
+import { DepositoError } from "../../base/errors.ts";
+import { newClientId, parseClientId } from "../../base/ids.ts";
+import { positionOfKey } from "../../catalog/access/access-index.ts";
+import type { Action } from "../../catalog/model/rights.ts";
+import type { CatalogView } from "../../catalog/model/types.ts";
+import {
+  type AccessKey,
+  isLink,
+  type LinkKey,
+  publicIdOf,
+  readAccessKey,
+  readKeyByPublicId,
+} from "../../catalog/tables/access-keys.ts";
+import type { ServiceOptions } from "../options.ts";
+import { type Grant, hashSecret } from "../request/grant.ts";
+import { lackOf } from "../request/missing-right.ts";
+import { forbidden } from "../request/permissions.ts";
+import type { SettingContext } from "../request/propose-once.ts";
+import { addKey, managesKeys, ownParentId, removeWithAccounts, usesRightsOnly } from "./access-keys.ts";
+import { newSecret, type RegisterClientContext } from "./authentication.ts";
+import { AccessLists, type ListingOptions } from "./lists.ts";
+import type { KeySecretOptions } from "./new-key.ts";
+import { type Page, type PageRequest, pageOf, searchFor } from "./pages.ts";
+import { parentNameOf } from "./service-accounts.ts";
+import { requireAccountsLevel } from "./user-input.ts";
+
+export interface NewLink {
+  readonly kind: LinkKind;
+  /** Ends in `/`. */
+  readonly folder: string;
+  readonly expiresInSeconds: number;
+  readonly limitBytes?: number | undefined;
+}
+
+export interface ListedLink extends LinkKey {
+  readonly maker: string;
+}
+
+interface LinkSelection extends PageRequest {
+  /** Only the links whose folders start with this. */
+  readonly folder?: string | undefined;
+}
+
+type Options = ServiceOptions & KeySecretOptions & ListingOptions;
+
+const actionsOf: Readonly<Record<LinkKind, readonly Action[]>> = { view: ["list", "get"], upload: ["add"] };
+const idLength = 12;
+/** 22 characters of base64url have more than 128 bits. */
+const secretLength = 22;
+
+/** A user manages its own links, and a key with full access manages all of the client's. */
+export type FolderLinkOperations = ReturnType<typeof folderLinkOperations>;
+
+export function folderLinkOperations(options: Options) {
+  const { catalog } = options.replication;
+  return {
+    /**
+     * The secret is returned only to the caller. Pass `credentials` derived from the request to make retries create the
+     * same link.
+     * @throws {DepositoError} `forbidden`, `invalid-body`, `invalid-header`, `limit-reached`
+     */
+    create: (grant: Grant, wanted: NewLink, context: RegisterClientContext = {}) =>
+      createLink(options, grant, wanted, context),
+    /** The links that have not expired, oldest first. @throws {DepositoError} `forbidden` */
+    page(grant: Grant, selection: LinkSelection): Page<ListedLink> {
+      requireManagesLinks(grant);
+      const { limit } = selection;
+      return pageOf(listLinks(options, grant, selection), { limit, positionOf: positionOfKey, bytesOf: () => 0 });
+    },
+    /** @throws {DepositoError} `forbidden`; `key-not-found`, also for the link of another user */
+    async end(grant: Grant, id: string, context: SettingContext = {}): Promise<void> {
+      requireManagesLinks(grant);
+      if (context.idempotency?.storedResponse(catalog)?.type === "done") return;
+      const key = readKeyByPublicId(catalog, id);
+      const isManaged = key?.clientId === grant.clientId && (grant.hasFullAccess || key.parent === grant.keyId);
+      if (!isManaged || !isLink(key)) throw new DepositoError("key-not-found", `you manage no link ${id}`);
+      await removeWithAccounts(options, grant, key, context);
+    },
+    /** Ends all links that the caller has made. */
+    async endOwn(grant: Grant): Promise<void> {
+      if (!managesKeys(grant)) return;
+      for await (const key of new AccessLists(options, grant.clientId).keys(`accounts,${ownParentId(catalog, grant)}`))
+        if (isLink(key)) await removeWithAccounts(options, grant, key, {});
+    },
+  };
+}
+
+async function createLink(
+  options: Options,
+  grant: Grant,
+  { kind, folder, expiresInSeconds, limitBytes }: NewLink,
+  { credentials, isAborted }: RegisterClientContext,
+): Promise<{ readonly link: ListedLink; readonly secret: string }> {
+  const { replication, clock, random } = options;
+  const { catalog } = replication;
+  requireManagesLinks(grant);
+  requireAccountsLevel(catalog, "links to folders", "folderLinks");
+  if (kind === "view" && limitBytes !== undefined)
+    throw new DepositoError("invalid-body", "only a link that receives files has a limit in bytes: leave it out");
+  const actions = actionsOf[kind];
+  const missing = actions.find((action) => grant.access.reach(action, folder, { isPrefix: true }) === "none");
+  if (missing !== undefined) throw lackOf(grant, missing, folder, { isPrefix: true });
+  const keyId = parseClientId(credentials?.clientId ?? "") ?? newClientId(random);
+  const secret = (credentials?.secret ?? newSecret(random)).slice(0, secretLength);
+  const link = { kind, folder, limitBytes: kind === "upload" ? (limitBytes ?? defaultLinkLimitBytes) : undefined };
+  const fields = {
+    ...usesRightsOnly,
+    // A UUID would make the URL too long for one line.
+    id: BigInt(`0x${hashSecret(keyId)}`)
+      .toString(36)
+      .slice(-idLength),
+    label: undefined,
+    // A retry keeps the expiry that its first attempt got.
+    endsAt: readAccessKey(catalog, keyId)?.endsAt ?? clock.wallMs() + 1000 * expiresInSeconds,
+    parent: ownParentId(catalog, grant),
+    rights: [{ prefix: folder, actions }],
+    link,
+  };
+  const { key } = await addKey(options, grant, fields, { credentials: { clientId: keyId, secret }, isAborted });
+  return { link: { ...key, link, endsAt: fields.endsAt, maker: makerOf(catalog, key) }, secret };
+}
+
+async function* listLinks(
+  options: Options,
+  grant: Grant,
+  { after, search, folder = "" }: LinkSelection,
+): AsyncGenerator<ListedLink, void> {
+  const isFound = searchFor(search);
+  const list = grant.hasFullAccess ? "links" : (`accounts,${grant.keyId}` as const);
+  for await (const key of new AccessLists(options, grant.clientId).keys(list, after)) {
+    if (!isLink(key) || key.endsAt <= options.clock.wallMs() || !key.link.folder.startsWith(folder)) continue;
+    const maker = makerOf(options.replication.catalog, key);
+    if (isFound(publicIdOf(key), key.link.folder, maker)) yield { ...key, maker };
+  }
+}
+
+function makerOf(catalog: CatalogView, key: AccessKey): string {
+  const person = key.parent && readAccessKey(catalog, key.parent)?.person;
+  return person?.displayName ?? parentNameOf(catalog, key) ?? "";
+}
+
+/** A link would outlast the removal or expiry of a restricted key that made it. */
+function requireManagesLinks(grant: Grant): void {
+  if (!managesKeys(grant))
+    throw forbidden("not manage links to folders: sign in as a user or with full access, or share single files");
+}

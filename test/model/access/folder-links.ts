@@ -1,0 +1,104 @@
+/** Checks after each step that a link to a folder gives what its maker has there now, and nothing else. */
+import { Difference, Violation } from "../findings.ts";
+import { http } from "../requests.ts";
+import type { Credentials, Nodes, Request } from "../server.ts";
+import { type Accounts, type Holder, noAbilities, person } from "./accounts.ts";
+import { checkReceived } from "./confinement.ts";
+import { names, pathsIn } from "./markers.ts";
+
+interface FolderLink {
+  readonly by: Holder;
+  /** The maker's `idOf`. */
+  readonly makerId: string;
+  readonly kind: "view" | "upload";
+  readonly folder: string;
+  readonly credentials: Credentials;
+  isEnded?: true;
+}
+
+export class FolderLinks {
+  readonly #nodes: Nodes;
+  readonly #accounts: Accounts;
+  #links: FolderLink[] = [];
+  readonly #made: FolderLink[] = [];
+  #uploads = 0;
+
+  constructor(nodes: Nodes, accounts: Accounts) {
+    this.#nodes = nodes;
+    this.#accounts = accounts;
+  }
+
+  /** `created` is the body of the response that made the link. */
+  keep(by: Holder, created: string): void {
+    const { kind, folder, url } = JSON.parse(created) as Pick<FolderLink, "kind" | "folder"> & { url: string };
+    const [clientId = "", secret = ""] = url.slice(url.lastIndexOf("/") + 1).split(".");
+    const link = { by, makerId: this.#accounts.idOf(by), kind, folder, credentials: { clientId, secret } };
+    this.#made.push(link);
+    // Each link costs some requests in every later step.
+    this.#links = [...this.#links.filter((each) => each.by !== by || each.kind !== kind), link];
+  }
+
+  foldersOf(by: Holder): readonly string[] {
+    return this.#made.filter(({ makerId }) => makerId === this.#accounts.idOf(by)).map(({ folder }) => folder);
+  }
+
+  /** Without a holder, all links have expired. */
+  end(by?: Holder): void {
+    for (const link of this.#links) if (by === undefined || link.by === by) link.isEnded = true;
+  }
+
+  /** Returns the outcomes that it has seen. */
+  async check(): Promise<readonly string[]> {
+    const outcomes: string[] = [];
+    for (const link of this.#links) {
+      if (link.makerId !== this.#accounts.idOf(link.by)) link.isEnded = true;
+      const isValid = !link.isEnded && this.#accounts.isActive(link.by);
+      const { status, text } = await this.#nodes.sendAs(http("GET", "link"), link.credentials);
+      if (status !== (isValid ? 200 : 401)) throw new Difference(`a folder link returned ${status}`, text);
+      if (!isValid) outcomes.push("ended");
+      else outcomes.push(...(await (link.kind === "view" ? this.#checkView(link) : this.#checkUpload(link))));
+    }
+    this.#links = this.#links.filter(({ isEnded }) => !isEnded);
+    return outcomes.map((outcome) => `a folder link: ${outcome}`);
+  }
+
+  async #checkView(link: FolderLink): Promise<readonly string[]> {
+    const { may } = this.#accounts.abilities(link.by);
+    const { text } = await this.#nodes.sendAs(http("GET", "records"), link.credentials);
+    const outcomes: string[] = [];
+    for (const name of names) {
+      const isInside = name.startsWith(link.folder);
+      if (pathsIn(text).includes(name) && !(isInside && may("list", name)))
+        throw new Violation("a folder link reveals a name", `${name} in ${text}`);
+      const isRead = await this.#try(link, http("GET", `files/${name}`), isInside && may("get", name));
+      if (isInside) outcomes.push(`${name} ${isRead ? "read" : "refused"}`);
+    }
+    return outcomes;
+  }
+
+  async #checkUpload(link: FolderLink): Promise<readonly string[]> {
+    for (const path of ["records", ...names.map((name) => `files/${name}`)]) {
+      const { text } = await this.#nodes.sendAs(http("GET", path), link.credentials);
+      checkReceived("an upload link", text, noAbilities, "");
+    }
+    const name = `${link.folder}2030-01-01 ${String(++this.#uploads).padStart(12, "0")}/file`;
+    const request = { ...http("PUT", `files/${encodeURI(name)}`), body: "from a guest" };
+    const isStored = await this.#try(link, request, this.#accounts.abilities(link.by).may("add", name));
+    return [isStored ? "stored" : "not stored"];
+  }
+
+  /**
+   * The model knows neither which files exist nor which denials have moved with them. So the maker sends the request
+   * too, unless that is a person, who has no secret.
+   */
+  async #try({ by, credentials }: FolderLink, request: Request, isAllowed: boolean): Promise<boolean> {
+    const { status, text } = await this.#nodes.sendAs(request, credentials);
+    const isAccepted = status < 300;
+    if (isAccepted && !isAllowed) throw new Violation("a folder link exceeds its rights", request.path);
+    if (!isAllowed || by === person || (isAccepted && request.method === "PUT")) return isAccepted;
+    const ofMaker = await this.#nodes.sendAs(request, this.#accounts.credentials(by));
+    if (isAccepted ? ofMaker.text !== text : ofMaker.status < 300)
+      throw new Difference("a folder link and its maker get different answers", `${request.path}: ${text}`);
+    return isAccepted;
+  }
+}
