@@ -22,7 +22,7 @@ async function assertAfter(steps: readonly AnyStep[], ...expected: readonly stri
   const coverage = new Coverage();
   const files = [name, outside].map((each) => ({ operation: "put", name: each }));
   await assertPasses("the steps", [...files, addAnn, ...share, ...steps], coverage);
-  for (const outcome of [`${name} read`, "stored", ...expected])
+  for (const outcome of [`${name} read`, "uploads", ...expected])
     assert.ok(coverage.outcomes.has(`a folder link: ${outcome}`), outcome);
 }
 
@@ -38,7 +38,7 @@ test("Access: a folder link follows files that are moved in and out, and no file
   ));
 
 test("Access: a folder link has no more than its maker after narrowing, and after a Deny of a policy or a bucket", async () => {
-  const denied = [{ prefix: folder, actions: ["list", "get", "add", "put"], isDenied: true }] as const;
+  const denied = [{ prefix: folder, actions: ["list", "get", "put"], isDenied: true }] as const;
   const changes: readonly (readonly AnyStep[])[] = [
     [{ account: "setRights", user: "ann", rights: [{ prefix: "bilberry/", actions }] }],
     [
@@ -47,7 +47,7 @@ test("Access: a folder link has no more than its maker after narrowing, and afte
     ],
     [{ account: "setBucketPolicy", user: "ann", rights: denied }],
   ];
-  for (const steps of changes) await assertAfter(steps, `${name} refused`, "not stored");
+  for (const steps of changes) await assertAfter(steps, `${name} refused`, "cannot upload");
 });
 
 test("Access: a folder link pauses with its maker, and ends on request, at its expiry, and with a removed maker", async () => {

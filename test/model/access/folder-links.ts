@@ -21,7 +21,6 @@ export class FolderLinks {
   readonly #accounts: Accounts;
   #links: FolderLink[] = [];
   readonly #made: FolderLink[] = [];
-  #uploads = 0;
 
   constructor(nodes: Nodes, accounts: Accounts) {
     this.#nodes = nodes;
@@ -81,10 +80,12 @@ export class FolderLinks {
       const { text } = await this.#nodes.sendAs(http("GET", path), link.credentials);
       checkReceived("an upload link", text, noAbilities, "");
     }
-    const name = `${link.folder}2030-01-01 ${String(++this.#uploads).padStart(12, "0")}/file`;
-    const request = { ...http("PUT", `files/${encodeURI(name)}`), body: "from a guest" };
-    const isStored = await this.#try(link, request, this.#accounts.abilities(link.by).may("add", name));
-    return [isStored ? "stored" : "not stored"];
+    const name = `${link.folder}2030-01-01 abcdefghijkl/file`;
+    // An upload that only starts is checked like a deposit, but adds no file that the model does not know.
+    const headers = { "tus-resumable": "1.0.0", "upload-length": "1", "upload-metadata": `name ${btoa(name)}` };
+    const request = { ...http("POST", "uploads"), headers };
+    const isStarted = await this.#try(link, request, this.#accounts.abilities(link.by).may("add", name));
+    return [isStarted ? "uploads" : "cannot upload"];
   }
 
   /**
@@ -95,7 +96,7 @@ export class FolderLinks {
     const { status, text } = await this.#nodes.sendAs(request, credentials);
     const isAccepted = status < 300;
     if (isAccepted && !isAllowed) throw new Violation("a folder link exceeds its rights", request.path);
-    if (!isAllowed || by === person || (isAccepted && request.method === "PUT")) return isAccepted;
+    if (!isAllowed || by === person || (isAccepted && request.method === "POST")) return isAccepted;
     const ofMaker = await this.#nodes.sendAs(request, this.#accounts.credentials(by));
     if (isAccepted ? ofMaker.text !== text : ofMaker.status < 300)
       throw new Difference("a folder link and its maker get different answers", `${request.path}: ${text}`);
