@@ -4,6 +4,7 @@
  */
 
 import { dirname } from "node:path";
+import { isOnThisMachine } from "../client/base/this-machine.ts";
 import {
   type BatchingClient,
   type ConnectionOptions,
@@ -23,7 +24,7 @@ import { type Failure, isAboutOption, toFailure } from "./errors/failure.ts";
 import type { LocalServers } from "./local/local-server.ts";
 import { Output } from "./output/output.ts";
 import { trustCaCertificates } from "./profile/certificate-authority.ts";
-import { addJoinedNodes, isOnThisMachine, pruneRemovedNodes } from "./profile/node-discovery.ts";
+import { addJoinedNodes, pruneRemovedNodes } from "./profile/node-discovery.ts";
 import { type Login, type Profile, Profiles } from "./profile/profiles.ts";
 import { findClusterVariable, type ProfileSelection, resolveProfile } from "./profile/resolve-profile.ts";
 import { UnreachableNodes } from "./profile/unreachable-nodes.ts";

@@ -136,7 +136,7 @@ async function confirmTakeOver(
 ): Promise<boolean> {
   const { standby, lost, neededRemotes } = backup;
   print([
-    "Share links, temporary keys and sessions end. Links that an S3 program has signed with a permanent key stay valid.",
+    "Share links to single files, temporary keys and sessions end. Links that an S3 program has signed with a permanent key stay valid.",
     standby === undefined
       ? "This was its backup or a mirror, but no standby: stop the old server yourself."
       : "Once the new server starts, the old one stops, and refuses to start again. To rehearse instead, add --read-only.",

@@ -3,6 +3,7 @@
  * nodes that joined, and drops nodes that were removed.
  */
 
+import { isOnThisMachine } from "../../client/base/this-machine.ts";
 import { hasNodeHeaders } from "../../client/connection/response-checks.ts";
 import { type ClusterNodeJson, DepositoClient } from "../../client/index.ts";
 import { apiUrl } from "./api-url.ts";
@@ -119,10 +120,6 @@ function advertisedUrls(nodes: readonly ClusterNodeJson[], endpoints: readonly s
   const advertised = nodes.map((node) => node.url ?? apiUrl(node));
   const isLocal = endpoints.some(isOnThisMachine);
   return advertised.filter((url) => (!isSecure || url.startsWith("https:")) && (isLocal || !isOnThisMachine(url)));
-}
-
-export function isOnThisMachine(url: string): boolean {
-  return /^(localhost|127(\.\d+){3}|\[::1\])$/.test(new URL(url).hostname);
 }
 
 function withProbeTimeout(signal: AbortSignal): AbortSignal {

@@ -8,6 +8,7 @@ import type { TextLanguage } from "../../client/display/problems/types.ts";
 import { stateLabels } from "../../client/display/state-labels.ts";
 import { englishBuckets } from "./buckets.ts";
 import { englishEncryptionKeys } from "./encryption-keys.ts";
+import { englishFolderLinks } from "./folder-links.ts";
 import { englishFromBackup } from "./from-backup.ts";
 import { englishGroups } from "./groups.ts";
 import { englishJoining } from "./joining.ts";
@@ -189,6 +190,9 @@ export const english = {
     user: "user",
     parentKey: "parent key",
     madeBy: "made by",
+    link: "link",
+    kind: "kind",
+    received: "received",
     group: "group",
     members: "members",
     policy: "policy",
@@ -476,6 +480,7 @@ export const english = {
   emptyInput: (name: string, size: string) => `standard input was empty, so ${name} (${size}) was not replaced`,
   emptyInputHint: (name: string) =>
     `did the command before the pipe fail? deposito put /dev/null --name ${name} empties the file`,
+  folderLinks: englishFolderLinks,
   linksEnded: "ended your share links, except those signed with your password or secret itself, as S3 programs do",
   linkExpiresEarly: (time: string) => `the link expires in ${time}, together with the key that you are using`,
   plaintextLink: (url: string) => `the link would point to ${url}, bypassing the cluster's TLS proxy`,

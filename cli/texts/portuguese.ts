@@ -5,6 +5,7 @@ import { stateLabels } from "../../client/display/state-labels.ts";
 import { portugueseBuckets } from "./buckets.ts";
 import { portugueseEncryptionKeys } from "./encryption-keys.ts";
 import type { Texts } from "./english.ts";
+import { portugueseFolderLinks } from "./folder-links.ts";
 import { portugueseFromBackup } from "./from-backup.ts";
 import { portugueseGroups } from "./groups.ts";
 import { portugueseJoining } from "./joining.ts";
@@ -191,6 +192,9 @@ export const portuguese: Texts = {
     file: "arquivo",
     user: "usuário",
     parentKey: "chave de origem",
+    link: "link",
+    kind: "tipo",
+    received: "recebido",
     madeBy: "criada por",
     group: "grupo",
     members: "membros",
@@ -474,6 +478,7 @@ export const portuguese: Texts = {
   needsForceHint: "use --force para remover sem confirmação",
   emptyInput: (name, size) => `a entrada padrão estava vazia, por isso ${name} (${size}) não foi substituído`,
   emptyInputHint: (name) => `o comando antes do pipe falhou? deposito put /dev/null --name ${name} esvazia o arquivo`,
+  folderLinks: portugueseFolderLinks,
   linksEnded:
     "seus links foram revogados, exceto os assinados com a própria senha ou segredo, como fazem os programas S3",
   linkExpiresEarly: (time) => `o link expira em ${time}, junto com a chave que você está usando`,

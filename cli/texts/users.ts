@@ -29,7 +29,7 @@ export const englishUsers = {
   narrowed: (name: string, folder: string) =>
     `S3 listings by ${name} may now omit files in ${folder} without an error, so a mirror such as rclone sync deletes its copies of them. Point each mirror at a folder that ${name} may still list as a whole`,
   signedOut: (name: string) =>
-    `The sessions, temporary keys and share links of ${name} have ended. Their keys still work, and they can sign in again: --disable stops both.`,
+    `The sessions, temporary keys and links to single files of ${name} have ended. Their keys and links to folders still work, and they can sign in again: --disable stops all that.`,
   administrator: (groups: readonly string[] | undefined) =>
     groups === undefined ? "administrator" : `administrator (through ${groups.join(", ")})`,
   othersStay:
@@ -41,9 +41,9 @@ export const englishUsers = {
   keysRemoved: (keys: string) => `These keys that they made, and their service accounts, were removed: ${keys}`,
   takenHint: "choose another name, or change that user with deposito user set",
   forbiddenHint: "managing users needs root or an administrator; deposito user password changes your own",
-  confirmRemoval: (name: string) => `Remove the user ${name} with their service accounts? The files stay.`,
+  confirmRemoval: (name: string) => `Remove the user ${name} with their service accounts and links? The files stay.`,
   confirmPersonRemoval: (name: string) =>
-    `Remove ${name} with their keys? The files stay. They can sign in again through the provider: --disable prevents that.`,
+    `Remove ${name} with their keys and links? The files stay. They can sign in again through the provider: --disable prevents that.`,
   needsForce: (name: string) => `removing ${name} cannot be undone, and there is no terminal to confirm on`,
   notUser: "you are not logged in as a user, so there is no password to change",
   notUserHint:
@@ -87,7 +87,7 @@ export const portugueseUsers: typeof englishUsers = {
   narrowed: (name, folder) =>
     `as listagens S3 de ${name} agora podem omitir arquivos de ${folder} sem erro, então um espelho como rclone sync apaga suas cópias deles. Aponte cada espelho para uma pasta que ${name} ainda possa listar por inteiro`,
   signedOut: (name) =>
-    `As sessões, as chaves temporárias e os links de compartilhamento de ${name} foram encerrados. Suas chaves continuam valendo, e a pessoa pode entrar de novo: --disable impede as duas coisas.`,
+    `As sessões, as chaves temporárias e os links para arquivos avulsos de ${name} foram encerrados. Suas chaves e seus links para pastas continuam valendo, e a pessoa pode entrar de novo: --disable impede tudo isso.`,
   administrator: (groups) =>
     groups === undefined ? "administrador" : `administrador (por meio de ${groups.join(", ")})`,
   othersStay:
@@ -100,9 +100,9 @@ export const portugueseUsers: typeof englishUsers = {
   keysRemoved: (keys) => `Estas chaves que a pessoa criou, e suas contas de serviço, foram removidas: ${keys}`,
   takenHint: "escolha outro nome, ou altere esse usuário com deposito user set",
   forbiddenHint: "gerenciar usuários exige o root ou um administrador; deposito user password altera a sua senha",
-  confirmRemoval: (name) => `Remover o usuário ${name} com suas contas de serviço? Os arquivos ficam.`,
+  confirmRemoval: (name) => `Remover o usuário ${name} com suas contas de serviço e seus links? Os arquivos ficam.`,
   confirmPersonRemoval: (name) =>
-    `Remover ${name} com suas chaves? Os arquivos ficam. A pessoa pode entrar de novo pelo provedor: --disable impede isso.`,
+    `Remover ${name} com suas chaves e seus links? Os arquivos ficam. A pessoa pode entrar de novo pelo provedor: --disable impede isso.`,
   needsForce: (name) => `a remoção de ${name} não pode ser desfeita, e não há terminal para confirmar`,
   notUser: "você não fez login como usuário, então não há senha a alterar",
   notUserHint:

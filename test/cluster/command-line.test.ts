@@ -173,14 +173,7 @@ describe("Command line", () => {
     const { clientId, secret } = client.credentials;
     const owner = { ...environment, DEPOSITO_CLIENT_ID: clientId, DEPOSITO_CLIENT_SECRET: secret };
     const cases: readonly (readonly [readonly string[], RegExp])[] = [
-      [
-        ["share", "photos/"],
-        /^error: photos\/ is a folder\nhint: only single files can be shared; deposito ls .* photos\//,
-      ],
-      [
-        ["share", "photos"],
-        /^error: photos is a folder\nhint: only single files can be shared; deposito ls .* photos\//,
-      ],
+      [["share", "photos"], /^error: photos is a folder\nhint: deposito share photos\/ makes a link/],
       [["cat", "photos/"], /^error: photos\/ is a folder\nhint: deposito get photos\//],
       [["replicas", "photos", "3"], /^error: photos is a folder\nhint: deposito replicas photos\/ COUNT changes/],
     ];

@@ -104,7 +104,7 @@ export function addUser(program: Command): void {
       .option("--disable", "refuse the user's requests")
       .option("--enable", "accept the user's requests again")
       .option("--remove-keys", removeKeysHelp)
-      .option("--sign-out", "end the user's sessions, temporary keys and share links"),
+      .option("--sign-out", "end the user's sessions, temporary keys and links to single files"),
     {
       "--revoke": "always",
       "--admin": "always",

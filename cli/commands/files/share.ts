@@ -1,48 +1,94 @@
-/** `deposito share`: prints a presigned S3 URL that lets anyone download one file until it expires, or ends such links. */
+/** `deposito share`: prints a presigned S3 URL for one file, or a link to a folder. It also lists and ends links. */
 
-import { type Command, Option } from "commander";
+import { type Command, InvalidArgumentError } from "commander";
+import { maxLinkSeconds } from "../../../client/base/folder-links.ts";
 import { durationText } from "../../../client/display/format.ts";
 import { shellQuote } from "../../../client/display/shell-quote.ts";
 import { exitCodes } from "../../../node/process/exit-codes.ts";
 import { CommandError } from "../../errors/command-error.ts";
-import { withCommonOptions } from "../../options/common-options.ts";
+import { parseByteSize, toFolderPrefix, withCommonOptions } from "../../options/common-options.ts";
 import { durationParser } from "../../options/duration.ts";
-import type { OptionScope } from "../../options/option-rules.ts";
+import { isFolderName, type OptionScope } from "../../options/option-rules.ts";
 import { type CommonOptions, inSession, type Session } from "../../session.ts";
-import { withResolvedName } from "../../stored-files/resolve-name.ts";
+import { unlessNotFound, withResolvedName } from "../../stored-files/resolve-name.ts";
+import { endLink, type FolderLinkOptions, listLinks, shareFolder } from "./share-folder.ts";
 
-interface ShareOptions extends CommonOptions {
-  readonly expires: number;
+interface ShareOptions extends CommonOptions, FolderLinkOptions {
+  readonly list?: true;
+  readonly end?: string;
   readonly endAll?: true;
 }
 
-const maxDays = 7;
+const daySeconds = 86_400;
+const maxFileDays = 7;
 const withoutName: OptionScope = {
   description: "all links at once: leave out the name",
   includes: (names) => names.length === 0,
+};
+const folderScope: OptionScope = {
+  description: "a folder, whose name ends with /",
+  includes: (names) => names.some(isFolderName),
 };
 
 export function addShare(program: Command): void {
   withCommonOptions(
     program
       .command("share [name]")
-      .summary("create a temporary download link for a file")
+      .summary("create a temporary link to a file or a folder, or one that receives files")
       .description(
-        "Prints a presigned URL that lets anyone download the file until the link expires. Requires a node with S3 enabled.",
+        "Prints a link that works without a sign-in until it expires.\n" +
+          "  deposito share photos/cat.jpg           downloads one file; needs S3 enabled\n" +
+          "  deposito share photos/                  shows the folder's files in a browser\n" +
+          "  deposito share photos/inbox/ --upload   receives files, and shows none",
       )
-      .addOption(
-        new Option("--expires <time>", "how long the link is valid, such as 30m or 12h; at most 7d")
-          .argParser(durationParser(maxDays))
-          .default(86_400, "1d"),
+      .option(
+        "--expires <time>",
+        "how long the link is valid, such as 30m or 12h; at most 7d for a file (default: 1d), and 365d for a folder (default: 7d)",
+        durationParser(maxLinkSeconds / daySeconds),
       )
+      .option("--upload", "let guests add files to the folder, instead of seeing it")
+      .option("--limit <size>", "how much the link may receive in all, such as 500MiB (default: 10GiB)", parseLimit)
+      .option("--list", "list the links to folders, or those to the named folder and its subfolders")
+      .option("--end <link>", "end one link to a folder, given its id or its URL")
       .option("--end-all", "end all links that you have made, without changing your password or secret"),
-    { "--expires": "always", "--end-all": { conflicts: ["--expires"], only: withoutName } },
+    {
+      "--expires": "always",
+      "--upload": { only: folderScope },
+      "--limit": { needs: ["--upload"] },
+      "--list": { conflicts: ["--expires", "--upload", "--end", "--end-all"] },
+      "--end": {
+        conflicts: ["--expires", "--end-all"],
+        only: { ...withoutName, description: "a link's id or URL: leave out the name" },
+      },
+      "--end-all": { conflicts: ["--expires"], only: withoutName },
+    },
   ).action((name: string | undefined, options: ShareOptions, command: Command) => {
+    const { end } = options;
     if (options.endAll) return inSession(options, endAll);
+    if (end !== undefined) return inSession(options, (session) => endLink(session, end));
+    if (options.list)
+      return inSession(options, (session) => listLinks(session, name === "." ? "" : toFolderPrefix(name ?? "/")));
     if (name === undefined)
       command.error("error: missing required argument 'name'", { exitCode: exitCodes.usage.code });
-    return inSession(options, (session) => shareFile(session, name, options));
+    return inSession(options, async (session) => {
+      const isFolder = options.upload ?? (await namesFolder(session, name));
+      await (isFolder ? shareFolder : shareFile)(session, name, options);
+    });
   });
+}
+
+function parseLimit(text: string): number {
+  const limitBytes = parseByteSize(text);
+  if (limitBytes >= 1 && Number.isSafeInteger(limitBytes)) return limitBytes;
+  throw new InvalidArgumentError("It must be above 0, and below 8192TiB.");
+}
+
+/** S3 can store a file with content under a name that ends with `/`. Its link must not open the files below it. */
+async function namesFolder(session: Session, name: string): Promise<boolean> {
+  if (!isFolderName(name)) return false;
+  if (name === "." || name === "/") return true;
+  const file = await unlessNotFound(session.client().stat(name, { signal: session.signal }));
+  return file === undefined || file.size === 0;
 }
 
 async function endAll(session: Session): Promise<void> {
@@ -50,15 +96,20 @@ async function endAll(session: Session): Promise<void> {
   session.output.result({ linksEnded: true }, session.output.texts.linksEnded);
 }
 
-async function shareFile(session: Session, name: string, { expires: seconds }: ShareOptions): Promise<void> {
+async function shareFile(
+  session: Session,
+  name: string,
+  { expires: seconds = daySeconds }: ShareOptions,
+): Promise<void> {
+  const { folderLinks: texts } = session.output.texts;
+  if (seconds > maxFileDays * daySeconds)
+    throw new CommandError("usage", texts.tooLongForFile(maxFileDays), texts.tooLongForFileHint);
   await session.attempt(name, async () => {
     const share = async (resolvedName: string) => ({
       name: resolvedName,
       url: await session.client().share(resolvedName, { seconds, signal: session.signal }).catch(rethrowMissingS3),
     });
-    const link = await withResolvedName(session, name, share, (folder) => {
-      return `only single files can be shared; deposito ls --recursive ${shellQuote(folder)} lists the files in the folder`;
-    });
+    const link = await withResolvedName(session, name, share, (folder) => texts.isFolderHint(shellQuote(folder)));
     session.refusePlaintextLink(link.url);
     const grantedSeconds = Number(new URL(link.url).searchParams.get("X-Amz-Expires"));
     if (grantedSeconds < seconds)
