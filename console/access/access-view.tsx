@@ -1,6 +1,6 @@
 /**
- * The console's Access page. A client sees its keys, users, groups, public folders and policies, a user sees their own
- * rights and keys, and an operator sees all clients.
+ * The console's Access page. A client sees its keys, users, groups, links, public folders and policies, a user sees their
+ * own rights, keys and links, and an operator sees all clients.
  */
 
 import { useEffect, useState } from "preact/hooks";
@@ -14,7 +14,8 @@ import { Button } from "../components/button.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
 import { PagedList } from "../components/paged-list.tsx";
 import { FolderAddress, PublishDialog, PublishingProblem } from "../files/actions/publish-dialog.tsx";
-import { hasFullAccess, may, mayAnywhere, ownRights } from "../state/access/own-key.ts";
+import { LinkList } from "../links/link-list.tsx";
+import { hasFolderLinks, hasFullAccess, may, mayAnywhere, ownRights } from "../state/access/own-key.ts";
 import { lastRefusals } from "../state/activity.ts";
 import { publishings } from "../state/files/public-folders.ts";
 import { filesLink } from "../state/route.ts";
@@ -56,6 +57,7 @@ function OwnAccess({ client: api }: { readonly client: DepositoClient }) {
       {hasFullAccess.value && <Users {...lists} refusals={refusals} />}
       {hasFullAccess.value && <Groups {...lists} />}
       {isUser && !hasFullAccess.value && <OwnRights />}
+      {hasFolderLinks.value && <FolderLinks client={api} changes={changes} />}
       {mayAnywhere("configure") && <PublicFolders client={api} changes={changes} />}
       {hasFullAccess.value && <Policies {...lists} />}
     </>
@@ -69,6 +71,17 @@ function OwnRights() {
       <h1 class="section-head">{strings.yours}</h1>
       <p class="dim">{strings.yoursHelp}</p>
       <RightsList rights={ownRights.value ?? []} exceptions={account.value?.exceptions} />
+    </section>
+  );
+}
+
+function FolderLinks(props: { readonly client: DepositoClient; readonly changes: number }) {
+  const { folderLinks: strings } = text.value;
+  return (
+    <section>
+      <h1 class="section-head">{strings.title}</h1>
+      <p class="dim">{strings.help}</p>
+      <LinkList {...props} />
     </section>
   );
 }

@@ -21,7 +21,7 @@ import { ShownOnce } from "./shown-once.tsx";
 
 const dayMs = 86_400_000;
 /** The node refuses a later expiry for a person from the identity provider. */
-const maxPersonDays = 30;
+export const maxPersonDays = 30;
 
 interface CreateKeyDialogProps {
   readonly client: DepositoClient;

@@ -46,21 +46,25 @@ export function QuotaDialog({ client, name, onClose, onSave }: QuotaDialogProps)
 
 interface InputsProps {
   readonly fields: QuotaFields;
-  readonly describedBy?: string;
+  /** The label of an amount that must not be empty. */
+  readonly requiredAs?: string;
+  readonly describedBy?: string | undefined;
   readonly onChange: (fields: QuotaFields) => void;
 }
 
-/** The amount and the unit of a quota. */
-export function QuotaInputs({ fields, describedBy, onChange }: InputsProps) {
+/** The amount and the unit of a quota, or of another limit in bytes. */
+export function QuotaInputs({ fields, requiredAs, describedBy, onChange }: InputsProps) {
   const { quota: strings } = text.value.access;
+  const isRequired = requiredAs !== undefined;
+  const amount = parseQuota(fields);
   return (
     <div class="quota-fields">
       <Field
-        label={strings.title}
+        label={requiredAs ?? strings.title}
         inputMode="decimal"
-        placeholder={strings.none}
+        placeholder={isRequired ? undefined : strings.none}
         value={fields.amount}
-        aria-invalid={parseQuota(fields) === undefined}
+        aria-invalid={amount === undefined || (isRequired && amount === null)}
         aria-describedby={describedBy}
         onInput={({ currentTarget }) => onChange({ ...fields, amount: currentTarget.value })}
       />

@@ -4,9 +4,10 @@ import { useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
 import { Icon } from "../components/icon.tsx";
 import { MenuButton, type MenuGroups } from "../components/menu.tsx";
+import { LinkDialog } from "../links/link-dialog.tsx";
 import { startTimeTravel } from "../past/time-picker.tsx";
 import { SettingsDialog } from "../rules/settings-dialog.tsx";
-import { may } from "../state/access/own-key.ts";
+import { may, mayLink } from "../state/access/own-key.ts";
 import { downloadFolder, isZipRunning } from "../state/files/folder-download.ts";
 import { mayWithin } from "../state/files/own-folders.ts";
 import { publicCoverage } from "../state/files/public-folders.ts";
@@ -15,7 +16,12 @@ import { text } from "../text/text.ts";
 import { commandsFor } from "./actions/commands.ts";
 import { PublishDialog } from "./actions/publish-dialog.tsx";
 
-type FolderDialog = "settings" | "publish";
+type FolderDialog = "settings" | "publish" | "view" | "upload";
+
+const linkItems = [
+  { kind: "view", icon: "link" },
+  { kind: "upload", icon: "upload" },
+] as const;
 
 export function FolderMenu({ folder }: { readonly folder: string }) {
   const [dialog, setDialog] = useState<FolderDialog>();
@@ -23,6 +29,9 @@ export function FolderMenu({ folder }: { readonly folder: string }) {
   const close = () => setDialog(undefined);
   const groups: MenuGroups = [
     commandsFor([]).map(({ label, icon, key, run }) => ({ label: label(text.value), icon, key, run: () => run([]) })),
+    linkItems
+      .filter(({ kind }) => mayLink(kind, folder))
+      .map(({ kind, icon }) => ({ label: text.value.folderLinks[kind].open, icon, run: () => setDialog(kind) })),
     [
       { label: text.value.rules.settings, icon: "settings", run: () => setDialog("settings") },
       ...(may("configure", folder)
@@ -46,6 +55,7 @@ export function FolderMenu({ folder }: { readonly folder: string }) {
     <>
       <MenuButton label={strings.folder} icon="more" groups={groups} />
       {dialog === "settings" && <SettingsDialog folder={folder} onClose={close} />}
+      {(dialog === "view" || dialog === "upload") && <LinkDialog kind={dialog} folder={folder} onClose={close} />}
       {dialog === "publish" && <PublishDialog folder={folder} onClose={close} />}
     </>
   );

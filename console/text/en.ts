@@ -16,6 +16,7 @@ import { clusterEn } from "./cluster/cluster-en.ts";
 import { filesEn } from "./files-en.ts";
 import { gridEn } from "./grid-en.ts";
 import { historyEn } from "./history-en.ts";
+import { folderLinksEn } from "./links/share-en.ts";
 import { rulesEn } from "./rules-en.ts";
 import { shellEn } from "./shell-en.ts";
 
@@ -43,6 +44,7 @@ export const en = {
 
   ...shellEn,
   access: accessEn,
+  folderLinks: folderLinksEn,
   activity: activityEn,
   setUpBackup: setUpBackupEn,
   mirrors: mirrorsEn,
@@ -104,7 +106,7 @@ export const en = {
       "You are signed out in this browser, but no node confirmed it. Your sessions elsewhere may last up to 12 hours. To end them, sign in and out again later.",
     changePassword: "Change password",
     changePasswordDetail:
-      "You stay signed in here, and are signed out everywhere else. The links that you shared stop working.",
+      "You stay signed in here, and are signed out everywhere else. Your links to single files stop working. Your links to folders keep working.",
     currentPassword: "Current password",
     repeatPassword: "Repeat the new password",
     wrongCurrentPassword: "The current password is wrong.",

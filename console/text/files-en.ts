@@ -115,7 +115,7 @@ export const filesEn = {
     endAll: "End all my links",
     endTitle: "End all your links?",
     endDetail:
-      "The links that you have shared stop working, for all files. Links that were signed with your password or secret itself, as S3 programs do, work until you change it.",
+      "The links that you have shared stop working, for all files and folders. Links that were signed with your password or secret itself, as S3 programs do, work until you change it.",
   },
   publish: {
     open: "Publish",

@@ -119,7 +119,7 @@ export const filesPt: FilesText = {
     endAll: "Revogar todos os meus links",
     endTitle: "Revogar todos os seus links?",
     endDetail:
-      "Os links que você compartilhou deixam de funcionar, para todos os arquivos. Links assinados com a própria senha ou segredo, como fazem os programas S3, funcionam até você trocá-los.",
+      "Os links que você compartilhou deixam de funcionar, para todos os arquivos e pastas. Links assinados com a própria senha ou segredo, como fazem os programas S3, funcionam até você trocá-los.",
   },
   publish: {
     open: "Publicar",

@@ -14,6 +14,7 @@ import type { Text } from "./en.ts";
 import { filesPt } from "./files-pt.ts";
 import { gridPt } from "./grid-pt.ts";
 import { historyPt } from "./history-pt.ts";
+import { folderLinksPt } from "./links/share-pt.ts";
 import { rulesPt } from "./rules-pt.ts";
 import { shellPt } from "./shell-pt.ts";
 
@@ -41,6 +42,7 @@ export const pt: Text = {
 
   ...shellPt,
   access: accessPt,
+  folderLinks: folderLinksPt,
   activity: activityPt,
   setUpBackup: setUpBackupPt,
   mirrors: mirrorsPt,
@@ -102,7 +104,7 @@ export const pt: Text = {
       "Você saiu neste navegador, mas nenhum nó confirmou. Suas sessões em outros lugares podem durar até 12 horas. Para encerrá-las, entre e saia novamente mais tarde.",
     changePassword: "Alterar senha",
     changePasswordDetail:
-      "Sua sessão continua aqui, e as demais são encerradas. Os links que você compartilhou deixam de funcionar.",
+      "Sua sessão continua aqui, e as demais são encerradas. Seus links para arquivos avulsos deixam de funcionar. Seus links para pastas continuam funcionando.",
     currentPassword: "Senha atual",
     repeatPassword: "Repita a nova senha",
     wrongCurrentPassword: "A senha atual está errada.",

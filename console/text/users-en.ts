@@ -66,7 +66,7 @@ export const usersEn = {
   newPassword: "New password",
   newPasswordOf: (name: string) => `New password for ${name}`,
   newPasswordDetail:
-    "The old password and the links that the user shared stop working at once, and the user is signed out everywhere.",
+    "The old password and the user's links to single files stop working at once, and the user is signed out everywhere. Their keys and links to folders keep working.",
   publishedPassword: "This user has a published default password, and is refused until you set a new one.",
   gainsRights: "With the new password, the user gets these rights:",
   remove: (name: string) => `Remove user ${name}?`,
@@ -74,7 +74,7 @@ export const usersEn = {
   signOut: "Sign out everywhere",
   signOutUser: (name: string) => `Sign out ${name} everywhere?`,
   signOutDetail:
-    "Their sessions, temporary keys and shared links end. The keys that they made for programs keep working.",
+    "Their sessions, temporary keys and links to single files end. Their links to folders, and the keys that they made for programs, keep working.",
   fromProvider: (issuer: string, subject: string) => `Signs in through ${issuer} as ${subject}`,
   removePersonDetail:
     "Their sessions, keys and shared links stop working. Their files stay. They can sign in again through the provider: to prevent that, disable them instead.",

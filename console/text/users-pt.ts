@@ -67,7 +67,7 @@ export const usersPt: typeof usersEn = {
   newPassword: "Nova senha",
   newPasswordOf: (name) => `Nova senha para ${name}`,
   newPasswordDetail:
-    "A senha antiga e os links que o usuário compartilhou deixam de funcionar imediatamente, e todas as suas sessões são encerradas.",
+    "A senha antiga e os links do usuário para arquivos avulsos deixam de funcionar imediatamente, e todas as suas sessões são encerradas. Suas chaves e seus links para pastas continuam funcionando.",
   publishedPassword: "Este usuário tem uma senha padrão pública e é recusado até que você defina outra.",
   gainsRights: "Com a nova senha, o usuário passa a ter estes direitos:",
   remove: (name) => `Remover o usuário ${name}?`,
@@ -76,7 +76,7 @@ export const usersPt: typeof usersEn = {
   signOut: "Encerrar todas as sessões",
   signOutUser: (name) => `Encerrar todas as sessões de ${name}?`,
   signOutDetail:
-    "As sessões, as chaves temporárias e os links compartilhados terminam. As chaves criadas para programas continuam funcionando.",
+    "As sessões, as chaves temporárias e os links para arquivos avulsos terminam. Os links para pastas e as chaves criadas para programas continuam funcionando.",
   fromProvider: (issuer, subject) => `Entra por ${issuer} como ${subject}`,
   removePersonDetail:
     "As sessões, as chaves e os links compartilhados deixam de funcionar. Os arquivos permanecem. A pessoa pode entrar de novo pelo provedor: para impedir isso, desative-a em vez de removê-la.",

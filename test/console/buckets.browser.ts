@@ -288,7 +288,7 @@ test("Console: buckets and their trash", async (t) => {
     assert.equal(await ann.page.getByRole("button", { name: /Upload|New / }).count(), 0);
     await ann.page.getByRole("link", { name: "read/" }).press("Shift+F10");
     await ann.page.getByRole("menu").waitFor();
-    assert.deepEqual(await ann.page.getByRole("menuitem").allTextContents(), ["Open", "Download", "Settings"]);
+    assert.deepEqual(await ann.page.getByRole("menuitem").allTextContents(), ["Open", "Download", "Share", "Settings"]);
     await ann.page.keyboard.press("Escape");
     await ann.page.getByRole("link", { name: "write/" }).click();
     await ann.page.getByText("This folder is empty.").waitFor();

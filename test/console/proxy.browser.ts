@@ -87,6 +87,14 @@ test("Console: behind nginx with TLS", { skip: lacksNginx }, async (t) => {
     }
   });
 
+  await t.test("a link to a folder has the proxy's address and path", async () => {
+    await open("");
+    await user.choose("Folder", "Share");
+    await dialog.getByRole("button", { name: "Create link" }).click();
+    assert.equal((await dialog.locator("code").innerText()).split("#/link/")[0], `${base}/console`);
+    await page.keyboard.press("Escape");
+  });
+
   await t.test("publishing asks for the public S3 address, and the link then works", async () => {
     await client.publish("docs/", { list: true });
     await open("");

@@ -3,6 +3,7 @@
 import { useState } from "preact/hooks";
 import { Confirm } from "../../components/dialog.tsx";
 import { bytes } from "../../format.ts";
+import { LinkDialog } from "../../links/link-dialog.tsx";
 import { SettingsDialog } from "../../rules/settings-dialog.tsx";
 import { promotedFolders } from "../../state/files/batch.ts";
 import type { Entry } from "../../state/files/entries.ts";
@@ -33,6 +34,10 @@ export function CommandDialog() {
       return <NewFolderDialog parent={folder.value ?? ""} onCreated={clearSearch} onClose={onClose} />;
     case "share":
       return <ShareDialog name={entries[0]?.name ?? ""} onClose={onClose} />;
+    case "view-link":
+      return <LinkDialog kind="view" folder={entries[0]?.name ?? ""} onClose={onClose} />;
+    case "upload-link":
+      return <LinkDialog kind="upload" folder={entries[0]?.name ?? ""} onClose={onClose} />;
     case "settings":
       return <SettingsDialog folder={entries[0]?.name ?? ""} onClose={onClose} />;
     case "rename":

@@ -6,7 +6,7 @@
 import { effect, signal } from "@preact/signals";
 import { suggestBucketName } from "../../../client/base/bucket-names.ts";
 import type { IconName } from "../../components/icon.tsx";
-import { may } from "../../state/access/own-key.ts";
+import { may, mayLink } from "../../state/access/own-key.ts";
 import { isBatchRunning, promotedFolders } from "../../state/files/batch.ts";
 import type { Entry } from "../../state/files/entries.ts";
 import { moveEntries, newNames, planRulesMove, warningsOf } from "../../state/files/move.ts";
@@ -20,7 +20,16 @@ import { download, downloads, downloadZip, zipKey } from "../../state/transfers/
 import type { Text } from "../../text/en.ts";
 
 /** The commands that ask before they act. `CommandDialog` shows their dialogs. */
-type DialogId = "new-folder" | "share" | "settings" | "rename" | "move" | "keep" | "remove";
+type DialogId =
+  | "new-folder"
+  | "share"
+  | "view-link"
+  | "upload-link"
+  | "settings"
+  | "rename"
+  | "move"
+  | "keep"
+  | "remove";
 
 export interface Command {
   readonly id: "download" | DialogId;
@@ -76,6 +85,10 @@ function isOneFile(entries: readonly Entry[]): boolean {
   return entries.length === 1 && entries[0]?.type === "file";
 }
 
+function isOneFolder(entries: readonly Entry[]): boolean {
+  return entries.length === 1 && !isOneFile(entries);
+}
+
 /** Returns the key of these entries' download in `downloads`. One file arrives as itself, anything else as an archive. */
 export function downloadKeyOf(entries: readonly Entry[]): string {
   return isOneFile(entries) ? (entries[0] as Entry).name : zipKey;
@@ -111,10 +124,22 @@ const commands: readonly Command[] = [
     appliesTo: (entries) => isOneFile(entries) && entries.every(({ name }) => may("get", name)),
   },
   {
+    ...withDialog("view-link"),
+    label: ({ folderLinks }) => folderLinks.view.open,
+    icon: "link",
+    appliesTo: (entries) => isOneFolder(entries) && entries.every(({ name }) => mayLink("view", name)),
+  },
+  {
+    ...withDialog("upload-link"),
+    label: ({ folderLinks }) => folderLinks.upload.open,
+    icon: "upload",
+    appliesTo: (entries) => isOneFolder(entries) && entries.every(({ name }) => mayLink("upload", name)),
+  },
+  {
     ...withDialog("settings"),
     label: ({ rules }) => rules.settings,
     icon: "settings",
-    appliesTo: (entries) => entries.length === 1 && !isOneFile(entries),
+    appliesTo: isOneFolder,
   },
   {
     ...withDialog("rename"),

@@ -2,6 +2,7 @@
 
 import { computed } from "@preact/signals";
 import { type Action, actions, allows } from "../../../client/base/rights.ts";
+import type { FolderLinkJson } from "../../../client/index.ts";
 import { account } from "../session.ts";
 
 /** Undefined until the account is read. */
@@ -16,6 +17,15 @@ export const hasNoRights = computed(() => ownRights.value?.length === 0);
 export function may(action: Action, name: string): boolean {
   const rights = ownRights.value;
   return rights === undefined || allows(rights, action, name);
+}
+
+/** A link is a key, so only those who make keys make links. False until the account is read. */
+export const hasFolderLinks = computed(() => hasFullAccess.value || account.value?.user !== undefined);
+
+/** Whether the caller can make a link of this kind to the folder, and has the rights that its guests need. */
+export function mayLink(kind: FolderLinkJson["kind"], folder: string): boolean {
+  const needed: readonly Action[] = kind === "view" ? ["list", "get"] : ["add"];
+  return hasFolderLinks.value && folder !== "" && needed.every((action) => may(action, folder));
 }
 
 /** Whether `may` is true for any name. */
