@@ -345,6 +345,8 @@ export const pages: Readonly<Record<string, Page>> = {
       "deposito publish site/": "echo welcome | deposito put - --name site/index.html",
     },
     after: {
+      "deposito share photos/inbox/": "[[ $(deposito share --list) == *view*upload*photos/inbox/* ]]",
+      "deposito share --list": '[ -z "$(deposito share --list)" ]',
       "deposito unpublish": "[[ $(curl -s --no-fail http://127.0.0.1:9000/photos/cat.jpg) == *AccessDenied* ]]",
       "deposito publish site/": '[ "$(curl -s -H Accept:text/html http://127.0.0.1:9000/site/)" = welcome ]',
       "deposito publish photos/ --as": '[ "$(curl -s http://127.0.0.1:9000/my-photos/cat.jpg)" = miaow ]',
