@@ -22,19 +22,21 @@ import { ShownOnce } from "./shown-once.tsx";
 const dayMs = 86_400_000;
 /** The node refuses a later expiry for a person from the identity provider. */
 export const maxPersonDays = 30;
+/** A name of this shape is also proposed as the key's id. */
+const plainId = /^[\w.-]{3,128}$/;
 
 interface CreateKeyDialogProps {
   readonly client: DepositoClient;
-  /** The rights that the form starts with. */
-  readonly preset?: "read" | "write";
   readonly onClose: () => void;
   readonly onCreated: (created: CreatedKey) => void;
 }
 
-export function CreateKeyDialog({ client, preset = "read", onClose, onCreated }: CreateKeyDialogProps) {
-  const [rows, setRows] = useState(rowsOf([{ prefix: "", actions: presetActions[preset] }]));
+export function CreateKeyDialog({ client, onClose, onCreated }: CreateKeyDialogProps) {
+  const [rows, setRows] = useState(rowsOf([{ prefix: "", actions: presetActions.read }]));
   const isPerson = account.value?.displayName !== undefined;
   const [days, setDays] = useState(isPerson ? String(maxPersonDays) : "");
+  const [label, setLabel] = useState("");
+  const [typedId, setTypedId] = useState<string>();
   const { access: strings } = text.value;
   const expiryOptions = Object.entries(strings.expiryOptions).filter(
     ([value]) => !isPerson || (value !== "" && Number(value) <= maxPersonDays),
@@ -51,7 +53,22 @@ export function CreateKeyDialog({ client, preset = "read", onClose, onCreated }:
       onClose={onClose}
       onConfirm={async (form) => onCreated(await client.addKey(readKeyForm(form, rows)))}
     >
-      <Field label={strings.label} name="label" maxLength={200} />
+      <Field
+        label={strings.label}
+        name="label"
+        maxLength={200}
+        onInput={({ currentTarget }) => setLabel(currentTarget.value.trim())}
+      />
+      <Field
+        label={strings.keyId}
+        name="keyId"
+        value={typedId ?? (plainId.test(label) ? label : "")}
+        placeholder={strings.generatedId}
+        autocomplete="off"
+        autocapitalize="none"
+        spellcheck={false}
+        onInput={({ currentTarget }) => setTypedId(currentTarget.value)}
+      />
       <RightsFields rows={rows} holder="key" onChange={setRows} />
       {writesAll && <p class="caution">{strings.writesAll}</p>}
       <Select
@@ -70,6 +87,7 @@ function readKeyForm(form: HTMLFormElement, rows: readonly RightRow[]): KeyReque
   const [label, days] = [fieldValue(form, "label"), fieldValue(form, "days")];
   return {
     label: label === "" ? null : label,
+    keyId: fieldValue(form, "keyId") || undefined,
     endsAt: days === "" ? null : new Date(Date.now() + Number(days) * dayMs).toISOString(),
     ...(new FormData(form).has("admin") ? { can: "write", admin: true } : { ...keyRightsOf(rows), admin: false }),
   };

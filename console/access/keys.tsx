@@ -124,7 +124,7 @@ function KeyRow({ accessKey: key, refusal, onCheck, onRemove }: KeyRowProps) {
     <tr>
       <th scope="row">
         {root ? strings.rootUser : escapeUnprintable(label ?? "")}
-        <small class="mono">{keyId}</small>
+        {(root || label !== keyId) && <small class="mono">{keyId}</small>}
         {admin && !root && <small>{strings.administrators.role}</small>}
         {user !== undefined && (
           <small>

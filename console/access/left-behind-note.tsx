@@ -18,8 +18,14 @@ export function LeftBehindNote({ prefix }: { readonly prefix: string }) {
   const { leftBehind: strings } = text.value.rules;
   return (
     <p class="caution">
-      {example === undefined ? strings.unchecked : strings.found(escapeUnprintable(example))} {strings.advice}{" "}
-      <code>{escapeUnprintable(purgeCommandFor(prefix))}</code>
+      {example === undefined ? (
+        strings.unchecked
+      ) : (
+        <>
+          {strings.found(escapeUnprintable(example))} {strings.advice}{" "}
+          <code>{escapeUnprintable(purgeCommandFor(prefix))}</code>
+        </>
+      )}
     </p>
   );
 }

@@ -76,8 +76,9 @@ export function RightsFields({ rows, holder, onChange }: RightsFieldsProps) {
         {deniedSubfolders.some((prefix) => allows(rights, "configure", prefix)) && (
           <p class="caution">{policies.rulesAreDenied}</p>
         )}
+        {/* Nothing is hidden from whoever may read all files, and the advice would empty every trash. */}
         {rights
-          .filter(({ actions }) => actions.includes("get"))
+          .filter(({ prefix, actions }) => prefix !== "" && actions.includes("get"))
           .map(({ prefix }) => (
             <LeftBehindNote key={prefix} prefix={prefix} />
           ))}

@@ -51,7 +51,7 @@ function FailureRow({ failure, keyNames }: { readonly failure: FailedRequestJson
       </td>
       <th scope="row">
         {caller === null ? <span class="dim">{strings.unknownCaller}</span> : escapeUnprintable(keyName || caller)}
-        {caller !== null && keyName && <small>{escapeUnprintable(caller)}</small>}
+        {caller !== null && keyName && keyName !== caller && <small>{escapeUnprintable(caller)}</small>}
         {client !== null && client !== caller && client !== account.value?.clientId && (
           <small>{strings.ofClient(client)}</small>
         )}

@@ -81,9 +81,7 @@ export function FirstSteps({ client }: { readonly client: DepositoClient }) {
         </section>
       )}
       {/* Outside the section, which ends with the last step while the secret is still to be saved. */}
-      {isCreating && (
-        <CreateKeyDialog client={client} preset="write" onClose={() => setCreating(false)} onCreated={setCreated} />
-      )}
+      {isCreating && <CreateKeyDialog client={client} onClose={() => setCreating(false)} onCreated={setCreated} />}
       {created !== undefined && !isCreating && (
         <NewSecretDialog created={created} onClose={() => setCreated(undefined)} />
       )}

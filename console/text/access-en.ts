@@ -66,6 +66,7 @@ export const accessEn = {
   created: "Key created",
   createdHelp: "Save the secret now. It will not be shown again.",
   keyId: "Access key ID",
+  generatedId: "Leave it empty for a random one",
   secret: "Secret",
   secretSaved: "I have saved it",
   programs: {

@@ -69,6 +69,7 @@ export const accessPt: AccessText = {
   created: "Chave criada",
   createdHelp: "Salve o segredo agora. Ele não será exibido novamente.",
   keyId: "ID da chave de acesso",
+  generatedId: "Deixe vazio para gerar um",
   secret: "Segredo",
   secretSaved: "Já salvei",
   programs: {

@@ -123,7 +123,7 @@ export const rulesEn = {
       `Whoever may read this folder can also read earlier versions of files that were moved or deleted, alone or with their bucket, such as ${example}.`,
     unchecked:
       "Whoever may read this folder can also read its earlier versions. Not all could be checked for files that were moved or deleted.",
-    advice: "To delete those for good:",
+    advice: "If those must stay private, delete them for good. This also empties the folder's trash:",
   },
   fields: {
     replicas: "Replica count",

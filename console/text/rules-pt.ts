@@ -122,7 +122,7 @@ export const rulesPt: RulesText = {
       `Quem pode ler esta pasta também pode ler versões anteriores de arquivos que foram movidos ou excluídos, sozinhos ou com seu bucket, como ${example}.`,
     unchecked:
       "Quem pode ler esta pasta também pode ler suas versões anteriores. Não foi possível procurar arquivos movidos ou excluídos em todas.",
-    advice: "Para excluí-las de vez:",
+    advice: "Se elas devem continuar privadas, exclua-as de vez. Isso também esvazia a lixeira da pasta:",
   },
   fields: {
     replicas: "Número de réplicas",

@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { DepositoClient } from "../../client/index.ts";
 import { startCluster } from "../support/cluster.ts";
 import { ConsoleUser, openBrowser } from "./support/console-user.ts";
 
@@ -26,9 +27,10 @@ test("Console: a client creates and removes a key, and an operator removes a cli
     await dialog.getByRole("button", { name: "Create key" }).click();
     await dialog.getByRole("heading", { name: "Key created" }).waitFor();
     const [keyId = "", keySecret = ""] = await dialog.locator("code").allTextContents();
+    assert.equal(keyId, "phone");
     await visitor.assertAccessible();
     await dialog.getByRole("button", { name: "I have saved it" }).click();
-    await page.getByRole("row", { name: /phone .* photos\/: read only never/ }).waitFor();
+    await page.getByRole("row", { name: /phone .*photos\/: read only never/ }).waitFor();
     const headers = { authorization: `Basic ${Buffer.from(`${keyId}:${keySecret}`).toString("base64")}` };
     const read = () => fetch(`${cluster.node("n1").api}/v1/files/photos/one.jpg`, { headers });
     assert.equal((await read()).status, 200);
@@ -38,6 +40,35 @@ test("Console: a client creates and removes a key, and an operator removes a cli
     await page.getByText("No keys yet.").waitFor();
     assert.equal((await read()).status, 401);
   });
+
+  await t.test(
+    "the form tells of deleted files only for a chosen folder, and refuses an id that is taken",
+    async () => {
+      const api = new DepositoClient({ endpoints: [cluster.node("n1").api], ...client.credentials });
+      await api.rules.set({ folder: "old/", keepVersionsDays: 1 });
+      await api.put("old/diary.txt", "private");
+      await api.remove("old/diary.txt");
+      await api.addKey({ keyId: "taken", can: "read" });
+      const asked: string[] = [];
+      page.on("request", (request) => request.url().includes("/v1/versions") && asked.push(request.url()));
+      await page.getByRole("button", { name: "Create key" }).click();
+      const dialog = page.getByRole("dialog");
+      await dialog.getByLabel("Name").fill("taken");
+      await visitor.screenshot("create-key");
+      await dialog.getByLabel("Folder").fill("old");
+      await dialog.getByText(/such as old\/diary\.txt.*deposito purge --left-behind old\//).waitFor();
+      assert.deepEqual(new Set(asked.map((url) => new URL(url).searchParams.get("prefix"))), new Set(["old/"]));
+      await dialog.getByRole("button", { name: "Create key" }).click();
+      await dialog.getByRole("alert").getByText("taken").first().waitFor();
+      await visitor.assertAccessible();
+      await visitor.screenshot("create-key-note");
+      await dialog.getByLabel("Access key ID").fill("");
+      await dialog.getByRole("button", { name: "Create key" }).click();
+      await dialog.getByRole("heading", { name: "Key created" }).waitFor();
+      assert.match(await dialog.locator("code").first().innerText(), /^[\da-f-]{36}$/);
+      await api.versions.purge({ prefix: "old/" });
+    },
+  );
 
   await t.test("an operator sees what will be deleted before removing a client", async () => {
     const other = await ConsoleUser.open(browser, cluster.node("n1").api, { viewport: { width: 360, height: 700 } });

@@ -96,6 +96,8 @@ test("Console: a new server", async (t) => {
     await dialog.getByRole("button", { name: "Close" }).click();
     await steps.getByText(/^Backed up until/).waitFor();
     await steps.getByRole("button", { name: "Get a key" }).click();
+    assert.equal(await dialog.getByLabel("Rights 1").inputValue(), "read");
+    await dialog.getByLabel("Rights 1").selectOption("write");
     await dialog.getByText("delete the files of every bucket").waitFor();
     await look(owner, "key");
     await dialog.getByRole("button", { name: "Create key" }).click();

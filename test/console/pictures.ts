@@ -83,6 +83,7 @@ test("Pictures: the guide's server, from its first steps to a failed request", a
   await page.getByRole("button", { name: "Get a key" }).click();
   await dialog.getByLabel("Name", { exact: true }).fill("gallery");
   await dialog.getByLabel("Folder 1", { exact: true }).fill("photos/");
+  await dialog.getByLabel("Rights 1").selectOption("write");
   await dialog.getByRole("button", { name: "Create key" }).click();
   await dialog.getByText("Set up an S3 program").waitFor();
   await take("new-key", dialog, 0);
