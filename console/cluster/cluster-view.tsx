@@ -1,5 +1,5 @@
 /**
- * The console's Cluster page: a summary and the problems, then totals, nodes, under-replicated files, traffic and events.
+ * The console's Cluster page: a summary and the problems, then space and the backup, then the nodes and the rest.
  */
 
 import type { ComponentChildren } from "preact";
@@ -8,9 +8,11 @@ import { shownFileCount } from "../../client/display/file-count.ts";
 import { statusSizeText, usedText } from "../../client/display/sizes.ts";
 import type { ClusterStatusJson } from "../../client/index.ts";
 import { BackupSummary } from "../backup/backup-status.tsx";
+import { CheckBackup } from "../backup/check-backup.tsx";
 import { Mirrors } from "../backup/mirrors.tsx";
+import { backupName } from "../backup/set-up-backup.tsx";
 import { count } from "../format.ts";
-import { cluster, connection, isSingleServer } from "../state/cluster.ts";
+import { cluster, connection, isOneServer } from "../state/cluster.ts";
 import { locale } from "../state/preferences.ts";
 import { operator } from "../state/session.ts";
 import { text } from "../text/text.ts";
@@ -48,8 +50,8 @@ export function ClusterView() {
         </p>
       </section>
       <Problems status={status} />
-      <BackupSummary />
       <Totals status={status} />
+      <Backup status={status} />
       <Nodes status={status} />
       <Remotes status={status} />
       <Mirrors status={status} />
@@ -58,12 +60,31 @@ export function ClusterView() {
       <UnsafeFiles status={status} />
       <DrainBlockers status={status} />
       {operator.value !== undefined && <Encryption operator={operator.value} />}
-      {!isSingleServer.value && <WhatIf status={status} />}
+      {hasSeveralHolders(status) && <WhatIf status={status} />}
       <div class="side-by-side">
         <Traffic />
-        {!isSingleServer.value && <Events />}
+        {!isOneServer.value && <Events />}
       </div>
     </div>
+  );
+}
+
+/** The copy on the backup is not one of a file's replicas. */
+function hasSeveralHolders({ nodes, remotes = [] }: ClusterStatusJson): boolean {
+  return nodes.length > 1 || remotes.some(({ backup }) => !backup);
+}
+
+function Backup({ status }: { readonly status: ClusterStatusJson }) {
+  if (status.backup === undefined) return null;
+  const [api, name] = [operator.value, backupName.value];
+  return (
+    <>
+      <div class="section-head">
+        <h2>{text.value.backupStatus.title}</h2>
+      </div>
+      <BackupSummary />
+      {api !== undefined && name !== undefined && <CheckBackup api={api} name={name} />}
+    </>
   );
 }
 
@@ -74,7 +95,10 @@ function Totals({ status }: { readonly status: ClusterStatusJson }) {
   const { totals: strings } = text.value;
   const hasVersions = versions.count > 0;
   return (
-    <section aria-label={strings.label}>
+    <section aria-labelledby="space-title">
+      <div class="section-head">
+        <h2 id="space-title">{strings.space}</h2>
+      </div>
       <dl class="totals">
         <Total name={strings.files} value={count(shownFileCount(status))} />
         {hasVersions && (
@@ -91,7 +115,7 @@ function Totals({ status }: { readonly status: ClusterStatusJson }) {
             note={`(${statusSizeText(uploads.bytes, status, locale.value)})`}
           />
         )}
-        {!isSingleServer.value && (
+        {hasSeveralHolders(status) && (
           <Total
             name={hasVersions ? strings.replicasWithVersions : strings.replicas}
             value={count(replicas.present)}
@@ -103,8 +127,25 @@ function Totals({ status }: { readonly status: ClusterStatusJson }) {
           </Total>
         )}
         <Total name={strings.stored} value={usedText(nodes, status, locale.value)} />
+        {isOneServer.value && <FreeSpace status={status} />}
       </dl>
     </section>
+  );
+}
+
+/** A sum would promise too much: disks may share a file system, and a file may need room on several. */
+function FreeSpace({ status }: { readonly status: ClusterStatusJson }) {
+  const { totals: strings, nodes } = text.value;
+  const disks = status.nodes.filter(({ state, freeBytes }) => state === "up" && freeBytes !== null);
+  if (disks.length === 0) return null;
+  const freeBytes = Math.min(...disks.map((disk) => disk.freeBytes ?? 0));
+  const isFull = disks.some(({ takesBytes }) => takesBytes === false);
+  return (
+    <Total
+      name={status.nodes.length === 1 ? strings.free : strings.leastFree}
+      value={statusSizeText(freeBytes, status, locale.value)}
+      note={isFull ? `(${nodes.full})` : undefined}
+    />
   );
 }
 

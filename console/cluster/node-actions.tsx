@@ -8,7 +8,7 @@ import type { ClusterNodeJson, OperatorClient } from "../../client/index.ts";
 import { Button } from "../components/button.tsx";
 import { Confirm } from "../components/dialog.tsx";
 import { Choice } from "../components/form-fields.tsx";
-import { refreshCluster } from "../state/cluster.ts";
+import { isOneServer, refreshCluster } from "../state/cluster.ts";
 import { operator } from "../state/session.ts";
 import { text } from "../text/text.ts";
 
@@ -67,7 +67,7 @@ export function NodeActions({ node, isLeader }: { readonly node: ClusterNodeJson
 
 function availableActions({ membership, condition, state }: ClusterNodeJson, isLeader: boolean): readonly Action[] {
   const isUp = state === "up";
-  const mayLead = membership === "voter" && isUp && !isLeader;
+  const mayLead = membership === "voter" && isUp && !isLeader && !isOneServer.value;
   const isStaying = condition !== "leaving" && condition !== "lost";
   return [
     ...(mayLead ? (["lead"] as const) : []),

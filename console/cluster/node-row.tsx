@@ -4,7 +4,7 @@ import type { ComponentChildren } from "preact";
 import { statusSizeText, usedText } from "../../client/display/sizes.ts";
 import type { ClusterNodeJson, ClusterStatusJson } from "../../client/index.ts";
 import { ago, atMostSince, count } from "../format.ts";
-import { isSingleServer, respondingNode } from "../state/cluster.ts";
+import { isOneServer, isSingleServer, respondingNode } from "../state/cluster.ts";
 import { locale } from "../state/preferences.ts";
 import { operator } from "../state/session.ts";
 import { text } from "../text/text.ts";
@@ -28,7 +28,7 @@ export function NodeRow({ node, status }: NodeRowProps) {
     <tr class={`node ${state} ${condition}`} data-node={id}>
       <th scope="row" title={url ?? `${api.host}:${api.port}`}>
         <strong>{id}</strong>
-        {isLeader && status.nodes.length > 1 && <span class="badge">{strings.leader}</span>}
+        {isLeader && !isOneServer.value && <span class="badge">{strings.leader}</span>}
         <small>{detailsOf(node, status).join(", ")}</small>
       </th>
       <td class="node-condition">
@@ -50,10 +50,10 @@ function detailsOf(node: ClusterNodeJson, { nodes }: ClusterStatusJson): readonl
   const { id, role, zone, machine, version } = node;
   const differs = (setting: "role" | "zone" | "machine") => nodes.some((other) => other[setting] !== node[setting]);
   return [
-    differs("role") && strings.roles[role],
+    !isOneServer.value && differs("role") && strings.roles[role],
     differs("zone") && strings.zone(zone),
     differs("machine") && machine !== undefined && strings.machine(machine),
-    nodes.length > 1 && respondingNode.value?.id === id && strings.thisNode,
+    !isOneServer.value && respondingNode.value?.id === id && strings.thisNode,
     version !== null && `deposito ${version}`,
   ].filter((detail) => detail !== false);
 }

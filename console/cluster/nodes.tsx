@@ -6,7 +6,7 @@ import { InviteMachine } from "../access/invite-machine.tsx";
 import { Button } from "../components/button.tsx";
 import { Confirm } from "../components/dialog.tsx";
 import { Field, fieldValue } from "../components/form-fields.tsx";
-import { isSingleServer, refreshCluster } from "../state/cluster.ts";
+import { isOneServer, isSingleServer, refreshCluster } from "../state/cluster.ts";
 import { operator } from "../state/session.ts";
 import { text } from "../text/text.ts";
 import { NodeRow } from "./node-row.tsx";
@@ -19,7 +19,7 @@ export function Nodes({ status }: { readonly status: ClusterStatusJson }) {
       <div class="section-head">
         <h2 id="nodes-title">{strings.title}</h2>
         {operator.value !== undefined && <InviteMachine operator={operator.value} />}
-        {operator.value !== undefined && status.nodes.length > 1 && (
+        {operator.value !== undefined && !isOneServer.value && (
           <Button class="quiet" onClick={() => setAdding(true)}>
             {strings.add}
           </Button>

@@ -6,10 +6,10 @@ import { problemText, stepText } from "../../client/display/problems/texts.ts";
 import type { ClusterStatusJson } from "../../client/index.ts";
 import { ShellCommands } from "../access/shell-commands.tsx";
 import { Time } from "../components/time.tsx";
-import { cluster, connection } from "../state/cluster.ts";
 import { language } from "../state/preferences.ts";
 import { clusterLink, route } from "../state/route.ts";
 import { operator } from "../state/session.ts";
+import { trouble } from "../state/trouble.ts";
 import { text } from "../text/text.ts";
 
 export function Problems({ status }: { readonly status: ClusterStatusJson }) {
@@ -56,24 +56,24 @@ function Problem({ problem }: { readonly problem: ShownProblem }) {
   );
 }
 
-/** Without a connection the list is stale, and the connection's own banner takes this place. */
 export function ProblemBanner() {
-  if (cluster.value === undefined || connection.value !== "live") return null;
-  const [worst, ...others] = problemsOf(cluster.value).filter(needsAttention);
+  if (trouble.value === undefined) return null;
+  const { worst, others } = trouble.value;
+  const { health, problemList } = text.value;
   // Root lands among its files, and may never open the Cluster page.
   const page = route.value;
   const showsAll = operator.value !== undefined && page.view === "files" && page.folder === "";
-  if (worst === undefined || (worst.severity !== "critical" && !showsAll)) return null;
+  const shown = [worst, ...(showsAll ? others.filter(needsAttention) : [])];
   return (
     <p
       class="problem"
       data-severity={worst.severity}
       role={worst.severity === "critical" ? "alert" : "region"}
-      aria-label={text.value.health.problems}
+      aria-label={health.problems}
     >
-      <strong>{escapeUnprintable(problemText(worst, language.value))}</strong>{" "}
-      {showsAll && others.map((other) => `${escapeUnprintable(problemText(other, language.value))} `)}
-      <a href={clusterLink}>{text.value.health.seeProblems(others.length + 1)}</a>
+      <strong>{problemList.severities[worst.severity]}:</strong>{" "}
+      {shown.map((problem) => `${escapeUnprintable(problemText(problem, language.value))} `)}
+      <a href={clusterLink}>{health.seeProblems(others.length + 1)}</a>
     </p>
   );
 }

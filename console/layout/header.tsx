@@ -1,25 +1,18 @@
-/** The console's top bar: logo, cluster name, navigation, connection status and session menu. */
+/** The console's top bar: logo, cluster name, navigation, the state of the connection and the cluster, and session menu. */
 
 import { baseUrl } from "../state/base-url.ts";
-import { cluster, connection, respondingNode } from "../state/cluster.ts";
+import { cluster, connection, isOneServer, respondingNode } from "../state/cluster.ts";
 import { landingLink, pages } from "../state/pages.ts";
-import { route } from "../state/route.ts";
+import { clusterLink, route } from "../state/route.ts";
+import { trouble } from "../state/trouble.ts";
 import { text } from "../text/text.ts";
 import { Logo } from "./logo.tsx";
 import { SessionMenu } from "./session-menu.tsx";
 
 export function Header() {
-  const { nav, connection: strings, appTitle } = text.value;
+  const { nav, appTitle } = text.value;
   const { view } = route.value;
   const current = view === "past" ? "files" : view;
-  const state = connection.value;
-  const node = respondingNode.value?.id ?? location.host;
-  const labels = {
-    connecting: strings.connecting,
-    live: cluster.value?.nodes.length === 1 ? strings.connected : strings.live(node),
-    lost: strings.noResponse,
-    refused: strings.refused,
-  };
   return (
     <header class="header">
       <a class="brand" href={landingLink.value}>
@@ -37,10 +30,26 @@ export function Header() {
           {nav.api}
         </a>
       </nav>
-      <span class={`contact ${state}`} role="status">
-        {labels[state]}
-      </span>
+      <State />
       <SessionMenu />
     </header>
+  );
+}
+
+function State() {
+  const { connection: strings, health } = text.value;
+  const state = connection.value;
+  const labels = {
+    connecting: strings.connecting,
+    live: isOneServer.value ? strings.connected : strings.live(respondingNode.value?.id ?? location.host),
+    lost: strings.noResponse,
+    refused: strings.refused,
+  };
+  const found = trouble.value;
+  return (
+    <span class={`contact ${state}`} data-severity={found?.worst.severity} role="status">
+      {found && <a href={clusterLink}>{health.counts[found.worst.severity](found.asSevere)}</a>}
+      {(found === undefined || !isOneServer.value) && <span>{labels[state]}</span>}
+    </span>
   );
 }

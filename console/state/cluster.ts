@@ -66,6 +66,11 @@ export const isSingleServer = computed(() => {
   return nodes.length === 1 && remotes.length === 0;
 });
 
+/** Whether all nodes are the disks of one `deposito server`, so that it does not matter which of them leads or votes. */
+export const isOneServer = computed(
+  () => new Set(cluster.value?.nodes.map(({ machine, api }) => `${machine} ${api.host} ${api.port}`)).size === 1,
+);
+
 let refreshing: Promise<void> | undefined;
 let isStale = false;
 

@@ -7,6 +7,7 @@ import { stateLabels } from "../../client/display/state-labels.ts";
 import { count } from "../format.ts";
 import { accessEn } from "./access-en.ts";
 import { actionsEn } from "./actions-en.ts";
+import { checkBackupEn } from "./backup/check-en.ts";
 import { protectionEn, removeBackupEn } from "./backup/history-en.ts";
 import { mirrorsEn } from "./backup/mirrors-en.ts";
 import { setUpBackupEn } from "./backup/set-up-en.ts";
@@ -47,6 +48,7 @@ export const en = {
   folderLinks: folderLinksEn,
   activity: activityEn,
   setUpBackup: setUpBackupEn,
+  checkBackup: checkBackupEn,
   mirrors: mirrorsEn,
   protection: protectionEn,
   removeBackup: removeBackupEn,

@@ -4,6 +4,7 @@ import { stateLabels } from "../../client/display/state-labels.ts";
 import { count } from "../format.ts";
 import { accessPt } from "./access-pt.ts";
 import { actionsPt } from "./actions-pt.ts";
+import { checkBackupPt } from "./backup/check-pt.ts";
 import { protectionPt, removeBackupPt } from "./backup/history-pt.ts";
 import { mirrorsPt } from "./backup/mirrors-pt.ts";
 import { setUpBackupPt } from "./backup/set-up-pt.ts";
@@ -45,6 +46,7 @@ export const pt: Text = {
   folderLinks: folderLinksPt,
   activity: activityPt,
   setUpBackup: setUpBackupPt,
+  checkBackup: checkBackupPt,
   mirrors: mirrorsPt,
   protection: protectionPt,
   removeBackup: removeBackupPt,

@@ -7,7 +7,7 @@ import { startCluster } from "../support/cluster.ts";
 import { ConsoleUser, openBrowser } from "./support/console-user.ts";
 import { startSingleNode } from "./support/single-node.ts";
 
-const totalsOf = ({ page }: ConsoleUser) => page.getByRole("region", { name: "Totals" }).locator("dl > div");
+const totalsOf = ({ page }: ConsoleUser) => page.getByRole("region", { name: "Space" }).locator("dl > div");
 
 test("Console: a single server's page labels versions, shows no false zero, and leaves out replication", async (t) => {
   const { browser, api, credentials, client } = await startSingleNode(t);
@@ -21,11 +21,10 @@ test("Console: a single server's page labels versions, shows no false zero, and 
 
   await page.getByRole("heading", { name: "1 file is stored, with one replica." }).waitFor();
   await page.getByText(/would lose 3 file versions\.$/).waitFor();
-  assert.deepEqual(await totalsOf(user).allTextContents(), [
-    "Files1 ",
-    "Earlier versions2 (< 1 MiB)",
-    "File data on the disks< 1 MiB ",
-  ]);
+  assert.match(
+    (await totalsOf(user).allTextContents()).join("|"),
+    /^Files1 \|Earlier versions2 \(< 1 MiB\)\|File data on the disks< 1 MiB \|Free~[\d.]+ .iB $/,
+  );
   await page
     .getByRole("row", { name: /< 1 MiB of file data ~.* free (?!0\.\d).*less than \d+ minutes? ago$/ })
     .waitFor();

@@ -84,3 +84,20 @@ test("Console: the headline does not say that nothing needs attention while file
     ["The backup needs attention.", "Nothing needs attention.", "1 problem needs attention."],
   );
 });
+
+test("Console: a check of the backup passes only if it has read everything, and found a point and no damage", async () => {
+  await FakePage.open();
+  const { verdictOf } = await import("../../console/state/backup-check.ts");
+  const intact = { files: 1, bytes: 1, damagedFiles: 0, backups: 1 };
+  const cases = [
+    [true, {}, "passed"],
+    [false, {}, "unfinished"],
+    [true, { backups: 0 }, "empty"],
+    [true, { skippedRemotes: ["cold"] }, "incomplete"],
+    [true, { damagedBackups: 1 }, "damaged"],
+    [true, { lostFiles: 1 }, "damaged"],
+    [false, { damagedFiles: 1 }, "damaged"],
+  ] as const;
+  for (const [isFinished, change, verdict] of cases)
+    assert.equal(verdictOf({ isFinished, found: { ...intact, ...(change as object) } }), verdict);
+});

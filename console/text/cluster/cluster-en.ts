@@ -1,6 +1,6 @@
 /** The English UI strings of the Cluster page. */
 
-import { count } from "../../format.ts";
+import { count, counted } from "../../format.ts";
 import { encryptionEn } from "./encryption-en.ts";
 import { notificationsEn } from "./notifications-en.ts";
 import { webhooksEn } from "./webhooks-en.ts";
@@ -11,6 +11,11 @@ export const clusterEn = {
   encryption: encryptionEn,
   health: {
     problems: "Problems",
+    counts: {
+      critical: (problems: number) => counted(problems, "critical problem"),
+      warning: (problems: number) => counted(problems, "warning"),
+      info: (problems: number) => counted(problems, "info message"),
+    },
     needAttention: (problems: number) =>
       problems > 1
         ? `${count(problems)} problems need attention.`
@@ -34,7 +39,6 @@ export const clusterEn = {
     first: (shown: number) => `Showing the first ${count(shown)}. Run “deposito status --files” to list all.`,
   },
   totals: {
-    label: "Totals",
     files: "Files",
     replicas: "Replicas",
     ofWanted: (wanted: number) => `of ${count(wanted)}`,
@@ -42,6 +46,9 @@ export const clusterEn = {
     uploads: "Unfinished uploads",
     replicasWithVersions: "Replicas of files and versions",
     stored: "File data on the disks",
+    space: "Space",
+    free: "Free",
+    leastFree: "Free on the fullest disk",
   },
   nodes: {
     title: "Nodes",

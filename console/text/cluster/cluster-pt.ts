@@ -1,6 +1,6 @@
 /** The Brazilian Portuguese UI strings of the Cluster page. Translates `cluster-en.ts`. */
 
-import { count } from "../../format.ts";
+import { count, counted } from "../../format.ts";
 import type { clusterEn } from "./cluster-en.ts";
 import { encryptionPt } from "./encryption-pt.ts";
 import { notificationsPt } from "./notifications-pt.ts";
@@ -12,6 +12,11 @@ export const clusterPt: typeof clusterEn = {
   encryption: encryptionPt,
   health: {
     problems: "Problemas",
+    counts: {
+      critical: (problems) => counted(problems, "problema crítico", "problemas críticos"),
+      warning: (problems) => counted(problems, "aviso"),
+      info: (problems) => counted(problems, "informação", "informações"),
+    },
     needAttention: (problems) =>
       problems > 1
         ? `${count(problems)} problemas exigem atenção.`
@@ -39,7 +44,6 @@ export const clusterPt: typeof clusterEn = {
     first: (shown) => `Exibindo os primeiros ${count(shown)}. Execute “deposito status --files” para listar todos.`,
   },
   totals: {
-    label: "Totais",
     files: "Arquivos",
     replicas: "Réplicas",
     ofWanted: (wanted) => `de ${count(wanted)}`,
@@ -47,6 +51,9 @@ export const clusterPt: typeof clusterEn = {
     uploads: "Uploads incompletos",
     replicasWithVersions: "Réplicas de arquivos e versões",
     stored: "Dados de arquivos nos discos",
+    space: "Espaço",
+    free: "Livre",
+    leastFree: "Livre no disco mais cheio",
   },
   nodes: {
     title: "Nós",
