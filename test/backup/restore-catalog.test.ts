@@ -4,9 +4,12 @@ import { backupId } from "../../node/backup/format.ts";
 import { hasCode } from "../../node/base/errors.ts";
 import { type BackupId, newClientId } from "../../node/base/ids.ts";
 import { applyEntries, readMeta } from "../../node/catalog/apply/apply.ts";
+import { secretFingerprint } from "../../node/catalog/model/secret-fingerprint.ts";
+import { readAccessKey } from "../../node/catalog/tables/access-keys.ts";
 import { readLineage } from "../../node/catalog/tables/lineage.ts";
 import { readMembers } from "../../node/catalog/tables/read-rows.ts";
 import { restoredCatalogWrites } from "../../node/startup/bootstrap.ts";
+import { addKey, ann, deposit, n1, sha, TestCatalog } from "../catalog/support/fixture.ts";
 import { commandEntry, foundingOf, registerClient } from "../consensus/support/node-disk.ts";
 import { MapCatalog } from "../support/map-catalog.ts";
 import { backupOf, catalogWith, contentOf, rowsOf } from "./support.ts";
@@ -54,6 +57,17 @@ describe("the first catalog of a restored cluster", () => {
       results.map(({ outcome }) => outcome.type),
       ["done"],
     );
+  });
+
+  test("keeps a link to a folder, with what the link has received", async () => {
+    const [original, keyId] = [new TestCatalog(), newClientId()];
+    original.apply(addKey(keyId, { parent: ann, link: { kind: "upload", folder: "in/", limitBytes: 9000 } }));
+    original.apply(deposit("a", 1, [n1], { provenBy: secretFingerprint(sha(keyId)) }));
+    const rows = new MapCatalog();
+    rows.write([...original.rows.values()]);
+    const { header, catalog } = await contentOf(await backupOf(rows));
+    catalog.write(restoredCatalogWrites(catalog, backupId(header), foundingOf("n1", "n2")));
+    assert.deepEqual(readAccessKey(catalog, keyId), { ...readAccessKey(original, keyId), receivedBytes: 4096 });
   });
 
   test("records the store of the backup as its ancestor, unless a seed's release knows no ancestors", async () => {

@@ -2,12 +2,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type BackupId, version } from "../../node/base/ids.ts";
+import type { CommandOf } from "../../node/catalog/commands/command-types.ts";
 import { markerFields } from "../../node/catalog/folders/legacy-folders.ts";
 import * as uploads from "../../node/catalog/model/multipart-names.ts";
 import { parseFileName } from "../../node/catalog/model/names.ts";
 import { personIdOf } from "../../node/catalog/model/people.ts";
 import type { RemoteId } from "../../node/catalog/model/remote-types.ts";
 import { scopeOf } from "../../node/catalog/remotes/backup-contents.ts";
+import { decodeAccessKey, encodeAccessKey } from "../../node/catalog/tables/access-keys.ts";
 import { entryTypes, newEventId } from "../../node/catalog/versions/history-entries.ts";
 import { createFounding } from "../../node/consensus/membership/founding.ts";
 import { decodeConfiguration, encodeConfiguration } from "../../node/raft/configuration.ts";
@@ -18,7 +20,7 @@ import { parseConfiguration } from "../../node/service/folders/lifecycle/configu
 import { dayMs, withConfiguration } from "../../node/service/folders/lifecycle/folder-rules.ts";
 import { type ClientUploads, findUpload, type Upload, writeUpload } from "../../node/service/multipart/upload-store.ts";
 import type { DepositRequest } from "../../node/service/request/file-requests.ts";
-import { ann, n1, n2, n3, n4 } from "../catalog/support/fixture.ts";
+import { addKey, ann, bob, n1, n2, n3, n4 } from "../catalog/support/fixture.ts";
 import { grantTo } from "../support/grants.ts";
 import { lifecycleXml } from "./support/lifecycle-xml.ts";
 import { Pins } from "./support/pins.ts";
@@ -105,4 +107,19 @@ test("Pins: the derived ids of clusters, people and history entries", () => {
 
 test("Pins: the scopes by which a backup's contents are counted", () => {
   pins.text("backup scopes", JSON.stringify([scopeOf(), scopeOf(ann), scopeOf(ann, "b/")]));
+});
+
+test("Pins: the row of a link to a folder", () => {
+  const { type: _, at, ...added } = addKey(bob, { parent: ann, endsAt: 2 }) as CommandOf<"add-key">;
+  for (const link of [
+    { kind: "view", folder: "b/", limitBytes: undefined },
+    { kind: "upload", folder: "b/", limitBytes: 5000 },
+  ] as const) {
+    const row = pins.bytes(
+      `${link.kind} link`,
+      encodeAccessKey({ ...added, createdAt: at, link, receivedBytes: 4096 }),
+    );
+    const read = decodeAccessKey(bob, row);
+    assert.deepEqual([read.link, read.receivedBytes], [link, 4096]);
+  }
 });

@@ -44,6 +44,19 @@ test("Keys: a key that is no administrator writes everything, and neither manage
   await assert.rejects(newKey(owner, { isAdmin: true, folder: "docs/" }), { code: "invalid-body" });
 });
 
+test("Keys: a link to a folder is not listed as a service account, and S3 finds no secret for it", async () => {
+  const user = await newUser("lina");
+  const { link, secret } = await service.folderLinks.create(user, {
+    kind: "view",
+    folder: "docs/",
+    expiresInSeconds: 60,
+  });
+  const guest = await service.authenticate({ clientId: publicIdOf(link), secret });
+  for (const accounts of [users.serviceAccounts(user), users.serviceAccounts(owner, "lina")])
+    assert.deepEqual(await Array.fromAsync(accounts), []);
+  assert.equal(await service.signer(guest.publicId), undefined);
+});
+
 test("Keys: only an administrator edits a service account, and the log agrees", async () => {
   const user = await newUser("edith");
   const [key, sibling] = [await newKey(user), await newKey(user)];

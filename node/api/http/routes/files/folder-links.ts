@@ -46,7 +46,9 @@ export function folderLinkRoutes({ service, config }: ApiOptions): readonly Rout
       .json(201, "The new link", createdFolderLink, async ({ exchange: { request, response }, grant, body }) => {
         const folder = prefixOfFolder(body.folder);
         if (folder === "") throw new DepositoError("invalid-name", "a link cannot cover all files: give a folder");
-        parseFileName(folder);
+        // The prefix `trip` would also cover `trip-private/`.
+        if (!parseFileName(folder).endsWith("/"))
+          throw new DepositoError("invalid-name", `a link's folder must end in a slash: give ${folder}/`);
         if (config.console === false)
           throw new DepositoError(
             "forbidden",
@@ -84,10 +86,11 @@ export function folderLinkRoutes({ service, config }: ApiOptions): readonly Rout
       }),
     clientRoute("readOwnLink", "get", "/v1/link", [])
       .describe("With the id and the secret of a link to a folder: say what the link is for")
+      .problems("key-not-found")
       .json(200, "The link", ownLink, ({ grant: { key } }) => {
         if (key !== undefined && isLink(key)) return ownLinkJson(key);
         throw new DepositoError(
-          "forbidden",
+          "key-not-found",
           "these credentials are not a link's: send the id and the secret in its URL",
         );
       }),

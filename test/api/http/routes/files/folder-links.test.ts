@@ -191,6 +191,7 @@ test("Folder links: a link needs a folder, its maker's rights there, and a maker
   const { keyId: clientId, secret } = await jsonOf(http("POST", "keys", { can: "read" }));
   for (const [fields, as, status] of [
     [{ folder: "" }, owner, 400],
+    [{ folder: "trip" }, owner, 400],
     [{ limitBytes: 1 }, owner, 400],
     [{ expiresInSeconds: 366 * 86_400 }, owner, 400],
     [{ kind: "upload" }, user, 403],

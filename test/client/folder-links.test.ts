@@ -1,0 +1,58 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { isInVisitFolder } from "../../client/base/folder-links.ts";
+import { DepositoClient, type FolderLinkRequest, visitFolder } from "../../client/index.ts";
+import { type RunningApi, startApi } from "../api/support/running-api.ts";
+
+const api = await startApi();
+const clientOf = ({ port, client }: RunningApi, { clientId, secret }: { clientId: string; secret: string } = client) =>
+  new DepositoClient({ endpoints: [`http://127.0.0.1:${port}`], clientId, secret });
+const owner = clientOf(api);
+
+async function guestOf(request: FolderLinkRequest): Promise<DepositoClient> {
+  const { url, id, isAddressConfigured } = await owner.folderLinks.create(request);
+  const [address, secret = ""] = url.split(`#/link/${id}.`);
+  assert.deepEqual([address, isAddressConfigured], [`http://127.0.0.1:${api.port}/console`, false]);
+  return clientOf(api, { clientId: id, secret });
+}
+
+test("Folder links: the library accepts a guest's reduced answers", async () => {
+  await owner.put("trip/beach", "a photo");
+  const guest = await guestOf({ folder: "trip/", kind: "view" });
+  assert.equal((await guest.folderLinks.own()).folder, "trip/");
+  assert.deepEqual((await guest.page({ prefix: "trip/" })).records, [await guest.stat("trip/beach")]);
+  assert.equal(await (await guest.get("trip/beach")).text(), "a photo");
+  await assert.rejects(guest.folderLinks.fileUrl("trip/beach", { seconds: 60 }), TypeError, "the node has no S3");
+});
+
+test("Folder links: concurrent uploads that all pass the check before the body do not exceed the limit", async () => {
+  const [guest, folder] = [
+    await guestOf({ folder: "inbox/", kind: "upload", limitBytes: 250_000 }),
+    visitFolder("inbox/"),
+  ];
+  const { promise, resolve } = Promise.withResolvers<void>();
+  const { replication } = api.cluster.node(0);
+  let proposed = 0;
+  replication.intercept = async ({ type }, propose) => {
+    if (type === "deposit" && ++proposed === 5) resolve();
+    if (type === "deposit") await promise;
+    return propose();
+  };
+  const results = await Promise.allSettled([..."abcde"].map((name) => guest.put(folder + name, name.repeat(100_000))));
+  assert.equal(results.filter(({ status }) => status === "fulfilled").length, 2);
+  assert.equal((await owner.usage({ prefix: "inbox/" })).bytes, 200_000);
+  assert.equal((await owner.folderLinks.list({ folder: "inbox/" }))[0]?.receivedBytes, 200_000);
+});
+
+test("Folder links: a cluster below level 10 says what it lacks", async () => {
+  const older = clientOf(await startApi({ cluster: { nodes: 1, level: 9 } }));
+  await assert.rejects(older.folderLinks.create({ folder: "trip/", kind: "view" }), /until all its nodes are upgraded/);
+  assert.deepEqual(await older.folderLinks.list(), []);
+});
+
+test("Folder links: a visit's folder is one segment, whatever name the guest types", () => {
+  for (const typed of ["", " ", "../../a\\b", "Zé\n\u202e", "😀".repeat(100)]) {
+    const folder = visitFolder("inbox/", typed);
+    assert.ok(isInVisitFolder("inbox/", `${folder}a`) && folder.split("/").length === 3, folder);
+  }
+});
