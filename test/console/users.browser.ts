@@ -72,7 +72,11 @@ test("Console: the owner manages users, who see only what they may use", async (
     assert.equal(await ana.page.getByText("taxes").count(), 0);
     await ana.goTo("Access");
     await ana.page.getByText("photos/: read only").waitFor();
-    assert.deepEqual(await ana.page.getByRole("main").getByRole("heading").allTextContents(), ["Keys", "Your rights"]);
+    assert.deepEqual(await ana.page.getByRole("main").getByRole("heading").allTextContents(), [
+      "Keys",
+      "Your rights",
+      "Folder links",
+    ]);
     await ana.page.getByText("No keys yet.").waitFor();
     assert.deepEqual(await ana.page.getByRole("main").getByRole("button").allTextContents(), [
       "Create key",
