@@ -114,7 +114,7 @@ export function describeAccess({ header, access }: Pick<node.Restored, "header" 
     `access is as it was at ${header.madeAt}. Keys, passwords and rights that were revoked or changed since are valid ` +
       "again, and what was made private since is public again. Before clients can reach the cluster, review:",
     `  clients: ${clients}; deposito client ls, and then as each client:`,
-    `  keys: ${keys}; deposito key ls`,
+    `  keys: ${keys}; deposito key ls, and for links to folders deposito share --list`,
     `  users: ${users}; deposito user ls`,
     `  published folders: ${publishedFolders}${names}; deposito publish`,
     "folder rules and locks are as they were too. So for 7 days after the start, nothing expires or is evicted, and " +
