@@ -6,6 +6,7 @@
 import { hash } from "node:crypto";
 import { statSync } from "node:fs";
 import { hasMaskedDigest } from "../../client/base/masked-digest.ts";
+import { DepositoProblem } from "../../client/errors.ts";
 import type { FileRecordJson } from "../../client/index.ts";
 import { hashFile, type LocalFile, readIfSmall } from "../fs/local-files.ts";
 import type { Session } from "../session.ts";
@@ -60,6 +61,23 @@ export async function* withRecords(session: Session, files: readonly LocalFile[]
       next = sorted[++index]
     )
       yield { file: next.file, record: found.get(next.file.name), fetchedAtMs };
+  }
+}
+
+/** Like `withRecords`, for uploads. A key that may add files but not list them sends them without a comparison. */
+export async function* withRecordsIfListed(
+  session: Session,
+  files: readonly LocalFile[],
+): AsyncGenerator<FileWithRecord> {
+  const remaining = new Set(files);
+  try {
+    for await (const entry of withRecords(session, files)) {
+      remaining.delete(entry.file);
+      yield entry;
+    }
+  } catch (error) {
+    if (!(error instanceof DepositoProblem) || error.slug !== "forbidden") throw error;
+    for (const file of remaining) yield { file, record: undefined, fetchedAtMs: performance.now() };
   }
 }
 

@@ -76,7 +76,7 @@ export class ResumableUpload {
 
   /**
    * Returns the current record for the name, which may already belong to a newer deposit. Undefined if no such file
-   * exists.
+   * exists, or if the caller may add files but not read them.
    */
   async #fetchRecord(): Promise<FileRecordJson | undefined> {
     const { waitSeconds } = this.#options;
@@ -86,12 +86,14 @@ export class ResumableUpload {
       const request = { ...how, path: recordPath(this.#name), signal: this.#signal };
       return await this.#connection.requestJson(request, record);
     } catch (error) {
-      if (error instanceof DepositoProblem && error.slug === "file-not-found") return undefined;
+      const slug = error instanceof DepositoProblem ? error.slug : undefined;
+      // A wait that is forbidden must not pass for one that has happened.
+      if (slug === "file-not-found" || (slug === "forbidden" && waitSeconds === undefined)) return undefined;
       throw error;
     }
   }
 
-  /** Builds a result from what is known locally, for a file that was replaced or removed right after this deposit. */
+  /** Builds a result from what is known locally, for a file whose record is gone, replaced or forbidden. */
   #synthesizeRecord(
     { etag, version }: UploadStatus,
     outcome: DepositAnswerJson["outcome"],

@@ -40,7 +40,7 @@ import { inParallel } from "../../transfer/in-parallel.ts";
 import { limitRate, type RateOptions } from "../../transfer/rate-limit.ts";
 import { depositFile, depositSource } from "../../upload/deposit-file.ts";
 import type { DepositSettings } from "../../upload/deposit-unchanged.ts";
-import { type FileWithRecord, withRecords } from "../../upload/remote-records.ts";
+import { type FileWithRecord, withRecordsIfListed } from "../../upload/remote-records.ts";
 
 interface PutOptions extends CommonOptions, RateOptions, WaitOptions {
   readonly name?: string;
@@ -128,7 +128,7 @@ async function put(session: Session, paths: readonly string[], options: PutOptio
   const parallel = options.parallel ?? concurrencyFor(files.length, totalBytes);
   const remedies = new Set<Remedy>();
   await inParallel(
-    withRecords(session, files),
+    withRecordsIfListed(session, files),
     parallel,
     async (entry) => {
       const transfer = progress.start(entry.file.name);
@@ -226,10 +226,9 @@ function printResult(session: Session, result: DepositResult, options: PutOption
   const { output } = session;
   const { texts } = output;
   const { name, size, outcome } = result;
-  output.result(
-    result,
-    `${texts.outcomes[outcome]}  ${name}  ${sizeText(size, texts.locale)}  ${replicasText(result, texts)}`,
-  );
+  // After a resumable upload, only a key that may read the file learns of its replicas.
+  const replicas = result.placement.length === 0 && result.state === "safe" ? "" : `  ${replicasText(result, texts)}`;
+  output.result(result, `${texts.outcomes[outcome]}  ${name}  ${sizeText(size, texts.locale)}${replicas}`);
   requireAllReplicas(session, result, options);
 }
 

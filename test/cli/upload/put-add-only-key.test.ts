@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { mkdirSync, utimesSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
+import { DepositoClient } from "../../../client/index.ts";
 import { HttpClient } from "../../api/s3/support/http-client.ts";
 import { InProcessCluster } from "../../support/in-process-cluster.ts";
 import { environmentOf, runCommand } from "../../support/run-deposito.ts";
@@ -31,4 +32,24 @@ test("Command line: put with an add-only key deposits new files, even if existin
   assert.deepEqual([touched.code, touched.stdout], [0, ""], `the bytes are unchanged\n${touched.stderr}`);
   const again = await runCommand(["put", "backup"], environment, { folder });
   assert.deepEqual([again.code, again.stderr.match(/unchanged files keep their age/g)?.length], [0, 1], again.stderr);
+});
+
+test("Command line: put by a user who may not list or read stores small and resumable files, and says so", async (t) => {
+  const cluster = await InProcessCluster.start({ nodes: 1 });
+  const endpoints = [`http://127.0.0.1:${(await HttpClient.open(cluster, 0)).port}`];
+  const owner = new DepositoClient({ endpoints, ...(await DepositoClient.register({ endpoints })) });
+  const customer = { clientId: "customer", secret: "a long password" };
+  const rights = [{ prefix: "inbox/", actions: ["add" as const] }];
+  await owner.addUser({ name: customer.clientId, password: customer.secret, rights });
+  const folder = temporaryFolder(t);
+  mkdirSync(join(folder, "inbox"));
+  writeFileSync(join(folder, "inbox/a"), "a");
+  writeFileSync(join(folder, "inbox/b"), Buffer.alloc(64 * 1024 * 1024));
+
+  const { code, stdout, stderr } = await runCommand(
+    ["put", "inbox", "--parallel", "1"],
+    environmentOf(endpoints, customer),
+    { folder },
+  );
+  assert.deepEqual([code, stdout], [0, "created  inbox/a  1 B  1 replica\ncreated  inbox/b  64.0 MiB\n"], stderr);
 });
