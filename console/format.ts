@@ -89,6 +89,10 @@ export function dateTime(value: string | number): string {
   return time(value, { dateStyle: "medium", timeStyle: "medium" });
 }
 
+export function dayAndMinute(value: string): string {
+  return time(value, { dateStyle: "medium", timeStyle: "short" });
+}
+
 export function isToday(value: string | number, now = Date.now()): boolean {
   return new Date(value).toDateString() === new Date(now).toDateString();
 }

@@ -1,6 +1,6 @@
 /**
  * The entry point of the web console, a single-page Preact app. It loads the styles, starts tracking the cluster
- * status, and renders the app.
+ * status or a guest's link, and renders the app.
  */
 
 import "@fontsource-variable/ibm-plex-sans/wght.css";
@@ -16,14 +16,20 @@ import "./style/activity.css";
 import "./style/rules.css";
 import "./style/buckets.css";
 import "./style/actions.css";
+import "./style/guest.css";
 import { render } from "preact";
+import { GuestApp } from "./guest/guest-app.tsx";
 import { App } from "./layout/app.tsx";
 import { followCluster } from "./state/cluster.ts";
+import { guestLink } from "./state/guest/credentials.ts";
+import { followLink } from "./state/guest/link.ts";
 import { finishProviderSignIn } from "./state/provider-sign-in.ts";
 import { removeOldDownloads } from "./state/transfers/downloads.ts";
 
-void finishProviderSignIn();
-followCluster();
-void removeOldDownloads();
+if (guestLink === undefined) {
+  void finishProviderSignIn();
+  followCluster();
+  void removeOldDownloads();
+} else followLink();
 const root = document.getElementById("console");
-if (root !== null) render(<App />, root);
+if (root !== null) render(guestLink === undefined ? <App /> : <GuestApp />, root);

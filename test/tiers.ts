@@ -41,7 +41,7 @@ const realTests: Readonly<Record<string, readonly string[]>> = {
   monitoring: ["cluster/metrics.test.ts"],
   "the cost of small requests": ["bench/counts.long.test.ts"],
   "Helm chart": ["helm/check-replicas.long.test.ts"],
-  "web console": ["console/first-hour.browser.ts", "console/publish.browser.ts"],
+  "web console": ["console/first-hour.browser.ts", "console/links.browser.ts", "console/publish.browser.ts"],
   "single sign-on": ["console/single-sign-on.browser.ts"],
 };
 

@@ -7,18 +7,20 @@ import { Icon } from "./icon.tsx";
 interface BreadcrumbsProps {
   /** The label of the top folder. */
   readonly root: string;
+  /** The top folder. Default: the folder that holds everything. */
+  readonly top?: string;
   readonly folder: string;
   readonly link: (folder: string) => string;
   /** Marks the links as folders that entries can be dragged to. */
   readonly acceptsDrops?: boolean;
 }
 
-export function Breadcrumbs({ root, folder, link, acceptsDrops = false }: BreadcrumbsProps) {
-  const parts = folder.split("/").slice(0, -1);
+export function Breadcrumbs({ root, top = "", folder, link, acceptsDrops = false }: BreadcrumbsProps) {
+  const parts = folder.slice(top.length).split("/").slice(0, -1);
   const crumbs = [
-    { name: "", label: root },
+    { name: top, label: root },
     ...parts.map((part, index) => ({
-      name: `${parts.slice(0, index + 1).join("/")}/`,
+      name: `${top}${parts.slice(0, index + 1).join("/")}/`,
       label: escapeUnprintable(part),
     })),
   ];

@@ -3,6 +3,7 @@
 import { effect } from "@preact/signals";
 import { useEffect } from "preact/hooks";
 import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
+import { DepositoProblem } from "../../client/index.ts";
 import { Breadcrumbs } from "../components/breadcrumbs.tsx";
 import { Button } from "../components/button.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
@@ -11,15 +12,16 @@ import { SearchField } from "../components/search-field.tsx";
 import { connection } from "../state/cluster.ts";
 import { layout } from "../state/files/layout.ts";
 import { followListing, listing, listingError } from "../state/files/listing.ts";
-import { homeFolder, mayAddTo } from "../state/files/own-folders.ts";
+import { homeFolder, isDropFolder, mayAddTo } from "../state/files/own-folders.ts";
 import { readPublicFolders } from "../state/files/public-folders.ts";
 import { isViewing } from "../state/files/viewer.ts";
 import { filesLink, replaceRoute, route, search, searchFor } from "../state/route.ts";
-import { client, owner, type Session, session } from "../state/session.ts";
+import { account, client, owner, type Session, session } from "../state/session.ts";
 import { text } from "../text/text.ts";
 import { newFolder } from "./actions/commands.ts";
 import { FileDetails } from "./details/file-details.tsx";
 import { Viewer } from "./details/viewer.tsx";
+import { DropZone } from "./drop-zone.tsx";
 import { FirstSteps, showsOnlySteps } from "./first-steps.tsx";
 import { FolderMenu, PublicBadge } from "./folder-menu.tsx";
 import { FileGrid } from "./grid/file-grid.tsx";
@@ -46,6 +48,7 @@ export function FilesView() {
   useEffect(() => {
     void readPublicFolders([folder]).catch(() => undefined); // optional here; the publish dialog reports errors
   }, [owner.value, folder]);
+  if (isDropFolder.value) return <DropZone folder={folder} />;
   return (
     <div class={file === undefined ? "files" : "files with-details"}>
       <div class="files-main">
@@ -73,11 +76,10 @@ function FileList({ folder, selected }: FileListProps) {
   if (shown === undefined || shown.folder !== folder) {
     // The connection banner already shows the reason.
     if (connection.value === "lost" || connection.value === "refused") return null;
-    return listingError.value === undefined ? (
-      <p class="loading">{loading}</p>
-    ) : (
-      <ErrorMessage error={listingError.value} />
-    );
+    const error = listingError.value;
+    // The user's rights decide whether a refused listing is an error.
+    const awaitsRights = account.value === undefined && error instanceof DepositoProblem && error.slug === "forbidden";
+    return error === undefined || awaitsRights ? <p class="loading">{loading}</p> : <ErrorMessage error={error} />;
   }
   if (shown.entries.length === 0 && shown.extent !== "coming")
     return (

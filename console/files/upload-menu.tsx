@@ -72,7 +72,7 @@ interface PickerProps {
   readonly isFolder?: boolean;
 }
 
-function Picker({ input, label, folder, isFolder = false }: PickerProps) {
+export function Picker({ input, label, folder, isFolder = false }: PickerProps) {
   return (
     <input
       ref={input}

@@ -20,6 +20,7 @@ import { ZipTray } from "../files/zip-tray.tsx";
 import { PastView } from "../past/past-view.tsx";
 import { hasNoRights } from "../state/access/own-key.ts";
 import { cluster, connection, connectionProblem, localNode, originOf } from "../state/cluster.ts";
+import { isDropFolder } from "../state/files/own-folders.ts";
 import { landingLink } from "../state/pages.ts";
 import { isFinishingSignIn } from "../state/provider-sign-in.ts";
 import { homeLink, replaceRoute, route } from "../state/route.ts";
@@ -65,7 +66,7 @@ export function App() {
         <SelectionTray />
         <ZipTray />
         <BatchTray />
-        <DepositTray />
+        {!isDropFolder.value && <DepositTray />}
       </div>
       <main id="content" tabIndex={-1}>
         {view === "home" && <Landing />}

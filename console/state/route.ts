@@ -8,9 +8,12 @@
  *     #/past/2026-05-01T09:30:00.000Z/photos/   a folder as it was at that time
  *     #/past/TIME@ID/photos/                    a folder in a recovery point of the backup
  *     #/buckets  #/access  #/activity  #/cluster
+ *     #/link/ID.SECRET/2026/cat.jpg             for a guest: a file or folder, relative to the link's folder
  */
 
-import { computed, signal } from "@preact/signals";
+import { computed, effect, signal } from "@preact/signals";
+import { belongsToAnother, guestLink } from "./guest/credentials.ts";
+import { linkFolder } from "./guest/link.ts";
 
 /** `folder` is empty or ends with `/`; `file` is a full name, including the folder. */
 interface Path {
@@ -34,8 +37,14 @@ export const clusterLink = "#/cluster";
 
 export const route = signal<Route>(parseRoute(location.hash));
 addEventListener("hashchange", () => {
-  route.value = parseRoute(location.hash);
+  if (belongsToAnother(location.hash)) location.reload();
+  else route.value = parseRoute(location.hash);
 });
+// A guest's route also depends on the link's folder, which is read later.
+if (guestLink !== undefined)
+  effect(() => {
+    route.value = parseRoute(location.hash);
+  });
 
 /** The current folder, or undefined outside the Files page. */
 export const folder = computed(() => (route.value.view === "files" ? route.value.folder : undefined));
@@ -44,6 +53,8 @@ export const folder = computed(() => (route.value.view === "files" ? route.value
 export const search = computed(() => (route.value.view === "files" ? (route.value.search ?? "") : ""));
 
 export function parseRoute(hash: string): Route {
+  if (guestLink !== undefined)
+    return { view: "files", ...parsePath([linkFolder.value + hash.split("/").slice(3).map(decode).join("/")]) };
   const [, path, query] = /^#\/files\/(.*?)\?(search=.*)$/.exec(hash) ?? [];
   if (path !== undefined) return parseSearch(path, new URLSearchParams(query));
   const [, view, ...segments] = hash.split("/").map(decode);
@@ -93,6 +104,7 @@ function encodePath(name: string): string {
 
 /** Returns the link to a file or a folder. A folder name is empty or ends with `/`. */
 export function filesLink(name: string): string {
+  if (guestLink !== undefined) return `${guestLink.base}/${encodePath(name.slice(linkFolder.value.length))}`;
   return `#/files/${encodePath(name)}`;
 }
 

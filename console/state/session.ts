@@ -1,7 +1,8 @@
 /**
  * The console's session: the user's credentials, sign-in and sign-out, and the API clients built from the credentials.
  * Signing in exchanges the secret for a session token that expires. Only the token is kept, in localStorage, where all
- * tabs of this origin find it (decision 13).
+ * tabs of this origin find it (decision 13). The guest of a link has a session in memory only, and never reads or
+ * writes the stored one.
  */
 
 import { batch, computed, signal } from "@preact/signals";
@@ -15,6 +16,7 @@ import {
   type RetryOptions,
 } from "../../client/index.ts";
 import { baseUrl } from "./base-url.ts";
+import { guestLink } from "./guest/credentials.ts";
 
 export interface ClientCredentials {
   readonly clientId: string;
@@ -58,8 +60,10 @@ const noRetry = { timeoutMs: 1 };
 const signOutTimeoutMs = 10_000;
 
 /** The stored text that `session` reflects. */
-let loadedText = localStorage.getItem(storageKey);
-export const session = signal<Session>(sessionOf(parse(loadedText)));
+let loadedText = guestLink === undefined ? localStorage.getItem(storageKey) : null;
+export const session = signal<Session>(
+  guestLink?.credentials === undefined ? sessionOf(parse(loadedText)) : { client: guestLink.credentials },
+);
 /** Whether the last session ended because it expired or its credentials became invalid. */
 export const hasExpired = signal(false);
 /** Whether the last sign-out reached only this browser, because no node confirmed it. */
@@ -67,9 +71,11 @@ export const isSignOutUnconfirmed = signal(false);
 /** The request of the last sign-out. It would also end a session that is opened before it is done. */
 let endingSessions: Promise<void> = Promise.resolve();
 
-addEventListener("storage", load);
-// A page misses storage events while it is in the back-forward cache.
-addEventListener("pageshow", load);
+if (guestLink === undefined) {
+  addEventListener("storage", load);
+  // A page misses storage events while it is in the back-forward cache.
+  addEventListener("pageshow", load);
+}
 
 /**
  * The id of the signed-in client. Compare it to tell whether a response still belongs to the user: `client` also changes
@@ -165,6 +171,7 @@ export async function changePassword(change: PasswordChange): Promise<void> {
 }
 
 export async function refreshAccount(): Promise<void> {
+  if (guestLink !== undefined) return; // a link has no account
   const id = owner.value;
   const result = await client.value?.account();
   if (owner.value !== id) return;
@@ -184,7 +191,13 @@ function isOperator(signedIn: ClientAccount): boolean {
  * current credentials.
  */
 export function signOutIfUnauthenticated(error: unknown): void {
-  if (!isUnauthenticated(error) || Number(localStorage.getItem(renewalKey)) > Date.now()) return;
+  if (!isUnauthenticated(error)) return;
+  if (guestLink !== undefined)
+    return batch(() => {
+      hasExpired.value = true;
+      session.value = {};
+    });
+  if (Number(localStorage.getItem(renewalKey)) > Date.now()) return;
   // If another tab has signed in or out meanwhile, the error is about a session that has already ended.
   if (localStorage.getItem(storageKey) === loadedText) save({ hasExpired: true });
   else load();

@@ -17,6 +17,7 @@ import { clusterEn } from "./cluster/cluster-en.ts";
 import { filesEn } from "./files-en.ts";
 import { gridEn } from "./grid-en.ts";
 import { historyEn } from "./history-en.ts";
+import { guestEn } from "./links/guest-en.ts";
 import { folderLinksEn } from "./links/share-en.ts";
 import { rulesEn } from "./rules-en.ts";
 import { shellEn } from "./shell-en.ts";
@@ -124,6 +125,7 @@ export const en = {
   ...filesEn,
   ...historyEn,
   ...gridEn,
+  guest: guestEn,
   problems: {
     unreachable: "This node is not responding.",
     digest: "The data was corrupted in transit. Try again.",

@@ -15,6 +15,7 @@ import type { Text } from "./en.ts";
 import { filesPt } from "./files-pt.ts";
 import { gridPt } from "./grid-pt.ts";
 import { historyPt } from "./history-pt.ts";
+import { guestPt } from "./links/guest-pt.ts";
 import { folderLinksPt } from "./links/share-pt.ts";
 import { rulesPt } from "./rules-pt.ts";
 import { shellPt } from "./shell-pt.ts";
@@ -122,6 +123,7 @@ export const pt: Text = {
   ...filesPt,
   ...historyPt,
   ...gridPt,
+  guest: guestPt,
   problems: {
     unreachable: "Este nó não está respondendo.",
     digest: "Os dados foram corrompidos na transferência. Tente novamente.",

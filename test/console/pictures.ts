@@ -52,6 +52,18 @@ test("Pictures: a folder of photos with one file open, light and dark", async (t
   }
 });
 
+test("Pictures: a shared folder as its guest sees it", async (t) => {
+  const browser = await openBrowser(t);
+  const { api } = await startServer(t);
+  const client = new DepositoClient({ endpoints: [api], clientId: root.id, secret: root.secret });
+  await depositSamples(client, samplePhotos(5, "photos/Summer at the coast/"));
+  const { url } = await client.folderLinks.create({ folder: "photos/Summer at the coast/", kind: "view" });
+  const options = { colorScheme: "light", viewport: { width: 820, height: 600 } } as const;
+  const { page } = await ConsoleUser.open(browser, api, options, `/console${new URL(url).hash}`);
+  await page.locator("canvas").nth(4).waitFor();
+  await take("shared-folder", page.locator(".toolbar, .file-grid"));
+});
+
 /** Saves the part of the page that `elements` cover, with `margin` pixels around it. */
 async function take(name: string, elements: Locator, margin = 12): Promise<void> {
   const page = elements.page();

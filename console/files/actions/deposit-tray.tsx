@@ -11,6 +11,7 @@ import { Button } from "../../components/button.tsx";
 import { ErrorMessage } from "../../components/error-message.tsx";
 import { percent } from "../../format.ts";
 import { may } from "../../state/access/own-key.ts";
+import { exceedsLimit } from "../../state/guest/link.ts";
 import { canStop, type Deposit, type DepositStage } from "../../state/transfers/deposit-stage.ts";
 import { deposits, dismissFinished, finished, retry, stop } from "../../state/transfers/deposits.ts";
 import type { Text } from "../../text/en.ts";
@@ -43,17 +44,22 @@ const minExpandedHeightPx = 500;
 /** The user's explicit choice. While it is undefined, the list collapses and expands automatically. */
 const isCollapsedByUser = signal<boolean | undefined>(undefined);
 
-export function DepositTray() {
+interface TrayProps {
+  /** Set if the list is part of a folder's page. It then stays open, and shows names relative to this folder. */
+  readonly pageFolder?: string | undefined;
+}
+
+export function DepositTray({ pageFolder }: TrayProps) {
   return (
     <>
-      <DepositList />
+      <DepositList pageFolder={pageFolder} />
       <ConfirmUpload />
       <ConfirmReplace />
     </>
   );
 }
 
-function DepositList() {
+function DepositList({ pageFolder }: TrayProps) {
   const all = deposits.value;
   const { deposits: strings } = text.value;
   if (all.length === 0) return null;
@@ -66,7 +72,8 @@ function DepositList() {
   const shown = all
     .toSorted((one, other) => stageOrder.indexOf(one.stage.type) - stageOrder.indexOf(other.stage.type))
     .slice(0, Math.min(undecided + maxOthersShown, maxShown));
-  const isCollapsed = isCollapsedByUser.value ?? (finishedCount === all.length || innerHeight < minExpandedHeightPx);
+  const isInTheWay = pageFolder === undefined && (finishedCount === all.length || innerHeight < minExpandedHeightPx);
+  const isCollapsed = isCollapsedByUser.value ?? isInTheWay;
   return (
     <section class="tray deposits" aria-labelledby="deposits-title">
       <header>
@@ -117,9 +124,9 @@ function DepositList() {
       <ul id={listId} aria-labelledby="deposits-title" tabIndex={0} hidden={isCollapsed}>
         {[...Map.groupBy(shown, problemOf)].map(([problem, group]) => (
           <Fragment key={problem}>
-            <Problem stage={group[0]?.stage} />
+            <Problem deposit={group[0]} />
             {group.map((deposit) => (
-              <DepositRow key={deposit.id} deposit={deposit} />
+              <DepositRow key={deposit.id} deposit={deposit} folder={pageFolder ?? ""} />
             ))}
           </Fragment>
         ))}
@@ -153,12 +160,16 @@ function problemOf({ stage }: Deposit): string {
   return error instanceof DepositoProblem ? `${error.title}: ${error.detail}` : String(error);
 }
 
-function Problem({ stage }: { readonly stage: DepositStage | undefined }) {
-  if (stage?.type !== "failed") return null;
-  const { error } = stage;
+function Problem({ deposit }: { readonly deposit: Deposit | undefined }) {
+  if (deposit?.stage.type !== "failed") return null;
+  const { error } = deposit.stage;
+  let message: string | undefined;
+  if (isUnreadable(error)) message = text.value.actions.unreadable;
+  else if (error instanceof DepositoProblem && error.slug === "not-enough-space" && exceedsLimit(deposit.file.size))
+    message = text.value.guest.overLimit;
   return (
     <li>
-      <ErrorMessage error={error} message={isUnreadable(error) ? text.value.actions.unreadable : undefined} />
+      <ErrorMessage error={error} message={message} />
     </li>
   );
 }
@@ -167,9 +178,9 @@ function isUnreadable(error: unknown): boolean {
   return error instanceof DOMException && ["NotFoundError", "NotReadableError"].includes(error.name);
 }
 
-function DepositRow({ deposit }: { readonly deposit: Deposit }) {
+function DepositRow({ deposit, folder }: { readonly deposit: Deposit; readonly folder: string }) {
   const { name, stage, file } = deposit;
-  const displayName = escapeUnprintable(name);
+  const displayName = escapeUnprintable(name.startsWith(folder) ? name.slice(folder.length) : name);
   const { deposits: strings } = text.value;
   const isInFlight = canStop(deposit) && stage.type !== "exists" && stage.type !== "failed";
   return (

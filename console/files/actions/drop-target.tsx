@@ -8,7 +8,9 @@ import { useLayoutEffect, useState } from "preact/hooks";
 import { escapeUnprintable } from "../../../client/display/invisible-characters.ts";
 import { ErrorMessage } from "../../components/error-message.tsx";
 import { canMoveTo } from "../../state/files/move.ts";
+import { baseNameOf } from "../../state/files/names.ts";
 import { homeFolder, mayAddTo } from "../../state/files/own-folders.ts";
+import { guestLink } from "../../state/guest/credentials.ts";
 import { folder } from "../../state/route.ts";
 import { owner } from "../../state/session.ts";
 import { droppedFiles } from "../../state/transfers/dropped-files.ts";
@@ -69,7 +71,9 @@ export function DropTarget() {
       <ErrorMessage error={error} />
       {destination !== undefined && (
         <div class="drop-target">
-          <p>{strings.dropHere(escapeUnprintable(destination) || strings.root)}</p>
+          <p>
+            {strings.dropHere(escapeUnprintable(guestLink ? baseNameOf(destination) : destination) || strings.root)}
+          </p>
         </div>
       )}
     </>

@@ -7,6 +7,7 @@ import { useEffect, useState } from "preact/hooks";
 import { escapeUnprintable } from "../../../client/display/invisible-characters.ts";
 import type { DepositoClient, FileRecordJson } from "../../../client/index.ts";
 import { ErrorMessage } from "../../components/error-message.tsx";
+import { guestLink } from "../../state/guest/credentials.ts";
 import { client } from "../../state/session.ts";
 import { text } from "../../text/text.ts";
 import { FileIcon } from "../list/file-icon.tsx";
@@ -122,7 +123,8 @@ async function loadPreview(
  */
 async function presignedUrl(name: string, api: DepositoClient, signal: AbortSignal): Promise<string | undefined> {
   try {
-    return await api.share(name, { seconds: linkSeconds, signal });
+    const options = { seconds: linkSeconds, signal };
+    return await (guestLink === undefined ? api.share(name, options) : api.folderLinks.fileUrl(name, options));
   } catch (error) {
     if (error instanceof TypeError) return undefined;
     throw error;

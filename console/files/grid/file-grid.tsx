@@ -9,7 +9,7 @@ import { folderUsage } from "../../state/files/folder-usage.ts";
 import { topOf } from "../../state/files/grid-geometry.ts";
 import { rows } from "../../state/files/listing.ts";
 import { baseNameOf, parentOf } from "../../state/files/names.ts";
-import { cursor } from "../../state/files/selection.ts";
+import { canSelect, cursor } from "../../state/files/selection.ts";
 import { text } from "../../text/text.ts";
 import {
   EntryLink,
@@ -51,7 +51,7 @@ export function FileGrid({ shown, opened }: ViewProps) {
         class="file-grid"
         role="grid"
         aria-label={text.value.files.title}
-        aria-multiselectable="true"
+        aria-multiselectable={canSelect}
         aria-colcount={shown.extent === "whole" ? entries.length : -1}
       >
         {/* One row that wraps, so that a tile keeps its element and the focus when the number of columns changes. */}

@@ -6,7 +6,14 @@ import { escapeUnprintable } from "../../../client/display/invisible-characters.
 import type { Entry } from "../../state/files/entries.ts";
 import { baseNameOf, isTopFolder } from "../../state/files/names.ts";
 import { publicCoverage } from "../../state/files/public-folders.ts";
-import { cursor, isEntrySelected, moveCursor, selectRangeTo, setSelection } from "../../state/files/selection.ts";
+import {
+  canSelect,
+  cursor,
+  isEntrySelected,
+  moveCursor,
+  selectRangeTo,
+  setSelection,
+} from "../../state/files/selection.ts";
 import { listLink, navigate } from "../../state/route.ts";
 import { text } from "../../text/text.ts";
 import { canRename, renameForS3 } from "../actions/commands.ts";
@@ -38,12 +45,13 @@ export function itemAttributes({ entry, index, isOpened }: ItemProps) {
     "data-index": index,
     "data-folder": entry.type === "folder" ? entry.name : undefined,
     "aria-selected": isEntrySelected(entry),
-    draggable: true,
+    draggable: canSelect,
     onDragStart: (event: DragEvent) => startDrag(event, entry),
     onMouseDown: (event: MouseEvent) => event.shiftKey && event.preventDefault(), // prevents text selection
     // As in a file manager, Shift selects a range, and Ctrl or ⌘ toggles this entry.
     onClick: (event: MouseEvent & { readonly currentTarget: HTMLElement }) => {
       if (event.shiftKey || event.ctrlKey || event.metaKey) {
+        if (!canSelect) return;
         event.preventDefault(); // the link would open a new window
         return select(entry, event);
       }
@@ -82,6 +90,7 @@ export function EntryLink({
 
 export function EntryTick(props: ItemProps) {
   const { entry } = props;
+  if (!canSelect) return null;
   return (
     <label class="entry-tick" onClick={(event) => event.stopPropagation()}>
       <input

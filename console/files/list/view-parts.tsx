@@ -2,7 +2,7 @@
 
 import type { SortOrder } from "../../state/files/entries.ts";
 import { type Listing, rows, sortOrder } from "../../state/files/listing.ts";
-import { selectedEntries, setSelection } from "../../state/files/selection.ts";
+import { canSelect, selectedEntries, setSelection } from "../../state/files/selection.ts";
 import { text } from "../../text/text.ts";
 
 export interface ViewProps {
@@ -13,6 +13,7 @@ export interface ViewProps {
 
 export function SelectAll() {
   const entries = rows.value;
+  if (!canSelect) return null;
   return (
     <input
       type="checkbox"

@@ -1,12 +1,21 @@
 /** What the signed-in user or key may do, so that the console offers only that. The node enforces it in any case. */
 
 import { computed } from "@preact/signals";
-import { type Action, actions, allows } from "../../../client/base/rights.ts";
+import { type Action, actions, allows, presetActions, type Right } from "../../../client/base/rights.ts";
 import type { FolderLinkJson } from "../../../client/index.ts";
+import { linkFolder, ownLink } from "../guest/link.ts";
 import { account } from "../session.ts";
 
-/** Undefined until the account is read. */
-export const ownRights = computed(() => account.value?.rights);
+const addOnly: readonly Action[] = ["add"];
+const linkActions = computed((): readonly Action[] | undefined => {
+  const kind = ownLink.value?.kind;
+  return kind && { view: presetActions.read, upload: addOnly }[kind];
+});
+
+/** Undefined until the account or the guest's link is read. */
+export const ownRights = computed((): readonly Right[] | undefined =>
+  linkActions.value === undefined ? account.value?.rights : [{ prefix: linkFolder.value, actions: linkActions.value }],
+);
 
 /** Whether the caller may manage keys and users. False until the account is read. */
 export const hasFullAccess = computed(() => account.value?.fullAccess === true);

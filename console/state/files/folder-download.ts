@@ -1,6 +1,8 @@
 /** Downloads the open folder as one ZIP archive. */
 
 import { computed } from "@preact/signals";
+import type { DepositoClient } from "../../../client/index.ts";
+import { guestLink } from "../guest/credentials.ts";
 import { client, owner } from "../session.ts";
 import { downloads, downloadZip, zipKey } from "../transfers/downloads.ts";
 
@@ -16,9 +18,17 @@ export async function downloadFolder(folder: string): Promise<void> {
   const signedIn = owner.value;
   try {
     // The size decides whether the archive is buffered in memory or on disk.
-    const { bytes } = await api.usage({ prefix: folder });
+    const bytes = await sizeOf(folder, api);
     if (owner.value === signedIn) await downloadZip([{ type: "folder", name: folder, key: "" }], folder, bytes);
   } catch (error) {
     if (owner.value === signedIn) setState({ error });
   }
+}
+
+async function sizeOf(prefix: string, api: DepositoClient): Promise<number> {
+  if (guestLink === undefined) return (await api.usage({ prefix })).bytes;
+  // A link may list files, but not ask for totals.
+  let bytes = 0;
+  for await (const { size } of api.list({ prefix })) bytes += size;
+  return bytes;
 }

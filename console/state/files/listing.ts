@@ -6,11 +6,12 @@
 import { computed, effect, signal, untracked } from "@preact/signals";
 import { type DepositoClient, DepositoProblem, type FileRecordJson, type RecordPage } from "../../../client/index.ts";
 import { onFileChange, onFileEvent } from "../events.ts";
+import { guestLink } from "../guest/credentials.ts";
 import { folder, search } from "../route.ts";
 import { client, owner, signOutIfUnauthenticated } from "../session.ts";
 import { byName, type Entry, entriesOf, folderEntry, type SortOrder, sortEntries } from "./entries.ts";
 import { cancelUsageRefresh, folderUsage, refreshFolderUsage } from "./folder-usage.ts";
-import { ownSubfolders } from "./own-folders.ts";
+import { isDropFolder, mayWithin, ownSubfolders } from "./own-folders.ts";
 import { nextRefreshAt } from "./refresh-throttle.ts";
 
 export interface Listing {
@@ -27,7 +28,8 @@ export interface Listing {
 const pageSize = 1000;
 /** A longer list would exceed the height that browsers can scroll. */
 const maxShown = 250_000;
-const pollMs = 5000;
+/** A link can have many guests at once. */
+const pollMs = guestLink === undefined ? 5000 : 60_000;
 /** Changes within this interval are rendered together. */
 const debounceMs = 50;
 
@@ -65,7 +67,7 @@ export async function readListing(): Promise<void> {
   activeRead = undefined;
   const api = client.peek();
   const scope = { folder: folder.peek(), search: search.peek() };
-  if (scope.folder === undefined || api === undefined) return;
+  if (scope.folder === undefined || api === undefined || isDropFolder.peek()) return;
   const read: ListingRead = { controller: new AbortController(), changes: new Map() };
   activeRead = read;
   const startMs = performance.now();
@@ -126,7 +128,12 @@ async function readInto(
   };
   if (scope.search === "") {
     add(ownSubfolders(scope.folder).map((name) => folderEntry(name, scope.folder)));
-    void refreshFolderUsage(scope.folder, api);
+    // The node would refuse the listing, but the user's rights tell which folders lead further.
+    if (found.size > 0 && !mayWithin("list", scope.folder)) {
+      extent = "whole";
+      return show();
+    }
+    if (guestLink === undefined) void refreshFolderUsage(scope.folder, api);
   }
   await readPages();
 }
@@ -230,7 +237,7 @@ export function followListing(): () => void {
   const disposers = [
     effect(() => {
       // Subscribe to these signals, so that a change reloads the listing.
-      void [folder.value, client.value, search.value, ownSubfolderNames.value];
+      void [folder.value, client.value, search.value, ownSubfolderNames.value, isDropFolder.value];
       untracked(() => void readListing());
     }),
     onFileChange((name) => {

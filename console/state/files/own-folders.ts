@@ -3,6 +3,7 @@
 import { computed } from "@preact/signals";
 import type { Action } from "../../../client/base/rights.ts";
 import { may, ownRights } from "../access/own-key.ts";
+import { route } from "../route.ts";
 import { parentOf } from "./names.ts";
 
 /** A right's prefix need not end with `/`. */
@@ -37,6 +38,13 @@ export function mayWithin(action: Action, name: string): boolean {
 export function mayAddTo(folder: string): boolean {
   return may("add", folder) || prefixesIn(folder).some((prefix) => folderOf(prefix) === folder && may("add", prefix));
 }
+
+/** Whether the open folder is one that the user may only add to, so that it is shown as a drop zone. */
+export const isDropFolder = computed(() => {
+  const open = route.value;
+  if (open.view !== "files" || open.file !== undefined) return false;
+  return !mayWithin("list", open.folder) && mayAddTo(open.folder);
+});
 
 export function mayMoveAway(name: string): boolean {
   return may("get", name) && may("delete", name);

@@ -1,6 +1,7 @@
 /** The selection in the file list: which files and folders are selected for a batch action, and where the cursor is. */
 
 import { computed, effect, signal } from "@preact/signals";
+import { guestLink } from "../guest/credentials.ts";
 import { folder } from "../route.ts";
 import { owner } from "../session.ts";
 import type { Entry } from "./entries.ts";
@@ -24,8 +25,11 @@ effect(() => {
   rangeAnchor = undefined;
 });
 
+/** A link's guest has no actions to select for. */
+export const canSelect = guestLink === undefined;
+
 export function isEntrySelected(entry: Entry): boolean {
-  return selectedEtags.value.get(entry.name) === etagOf(entry);
+  return canSelect && selectedEtags.value.get(entry.name) === etagOf(entry);
 }
 
 /** Returns what a context menu or a drag on this entry acts on: the selection if it includes the entry, else the entry. */

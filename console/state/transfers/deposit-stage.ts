@@ -90,6 +90,8 @@ export function canStop({ stage }: Deposit): boolean {
 
 /** Returns the stage of an acknowledged deposit: `replicating` until all replicas are present, then `done`. */
 export function stageOf(response: DepositResult, { replicas, placement }: FileRecordJson): DepositStage {
+  // A guest is told nothing of replicas, nor is a user who may not read a file after its resumable upload.
+  if (placement.length === 0) return { type: "done", outcome: response.outcome };
   const present = countedReplicas(placement).filter(({ state }) => state === "present").length;
   return replicationStage(response, present, replicas);
 }

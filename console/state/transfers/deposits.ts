@@ -11,12 +11,14 @@ import {
   DepositoProblem,
   type FileRecordJson,
   NodesUnreachable,
+  type PausedUpload,
   type PutResult,
   type Retry,
 } from "../../../client/index.ts";
 import { onFileEvent } from "../events.ts";
 import { applyChange } from "../files/listing.ts";
 import { markerType } from "../files/names.ts";
+import { guestLink } from "../guest/credentials.ts";
 import {
   client,
   hasExpired,
@@ -27,6 +29,7 @@ import {
   signOutIfUnauthenticated,
   transferClient,
 } from "../session.ts";
+import { forget, recall, remember } from "../tab-storage.ts";
 import { nextRequest, putBatch } from "./deposit-batch.ts";
 import {
   activeStages,
@@ -67,7 +70,8 @@ export const finished = computed(() => deposits.value.filter(({ stage }) => fina
 export const isSending = computed(() => deposits.value.some(({ stage }) => activeStages.includes(stage.type)));
 const isReplicating = computed(() => deposits.value.some(({ stage }) => stage.type === "replicating"));
 
-warnBeforeUnload(isSending);
+// What waits for a link that has ended will never be sent.
+warnBeforeUnload(computed(() => isSending.value && (guestLink === undefined || owner.value !== undefined)));
 
 /** An upload keeps its slot while it is cut off, so that no other starts during an outage. */
 let usedSlots = 0;
@@ -253,6 +257,8 @@ async function send(deposit: Deposit, api: DepositoClient): Promise<void> {
   const { id, name, file, replicas, controller } = deposit;
   const isStopped = () => controller.signal.aborted;
   const resumable = file.size >= resumableThresholdBytes;
+  // Lets the same file resume when it is picked again after a reload. The library compares its digest.
+  const pausedName = `upload ${deposit.owner} ${name}`;
   let sentBytes = 0;
   /** The baseline for the transfer rate, reset after each interruption. */
   let rateStart = { atMs: performance.now(), bytes: 0 };
@@ -267,6 +273,8 @@ async function send(deposit: Deposit, api: DepositoClient): Promise<void> {
     // bytes.
     const response = await sender.put(name, file.slice(), {
       resumable,
+      paused: resumable ? recall<PausedUpload>(pausedName) : undefined,
+      onStarted: (upload) => remember(pausedName, upload),
       contentType: name.endsWith("/") ? markerType : undefined,
       replicas,
       ...dateOf(deposit),
@@ -280,9 +288,11 @@ async function send(deposit: Deposit, api: DepositoClient): Promise<void> {
         setStage(id, bytes === file.size ? { type: "settling" } : { type: "sending", sentBytes, bytesPerSecond });
       },
     });
+    if (resumable) forget(pausedName);
     setStage(id, stageOf(response, response));
     applyChange(name, response);
   } catch (error) {
+    if (resumable && !isOutage(error) && !isUnauthenticated(error)) forget(pausedName);
     const next = await afterFailure(error, deposit, api);
     if (!isStopped()) update(id, next);
   }
@@ -309,6 +319,8 @@ async function afterConflict(
   { name, file, controller, replaces }: Deposit,
   api: DepositoClient,
 ): Promise<Partial<Deposit>> {
+  // In a guest's visit, a name belongs to one file: see `nameInVisit`.
+  if (guestLink !== undefined) return { stage: { type: "done", outcome: "unchanged" } };
   try {
     const record = await api.stat(name, { signal: controller.signal });
     if (await isAlreadyStored(file, record, controller.signal))
@@ -317,6 +329,8 @@ async function afterConflict(
   } catch (thrown) {
     // The conflicting file was deleted in the meantime, so try again.
     if (hasSlug(thrown, "file-not-found")) return { stage: { type: "waiting" }, replaces: undefined };
+    // A user who may only upload cannot compare, and can only replace whichever file has the name.
+    if (hasSlug(thrown, "forbidden")) return { stage: { type: "exists", etag: "*", isNewer: false } };
     return { stage: { type: "failed", error: thrown } };
   }
 }
@@ -400,7 +414,7 @@ async function pollReplicas(): Promise<void> {
       const isSame = record.sha256 === response.sha256;
       setStage(id, isSame ? stageOf(response, record) : { type: "done", outcome: response.outcome });
     } catch (error) {
-      if (!hasSlug(error, "file-not-found")) return; // the next poll tries again
+      if (!hasSlug(error, "file-not-found") && !hasSlug(error, "forbidden")) return; // the next poll tries again
       setStage(id, { type: "done", outcome: response.outcome });
     }
   }

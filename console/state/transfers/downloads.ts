@@ -8,6 +8,7 @@ import type { DepositoClient, Retrieval } from "../../../client/index.ts";
 import { text } from "../../text/text.ts";
 import type { Entry } from "../files/entries.ts";
 import { PartialFolder } from "../files/partial-folder.ts";
+import { guestLink } from "../guest/credentials.ts";
 import { owner, transferClient } from "../session.ts";
 import { take } from "../take.ts";
 import { warnBeforeUnload } from "./warn-before-unload.ts";
@@ -163,9 +164,11 @@ async function readToBlob({ stream, size }: Fetched): Promise<Blob> {
 
 /**
  * Returns a directory in the origin private file system. Returns undefined if that file system is missing (plain HTTP),
- * not writable (Safari before 26), or denied (private windows).
+ * not writable (Safari before 26), or denied (private windows). A guest never uses it: it is shared by all who use this
+ * browser, and outlives the visit.
  */
 async function privateDirectory(): Promise<FileSystemDirectoryHandle | undefined> {
+  if (guestLink !== undefined) return undefined;
   if (!("createWritable" in (globalThis.FileSystemFileHandle?.prototype ?? {}))) return undefined;
   try {
     const root = await navigator.storage?.getDirectory?.();

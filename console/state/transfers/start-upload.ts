@@ -4,8 +4,11 @@ import { effect, signal } from "@preact/signals";
 import { rulesAround } from "../../../client/operations/lists.ts";
 import { listing } from "../files/listing.ts";
 import { topFoldersOf } from "../files/names.ts";
+import { isDropFolder } from "../files/own-folders.ts";
 import { newTopFolders } from "../files/top-folders.ts";
 import { getsTrash, type TrashChoice, turnOnTrash } from "../files/trash-period.ts";
+import { guestLink } from "../guest/credentials.ts";
+import { nameInVisit } from "../guest/visit.ts";
 import { client, owner } from "../session.ts";
 import { depositFiles } from "./deposits.ts";
 import type { PickedFile } from "./dropped-files.ts";
@@ -25,12 +28,13 @@ effect(() => {
 });
 
 export async function startUpload(picked: readonly PickedFile[], folder: string): Promise<void> {
+  if (guestLink !== undefined) return picked.length === 0 ? undefined : depositFiles(nameInVisit(picked));
   const [api, initialOwner] = [client.peek(), owner.peek()];
   const files = picked.map(({ path, file }) => ({ path: folder + path, file }));
   const shown = listing.peek();
   const isKnown = folder !== "" && shown?.folder === folder && shown.entries.length > 0;
   const unknown = isKnown ? [] : topFoldersOf(files.map(({ path }) => path));
-  if (api === undefined || unknown.length === 0) return depositFiles(files);
+  if (api === undefined || unknown.length === 0 || isDropFolder.peek()) return depositFiles(files);
   const find = async () => {
     const missing = await newTopFolders(api, unknown);
     const rules = missing.length === 0 ? [] : (await rulesAround(api, missing)).folders;

@@ -61,6 +61,7 @@ export class FakePage {
       location: { ...addressParts(port), pathname: "/console", hash: "#/files/" },
       document: page.document,
       localStorage: storage(),
+      sessionStorage: storage(),
       addEventListener: windowEvents.addEventListener.bind(windowEvents),
       removeEventListener: windowEvents.removeEventListener.bind(windowEvents),
     };

@@ -115,14 +115,16 @@ function pageHeaders({ bytes }: PageFile, { nodeOrigins, s3Origin }: AllowedOrig
       .toString()
       .matchAll(/ integrity="(sha256-[\w+/=]+)"/g),
   ].map(([, hash]) => `'${hash}'`);
+  // The guest of a link may reach only this port, so its share links have the page's own origin.
+  const linkSources = s3Origin === undefined ? [] : [...new Set(["'self'", s3Origin])];
   return {
     "Content-Security-Policy": [
       "default-src 'none'",
       `script-src ${scripts.join(" ") || "'none'"}`,
       "style-src 'self'",
       "img-src 'self' blob: data:",
-      ["media-src blob:", ...(s3Origin === undefined ? [] : [s3Origin])].join(" "),
-      `frame-src ${s3Origin ?? "'none'"}`,
+      ["media-src blob:", ...linkSources].join(" "),
+      `frame-src ${linkSources.join(" ") || "'none'"}`,
       "font-src 'self'",
       ["connect-src 'self'", ...nodeOrigins].join(" "),
       "base-uri 'none'",
