@@ -78,6 +78,7 @@ export { OperatorClient, type OperatorOptions, type RootKeyOptions } from "./ope
 export type { PausedUpload, PutOptions } from "./upload/deposit.ts";
 export type { Progress } from "./upload/upload-source.ts";
 export type { AccessAnswer, AccessQuestion } from "./wire/access-check.ts";
+export type { AuthorJson } from "./wire/author.ts";
 export type {
   Bucket,
   BucketDetails,

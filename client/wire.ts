@@ -5,6 +5,7 @@
  */
 
 import { z } from "zod";
+import { author } from "./wire/author.ts";
 import { failureCost, healthProblem, writes } from "./wire/health.ts";
 import { nextPage, pageQuery, pageSize } from "./wire/list-page.ts";
 import { backupStatus, mirrorStatus, remoteStatus } from "./wire/remote-status.ts";
@@ -239,7 +240,12 @@ const recordFields = {
 };
 
 /** A file's record: its metadata, health and replica placement. */
-export const fileRecord = z.object(recordFields).meta({ id: "Record" });
+export const fileRecord = z
+  .object({
+    ...recordFields,
+    author: author.optional().meta({ description: "Who made this version. Only `GET /v1/records/{name}` reports it" }),
+  })
+  .meta({ id: "Record" });
 export type FileRecordJson = z.infer<typeof fileRecord>;
 
 /** What a deposit did. */

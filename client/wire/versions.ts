@@ -5,6 +5,7 @@
 
 import { z } from "zod";
 import { flag, lockedUntil, partialMark } from "../wire.ts";
+import { author } from "./author.ts";
 
 const time = z.iso
   .datetime()
@@ -48,6 +49,8 @@ export const fileVersion = z
     }),
     lockedUntil: lockedUntil.optional(),
     movedFrom,
+    author: author.optional().meta({ description: "Who stored, moved or restored this version under this name" }),
+    deletedBy: author.optional().meta({ description: "Who deleted this version, if `ended` is `deleted`" }),
   })
   .meta({ id: "FileVersion" });
 export type FileVersion = z.infer<typeof fileVersion>;
@@ -69,6 +72,8 @@ export const historyEvent = z
       description: "For `moved`: the new name, if the key has access to it. Equals `name` if the version was restored",
     }),
     movedFrom,
+    by: author.optional().meta({ description: "Who deleted, moved or restored the file" }),
+    author: author.optional().meta({ description: "For `moved`: who made that version" }),
   })
   .meta({ id: "HistoryEvent" });
 export type HistoryEvent = z.infer<typeof historyEvent>;

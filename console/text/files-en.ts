@@ -50,6 +50,7 @@ export const filesEn = {
     size: "Size",
     type: "Type",
     created: "Created",
+    madeBy: "Made by",
     changed: "Modified",
     encrypted: "Encrypted",
     withClusterKey: "With the cluster's key",

@@ -53,6 +53,7 @@ export const filesPt: FilesText = {
     size: "Tamanho",
     type: "Tipo",
     created: "Criado",
+    madeBy: "Criado por",
     changed: "Modificado",
     encrypted: "Criptografado",
     withClusterKey: "Com a chave do cluster",

@@ -34,6 +34,8 @@ export const historyEn = {
       `Only the first ${count(shown)} deleted files are shown and acted on. For the others, open the trash of a subfolder.`,
     sum: (number: number, size: string) => `${files(number)}, ${size}`,
     deleted: "Deleted",
+    deletedBy: "Deleted by",
+    severalDeleters: "Several",
     expires: "Expires",
     afterNewer: (newest: number) => `After ${count(newest)} newer ${newest === 1 ? "version" : "versions"}`,
     notBefore: "not before",

@@ -37,6 +37,8 @@ export const historyPt: HistoryText = {
       `Apenas os primeiros ${count(shown)} arquivos excluídos são exibidos e afetados. Para os demais, abra a lixeira de uma subpasta.`,
     sum: (number, size) => `${files(number)}, ${size}`,
     deleted: "Excluído",
+    deletedBy: "Excluído por",
+    severalDeleters: "Vários",
     expires: "Expira",
     afterNewer: (newest) => `Após ${count(newest)} ${newest === 1 ? "versão mais nova" : "versões mais novas"}`,
     notBefore: "não antes de",

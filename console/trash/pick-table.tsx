@@ -15,7 +15,7 @@ interface Named {
 export interface Column<Row> {
   readonly title: string;
   /** `size` is aligned to the right. `size` and `time` are left out on a phone. */
-  readonly kind: "size" | "time" | "state";
+  readonly kind: "size" | "time" | "who" | "state";
   readonly cell: (row: Row) => ComponentChildren;
 }
 

@@ -9,6 +9,7 @@ import { escapeUnprintable } from "../../client/display/invisible-characters.ts"
 import type { FileVersion } from "../../client/index.ts";
 import { EarlierNote } from "../buckets/earlier-note.tsx";
 import { useQuery } from "../components/async-hooks.ts";
+import { Author } from "../components/author.tsx";
 import { Breadcrumbs } from "../components/breadcrumbs.tsx";
 import { Button } from "../components/button.tsx";
 import { Confirm } from "../components/dialog.tsx";
@@ -21,7 +22,14 @@ import { BackupNote, usePoints } from "../past/backup-note.tsx";
 import { may } from "../state/access/own-key.ts";
 import { lockEndMs } from "../state/files/lock-end.ts";
 import { mayWithin } from "../state/files/own-folders.ts";
-import { fileCount, keptAmongNewest, maxTrashFiles, type TrashRow, trashRows } from "../state/history/trash.ts";
+import {
+  deleterOf,
+  fileCount,
+  keptAmongNewest,
+  maxTrashFiles,
+  type TrashRow,
+  trashRows,
+} from "../state/history/trash.ts";
 import { finishedJobs, runTrashJob, type Skipped, stopTrashJob, trashJob } from "../state/history/trash-job.ts";
 import { replaceRoute, route, trashLink } from "../state/route.ts";
 import { client, owner } from "../state/session.ts";
@@ -92,7 +100,7 @@ function TrashFolder({ folder, file }: { readonly folder: string; readonly file:
             label={strings.title}
             folder={folder}
             rows={rows}
-            columns={columns()}
+            columns={columns(deleted?.some(({ deletedBy }) => deletedBy !== undefined) === true)}
             linkOf={({ name }) => trashLink(name)}
             picked={picked}
             onPick={setPicked}
@@ -116,8 +124,16 @@ function TrashFolder({ folder, file }: { readonly folder: string; readonly file:
   );
 }
 
-function columns(): readonly Column<TrashRow>[] {
+function columns(showsDeleters: boolean): readonly Column<TrashRow>[] {
   const { trash: strings, files } = text.value;
+  const deleters: Column<TrashRow> = {
+    title: strings.deletedBy,
+    kind: "who",
+    cell: (row) => {
+      const deleter = deleterOf(row.files);
+      return deleter === "several" ? strings.severalDeleters : deleter && <Author author={deleter} />;
+    },
+  };
   return [
     {
       title: files.columns.size,
@@ -125,6 +141,7 @@ function columns(): readonly Column<TrashRow>[] {
       cell: (row) => (row.name.endsWith("/") ? strings.sum(fileCount(row.files), bytes(row.size)) : bytes(row.size)),
     },
     { title: strings.deleted, kind: "time", cell: ({ deletedMs }) => <Time at={deletedMs} /> },
+    ...(showsDeleters ? [deleters] : []),
     {
       title: strings.expires,
       kind: "state",

@@ -70,6 +70,7 @@ test("Console: trash, earlier versions and time travel", async (t) => {
     for (const name of [...names, "t/old/deep/"]) await client.remove(name);
     await open("trash/t/");
     await row("old/").getByText("3 files").waitFor();
+    await row("old/").getByText("the client's secret").waitFor();
     const [deleted] = await Array.fromAsync(client.versions.list({ prefix: names[0] }));
     assert.equal(await row("old/").locator("time").last().getAttribute("datetime"), deleted?.keptUntil);
     await page.keyboard.press("/");
@@ -145,6 +146,20 @@ test("Console: trash, earlier versions and time travel", async (t) => {
     await page.getByRole("button", { name: "Restore" }).last().click();
     await page.locator(".details pre").getByText("first").waitFor();
     for (const error of user.errors.splice(0)) assert.match(error, /status of 404/);
+  });
+
+  await t.test("a file's details name who made each version, and a key's label stays text", async () => {
+    const { keyId, secret } = await client.addKey({ can: "write", folder: "t/", label: "<b>scanner</b>" });
+    const headers = { authorization: `Basic ${btoa(`${keyId}:${secret}`)}` };
+    await fetch(`${api}/v1/files/t/scan.txt`, { method: "PUT", headers, body: "first" });
+    await put("t/scan.txt", "second");
+    await open("files/t/scan.txt");
+    await page
+      .locator(".history")
+      .getByText(`key ${keyId.slice(0, 8)} "<b>scanner</b>"`)
+      .waitFor();
+    await page.locator(".facts").getByText("the client's secret").waitFor();
+    await user.assertAccessible();
   });
 
   await t.test("time travel shows what differs, and restores some of it, then all", async () => {

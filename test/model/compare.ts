@@ -1,6 +1,7 @@
 /** Reads all observable state of a server and compares it with the reference model. */
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
+import type { AuthorJson } from "../../client/wire/author.ts";
 import type { BucketPage } from "../../client/wire/bucket.ts";
 import type { FileVersion, PastPage, VersionPage } from "../../client/wire/versions.ts";
 import type { ClientAccount, RecordPage } from "../../client/wire.ts";
@@ -213,11 +214,20 @@ export class Comparison {
         endedAt && iso(endedAt),
       ]),
     );
+    const actorOf = (author: AuthorJson | undefined) => author && this.#server.actorOf?.(author);
+    assertSame(
+      "authors",
+      `${name}: made by, deleted by`,
+      page.versions.map(({ author, deletedBy }) => [actorOf(author), actorOf(deletedBy)]),
+      versions.map(({ author, deletedBy }) => [author, deletedBy]),
+    );
     assertSame(
       "moves",
-      name,
-      (page.events ?? []).filter(({ type }) => type === "moved").map(({ version }) => version),
-      history.filter(({ kind }) => kind === "moved").map(({ number }) => number),
+      `${name}: number, made by, moved by`,
+      (page.events ?? [])
+        .filter(({ type }) => type === "moved")
+        .map(({ version, author, by }) => [version, actorOf(author), actorOf(by)]),
+      history.filter((entry) => entry.kind === "moved").map(({ number, author, by }) => [number, author, by]),
     );
   }
 

@@ -83,6 +83,7 @@ export class Model extends Store {
     const usedBytes =
       this.usedBytes(!mayEvict) + this.partBytes() - (endangersUndo ? (this.upload(step.name)?.size ?? 0) : 0);
     this.#outcome = "ok";
+    this.actor = by;
     try {
       authorize(this, step, by);
       refuseIf(
@@ -622,7 +623,7 @@ export class Model extends Store {
     this.erase(entry);
     const [latest] = this.s3Entries(name);
     if (wasLatest && latest?.kind === "version")
-      Object.assign(latest, { endedAt: undefined, ended: undefined, kept: undefined });
+      Object.assign(latest, { endedAt: undefined, ended: undefined, deletedBy: undefined, kept: undefined });
   }
 
   #numberOf(target: { readonly name: Name; readonly version: number } | undefined): number | undefined {

@@ -6,6 +6,7 @@ import type { Server as HttpServer, ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import type { TestContext } from "node:test";
 import { Client } from "undici";
+import type { AuthorJson } from "../../client/wire/author.ts";
 import { localSessionTokens } from "../../node/api/admission/session-tokens.ts";
 import type { ApiResponse } from "../../node/api/exchange.ts";
 import { createApi } from "../../node/api/http/api.ts";
@@ -59,6 +60,8 @@ export interface Server {
   advance(ms: number): number;
   /** Returns the events since the last call, as `ObjectCreated:Put alpha/a`. */
   takeEvents?(): readonly string[];
+  /** The actor that an author in a response stands for. */
+  actorOf?(author: AuthorJson): Request["by"];
   /** Resolves when the leader has applied all rules. */
   maintain(): Promise<void>;
   close(): Promise<void>;
@@ -298,6 +301,13 @@ export async function startNodes({ hasRemote = false, identity }: NodesOptions =
       const token = String(searchParams.get("X-Amz-Security-Token"));
       const { secret } = (await sessions.openKey(clientId, token)) ?? assert.fail("the link has no temporary key");
       return { clientId, secret, token };
+    },
+    actorOf({ type, id }) {
+      if (type === "anonymous") return type;
+      if (type === (root === undefined ? "client" : "root")) return "owner";
+      return (
+        [...keys].find(([, { clientId }]) => type === "key" && clientId === id)?.[0] ?? assert.fail(`${type} ${id}`)
+      );
     },
     takeEvents: () => events.splice(0),
     changeCount: () => replication.applied,

@@ -54,6 +54,8 @@ interface EntryBase extends Pick<Aging, "kept"> {
   readonly serial: number;
   readonly name: Name;
   readonly since: number;
+  /** Who made the version or the marker. Undefined if a rule did. */
+  readonly author?: Actor | undefined;
   /** How S3 lists the entry. Undefined for the undo history. */
   s3: "id" | "null" | undefined;
   endedAt?: number | undefined;
@@ -68,13 +70,18 @@ export interface Version extends EntryBase, Content {
   modifiedAt: number;
   depositedAt: number;
   ended?: "replaced" | "deleted" | undefined;
+  deletedBy?: Actor | undefined;
 }
 
 type ReplicaCounts = Pick<Version, "replicas" | "requestedReplicas">;
 
 export type Entry =
   | Version
-  | (EntryBase & ({ readonly kind: "marker" } | { readonly kind: "moved"; readonly isOfS3: boolean; to: number }));
+  | (EntryBase &
+      (
+        | { readonly kind: "marker" }
+        | { readonly kind: "moved"; readonly isOfS3: boolean; readonly by: Actor | undefined; to: number }
+      ));
 
 export interface Bucket {
   created?: boolean;
@@ -134,6 +141,8 @@ export function canAccess(by: Actor, path: string): boolean {
 
 export class Store {
   now = 0;
+  /** Who makes the present changes. Undefined during maintenance. */
+  protected actor: Actor | undefined;
   #serial = 0;
   /** When each upload last had a part or a completion in flight, by its id. Even a refused one counts. */
   readonly uploadsActiveAt = new Map<string, number>();
@@ -422,13 +431,25 @@ export class Store {
 
   /** Takes a version out of its history, which keeps a pointer to the entry `to`. */
   moveOut(version: Version): { to: number } {
-    const { serial, name, since, number, endedAt = this.now } = version;
+    const { serial, name, since, author, number, endedAt = this.now } = version;
     if (version.endedAt === undefined && !this.bucket(name).versioned)
       this.state.events.push({ name, kind: "deleted" });
     // Without an undo history, the pointer lasts as long as the delete marker that the move leaves.
     const { status, versioned } = this.bucket(name);
     const isOfS3 = status === "Enabled" || (versioned === true && !this.keepsUndo(name));
-    const moved = { kind: "moved" as const, serial, name, since, number, endedAt, s3: undefined, isOfS3, to: 0 };
+    const moved = {
+      kind: "moved" as const,
+      serial,
+      name,
+      since,
+      author,
+      by: this.actor,
+      number,
+      endedAt,
+      s3: undefined,
+      isOfS3,
+      to: 0,
+    };
     this.state.entries = this.state.entries.map((entry) => (entry === version ? moved : entry));
     return moved;
   }
@@ -440,7 +461,8 @@ export class Store {
   #endCurrent(name: Name, how: "replaced" | "deleted", preservesBytes: boolean): EntryBase {
     const { status, versioned } = this.bucket(name);
     const before = this.current(name);
-    if (before !== undefined) Object.assign(before, { endedAt: this.now, ended: how });
+    const deletedBy = how === "deleted" ? this.actor : undefined;
+    if (before !== undefined) Object.assign(before, { endedAt: this.now, ended: how, deletedBy });
     const s3 = status === "Enabled" ? "id" : "null";
     const replaced = s3 === "null" ? this.history(name).find((entry) => entry.s3 === "null") : undefined;
     if (replaced?.kind === "marker") {
@@ -455,7 +477,7 @@ export class Store {
     }
     // A rule of 0 days keeps nothing, so the quota is free at once.
     if (before !== undefined && this.keepMs(before) === 0 && !this.isLocked(before)) this.destroy(before);
-    return { serial: this.next(), name, since: this.now, s3 };
+    return { serial: this.next(), name, since: this.now, author: this.actor, s3 };
   }
 
   /**
@@ -463,6 +485,7 @@ export class Store {
    * `isKept` reports which ones the server kept.
    */
   maintain(isKept: (version: Version) => boolean): void {
+    this.actor = undefined;
     for (const name of names) this.#applyRules(name);
     for (const upload of this.unfinishedUploads()) {
       const days = this.rule(upload.name, "endUploadsAfterDays") ?? 0;

@@ -20,7 +20,13 @@ import {
   standbyStates,
 } from "../../node/catalog/model/remote-types.ts";
 import { actions, permissions } from "../../node/catalog/model/rights.ts";
-import { checksumAlgorithms, retentionModes, sealKinds, serverSealKinds } from "../../node/catalog/model/types.ts";
+import {
+  authorTypes,
+  checksumAlgorithms,
+  retentionModes,
+  sealKinds,
+  serverSealKinds,
+} from "../../node/catalog/model/types.ts";
 import { remoteReplicaField } from "../../node/catalog/remotes/remote-codec.ts";
 import { encodeFile } from "../../node/catalog/tables/row-codec.ts";
 import { encodeEntry } from "../../node/storage/log/entry-codec.ts";
@@ -39,6 +45,7 @@ test("Pins: the numbers of the words in commands and rows", () => {
   pinNumbers("permissions", permissions, ["read", "add", "write"]);
   pinNumbers("checksums", checksumAlgorithms, ["crc32", "crc32c", "crc64nvme", "sha1", "sha256", "sha512", "md5"]);
   pinNumbers("retention modes", retentionModes, ["governance", "compliance"]);
+  pinNumbers("authors", authorTypes, ["client", "root", "anonymous", "key", "user", "person", "link"]);
   pinNumbers("seals", sealKinds, ["s3", "kms", "customer"]);
   pinNumbers("server's seals", serverSealKinds, ["s3", "kms"]);
   pinNumbers("ownerships", ownerships, ["BucketOwnerEnforced", "BucketOwnerPreferred", "ObjectWriter"]);

@@ -1,10 +1,11 @@
 /** `deposito history`: lists the version history of a file, or of all files in a folder. */
 
 import type { Command } from "commander";
+import { authorLabels, authorText } from "../../../client/display/author.ts";
 import { filteredRuleLabels } from "../../../client/display/filtered-rules.ts";
 import { timeWithSeconds } from "../../../client/display/format.ts";
 import { sizeText } from "../../../client/display/sizes.ts";
-import type { FileVersion, HistoryEvent } from "../../../client/index.ts";
+import type { AuthorJson, FileVersion, HistoryEvent } from "../../../client/index.ts";
 import { clusterCommand } from "../../cluster-command.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import { toFolderPrefix, toPrefix } from "../../options/common-options.ts";
@@ -31,6 +32,7 @@ export function addHistory(program: Command): void {
       .description(
         "Lists a file's versions, moves and deletions, newest first, also under its earlier names. --json prints only the versions.\n" +
           "A name that ends with / lists the versions of all files in that folder.\n" +
+          "If you may manage the folder, it shows who made each version, deletion and move.\n" +
           "An administrator also sees what the backup has, as far as it answers within 5 seconds.\n" +
           "Use deposito rule to keep earlier versions, and deposito revert to restore one.",
       )
@@ -95,13 +97,40 @@ async function listVersions(session: Session, name: string, isFolder: boolean, d
 
 function tableOf({ output }: Session, entries: readonly Entry[], showsNames: boolean): Promise<readonly string[]> {
   const { texts } = output;
-  const cells = entries.map((entry) => [
+  const authors = authorColumns(entries, texts);
+  const cells = entries.map((entry, row) => [
     ...("type" in entry ? eventCells(entry, texts) : versionCells(entry, texts)),
+    ...authors.map(({ cells }) => cells[row] ?? "-"),
     ...(showsNames ? [entry.name] : []),
   ]);
   const { since, until, keptUntil, file } = texts.columns;
   const { version, size } = texts.fields;
-  return output.table([version, since, size, until, keptUntil, ...(showsNames ? [file] : [])], cells);
+  const titles = authors.map(({ title }) => title);
+  return output.table([version, since, size, until, keptUntil, ...titles, ...(showsNames ? [file] : [])], cells);
+}
+
+interface AuthorColumn {
+  readonly title: string;
+  readonly cells: readonly (string | undefined)[];
+}
+
+/** Omits a column that would be empty, as both are for a key that may not manage the folder. */
+function authorColumns(entries: readonly Entry[], { locale }: Texts): readonly AuthorColumn[] {
+  const { madeBy, deletedBy, deletedOrMovedBy } = authorLabels(locale);
+  const column = (title: string, authors: readonly (AuthorJson | undefined)[]): AuthorColumn => ({
+    title,
+    cells: authors.map((author) => author && authorText(author, locale)),
+  });
+  // Whoever restored a version is the author of a later row.
+  const enders = entries.map((entry) => {
+    if (!("type" in entry)) return entry.deletedBy;
+    return entry.to === entry.name ? undefined : entry.by;
+  });
+  const hasMoves = entries.some((entry) => "type" in entry && entry.type === "moved" && entry.to !== entry.name);
+  const makers = entries.map(({ author }) => author);
+  return [column(madeBy, makers), column(hasMoves ? deletedOrMovedBy : deletedBy, enders)].filter(({ cells }) =>
+    cells.some((cell) => cell !== undefined),
+  );
 }
 
 function versionCells(entry: FileVersion, texts: Texts): readonly (string | number)[] {

@@ -2,6 +2,7 @@
 
 import type { Command } from "commander";
 import { hasMaskedDigest } from "../../../client/base/masked-digest.ts";
+import { authorLabels, authorText } from "../../../client/display/author.ts";
 import { timeText } from "../../../client/display/format.ts";
 import { holderText } from "../../../client/display/remote-status.ts";
 import { sizeText } from "../../../client/display/sizes.ts";
@@ -17,7 +18,8 @@ export function addStat(program: Command): void {
       .command("stat <name...>")
       .summary("show a file's metadata and where its replicas are")
       .description(
-        "Shows each file's size, SHA-256, encryption, media type, version and health, and the node and state of each replica.",
+        "Shows each file's size, SHA-256, encryption, media type, version and health, and the node and state of each replica.\n" +
+          "If you may manage the folder, it also shows who made the version.",
       ),
   ).run(async (session, names: string[]) => {
     for (const name of names) {
@@ -34,6 +36,7 @@ export function addStat(program: Command): void {
 async function describe({ output }: Session, record: FileRecordJson): Promise<readonly string[]> {
   const { texts } = output;
   const { fields, columns } = texts;
+  const { author } = record;
   const isRepairing = record.remedy === undefined || record.remedy === "wait";
   const replicaStates = isRepairing ? texts.replicaStates : { ...texts.replicaStates, ...texts.unrepairableStates };
   const rows = [
@@ -43,6 +46,7 @@ async function describe({ output }: Session, record: FileRecordJson): Promise<re
     ...(record.encryption === undefined ? [] : [[columns.encryption, record.encryption] as const]),
     [fields.type, record.contentType],
     [fields.version, String(record.version)],
+    ...(author === undefined ? [] : [[authorLabels(texts.locale).madeBy, authorText(author, texts.locale)] as const]),
     [fields.created, timeText(record.createdAt)],
     [fields.updated, timeText(record.updatedAt)],
     [fields.replicas, String(record.replicas)],

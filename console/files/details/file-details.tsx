@@ -7,6 +7,7 @@ import { escapeUnprintable } from "../../../client/display/invisible-characters.
 import { holderText } from "../../../client/display/remote-status.ts";
 import { fileLabelKey, remedyKey } from "../../../client/display/state-labels.ts";
 import { DepositoProblem, type FileRecordJson } from "../../../client/index.ts";
+import { Author } from "../../components/author.tsx";
 import { Button } from "../../components/button.tsx";
 import { CopyButton } from "../../components/copy-button.tsx";
 import { ErrorMessage } from "../../components/error-message.tsx";
@@ -108,6 +109,11 @@ function RecordDetails({ record }: { readonly record: FileRecordJson }) {
           <Fact name={strings.changed}>
             <Time at={record.modifiedAt ?? record.updatedAt} />
           </Fact>
+          {record.author !== undefined && (
+            <Fact name={strings.madeBy}>
+              <Author author={record.author} />
+            </Fact>
+          )}
           <Fact name={strings.created}>
             <Time at={record.createdAt} />
           </Fact>

@@ -7,6 +7,7 @@ import { useState } from "preact/hooks";
 import { escapeUnprintable } from "../../../client/display/invisible-characters.ts";
 import type { FileVersion, HistoryEvent } from "../../../client/index.ts";
 import { useAction, useQuery } from "../../components/async-hooks.ts";
+import { Author } from "../../components/author.tsx";
 import { Button } from "../../components/button.tsx";
 import { Confirm } from "../../components/dialog.tsx";
 import { ErrorMessage } from "../../components/error-message.tsx";
@@ -125,10 +126,14 @@ function HistoryEntry({ entry, name }: { readonly entry: Entry; readonly name: s
     if (type === "deleted") return strings.deleted;
     return from === name ? strings.moved(to && escapeUnprintable(to)) : strings.movedFrom(escapeUnprintable(from));
   };
+  const author = "type" in entry ? entry.by : entry.author;
   return (
     <>
       <Time at={"type" in entry ? entry.at : entry.since} />
-      <span>{"type" in entry ? describe(entry) : bytes(entry.size)}</span>
+      <span>
+        {"type" in entry ? describe(entry) : bytes(entry.size)}
+        {author !== undefined && <Author author={author} />}
+      </span>
     </>
   );
 }

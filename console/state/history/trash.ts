@@ -1,7 +1,7 @@
 /** The contents of the trash: deleted files that are still kept, as rows for one folder or for a search. */
 
 import { nameMatcher } from "../../../client/base/name-search.ts";
-import type { FileVersion } from "../../../client/index.ts";
+import type { AuthorJson, FileVersion } from "../../../client/index.ts";
 import { lockEndMs } from "../files/lock-end.ts";
 
 /** The most deleted files that are read for one folder, including its subfolders. */
@@ -21,6 +21,14 @@ export interface TrashRow {
 /** Counts the files, without the markers of folders. */
 export function fileCount(entries: readonly { readonly name: string }[]): number {
   return entries.filter(({ name }) => !name.endsWith("/")).length;
+}
+
+/** Who deleted all of `files`; `several` if that differs, also if it is known only for some. */
+export function deleterOf(files: readonly FileVersion[]): AuthorJson | "several" | undefined {
+  const first = files[0]?.deletedBy;
+  const isSame = ({ deletedBy: other }: FileVersion) =>
+    other?.type === first?.type && other?.id === first?.id && other?.removed === first?.removed;
+  return files.every(isSame) ? first : "several";
 }
 
 function expiryMs(file: FileVersion): number {

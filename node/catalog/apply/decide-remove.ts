@@ -135,7 +135,7 @@ function isLatestMarker(draft: Draft, { clientId, name, entry, wasLatest }: Remo
 }
 
 function asCurrent(file: FileRecord, name: FileName, index: LogIndex, { at }: RemoveEntry): FileRecord {
-  const { ended: _, endedBy: __, ...kept } = file;
+  const { ended: _, endedBy: __, deletedBy: ___, ...kept } = file;
   const times = { updatedAt: Math.max(at, file.updatedAt), modifiedAt: modifiedAtOf(file), origin: originOf(file) };
   return { ...kept, ...times, name, version: version(index) };
 }

@@ -12,7 +12,7 @@ import { addToOutbox, decideNoteDelivered } from "../events/outbox.ts";
 import { decideRemoveWebhook, decideSetWebhook } from "../events/webhooks.ts";
 import { hasFeature, hasFolderAndVersionRows, requireKnownLevel } from "../model/level.ts";
 import { refuseOutdatedCommand } from "../model/preconditions.ts";
-import type { Actor, DecisionContext, Outcome } from "../model/types.ts";
+import type { Actor, Author, DecisionContext, Outcome } from "../model/types.ts";
 import { memberInEpoch } from "../placement/members.ts";
 import { encodeRecount } from "../tables/bucket-totals.ts";
 import type { Draft } from "../tables/draft.ts";
@@ -34,6 +34,7 @@ import { decideEditUser, decideEndSessions, decideRemovePolicy, decideSetPolicy 
 import { countReceived, refuseByLink } from "./access/folder-links.ts";
 import { refuseNonOperator } from "./access/operators.ts";
 import { resolveActor } from "./access/resolve-actor.ts";
+import { resolveAuthor } from "./access/resolve-author.ts";
 import { decideSetClusterKeys } from "./decide-cluster-keys.ts";
 import { decideCountFiles } from "./decide-count-files.ts";
 import { decideDeposit } from "./decide-deposit.ts";
@@ -75,7 +76,8 @@ export function decide(draft: Draft, context: DecisionContext & { readonly comma
     return refuseNonOperator(draft, command, key) ?? dispatch(draft, context, command, actor);
   const change: DecidedChange = { command, key, records: [], markers: [] };
   draft.change = change;
-  const outcome = refuseByLink(draft, key, command) ?? dispatch(draft, context, command, actor);
+  const outcome =
+    refuseByLink(draft, key, command) ?? dispatch(draft, context, command, actor, resolveAuthor(draft, command, key));
   draft.change = undefined;
   if (outcome.type === "refused") return outcome;
   countReceived(draft, key, outcome);
@@ -84,7 +86,13 @@ export function decide(draft: Draft, context: DecisionContext & { readonly comma
   return outcome;
 }
 
-function dispatch(draft: Draft, context: DecisionContext, command: SingleCommand, actor: Actor): Outcome {
+function dispatch(
+  draft: Draft,
+  context: DecisionContext,
+  command: SingleCommand,
+  actor: Actor,
+  author?: Author,
+): Outcome {
   const { index } = context;
   const legacyOutcome = hasFolderAndVersionRows(draft.cluster.level) ? undefined : decideLegacy(draft, index, command);
   if (legacyOutcome !== undefined) return legacyOutcome;
@@ -139,15 +147,15 @@ function dispatch(draft: Draft, context: DecisionContext, command: SingleCommand
     case "replace-rules":
       return refuseOutdatedCommand();
     case "deposit":
-      return decideDeposit(draft, { index, actor }, command);
+      return decideDeposit(draft, { index, actor, author }, command);
     case "edit":
-      return decideEdit(draft, { index, actor }, command);
+      return decideEdit(draft, { index, actor, author }, command);
     case "restore":
-      return decideRestore(draft, { index, actor }, command);
+      return decideRestore(draft, { index, actor, author }, command);
     case "remove":
-      return decideRemove(draft, { index, actor }, command);
+      return decideRemove(draft, { index, actor, author }, command);
     case "remove-entry":
-      return decideRemoveEntry(draft, { index, actor }, command);
+      return decideRemoveEntry(draft, { index, actor, author }, command);
     case "migrate":
       return decideMigrate(draft, index, command);
     case "finish-migration":

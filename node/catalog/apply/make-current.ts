@@ -75,7 +75,7 @@ interface WriteCommand extends CommandTime {
 
 export function writeTargetOf(
   view: CatalogView,
-  { index, actor }: FileContext,
+  { index, actor, author }: FileContext,
   command: WriteCommand,
   name: FileName,
 ): WriteTarget {
@@ -98,6 +98,7 @@ export function writeTargetOf(
     isStrict: client?.quotaBytes !== undefined && hasFeature(readLevel(view), "strictEviction"),
     client,
     actor,
+    author,
     current: readFile(view, clientId, name),
     displaced,
     afterDisplacement:
@@ -185,6 +186,7 @@ export function makeCurrent(
   if (content.hasDefaultCount === true) record.hasDefaultCount = true;
   if (content.cappedFrom !== undefined) record.cappedFrom = content.cappedFrom;
   if (attributes !== undefined) record.attributes = attributes;
+  if (target.author !== undefined) record.author = target.author;
   if (namedAt !== createdAt) record.namedAt = namedAt;
   if (staleUpTo !== undefined) record.staleUpTo = staleUpTo;
   if (current !== undefined) Object.assign(record, keptAge(current, at, level));

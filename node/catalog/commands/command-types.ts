@@ -243,6 +243,8 @@ export type Command =
       readonly dates?: FileDates | undefined;
       /** The blob's bytes were read from there and authenticated, so they need no upload. */
       readonly savedCopy?: SavedCopy | undefined;
+      /** The request had no credentials. Otherwise a command without `provenBy` is the cluster's own. */
+      readonly isAnonymous?: true | undefined;
     } & FileRequest)
   | ({
       readonly type: "edit";
@@ -317,6 +319,8 @@ export type Command =
       readonly newer?: readonly EntryRef[] | undefined;
       /** As in `deposit`, for the delete marker. */
       readonly imported?: Imported | undefined;
+      /** As in `deposit`. */
+      readonly isAnonymous?: true | undefined;
     } & FileRequest)
   /**
    * Makes the version with this blob the current file of `name`. The file that it replaces is kept as a noncurrent

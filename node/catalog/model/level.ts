@@ -245,6 +245,8 @@ export const featureLevels = {
   manyKeys: 10,
   /** A service account can be a link to a folder, which counts the bytes that it receives (`access/folder-links.ts`). */
   folderLinks: 10,
+  /** Versions, delete markers and moves record who made them (`apply/access/resolve-author.ts`). */
+  authors: 10,
 } as const satisfies Readonly<Record<string, number>>;
 
 export type Feature = keyof typeof featureLevels;

@@ -190,6 +190,10 @@ export interface FileRecord {
   readonly ended?: VersionEnd | undefined;
   /** The log entry that made the version noncurrent, from level 5 on. Kept periods depend on it. */
   readonly endedBy?: LogIndex | undefined;
+  /** Who stored, moved or restored this version under its name, from level 10 on. No edit changes it. */
+  readonly author?: Author | undefined;
+  /** Who deleted this noncurrent version. The trash is listed without the delete markers, and S3 can remove those. */
+  readonly deletedBy?: Author | undefined;
   /** The version of another name that was moved here, from level 5 on. Its earlier versions stay under that name. */
   readonly movedFrom?: HistoryPlace | undefined;
   /**
@@ -206,6 +210,22 @@ export interface FileRecord {
    * one (`holders.ts`).
    */
   readonly holders: readonly Holder[];
+}
+
+/** The array index is stored. */
+export const authorTypes = ["client", "root", "anonymous", "key", "user", "person", "link"] as const;
+
+/** Who made a change, as the key's row was at that time. Only `service/versions/authors.ts` may reveal it. */
+export interface Author {
+  readonly type: (typeof authorTypes)[number];
+  /** Tells the key from a later one of the same name. The types `client`, `root` and `anonymous` have only a type. */
+  readonly keyId?: ClientId | undefined;
+  /** The key's chosen id, or the user's name. */
+  readonly name?: string | undefined;
+  /** What a reader can recognise a key without `name` by: its label, or a person's name. */
+  readonly label?: string | undefined;
+  /** The owner of a service account or a link. */
+  readonly parent?: Author | undefined;
 }
 
 /** An entry's S3 version id in the store that it was imported from. It has a blob id's form, but names no blob. */
@@ -374,6 +394,7 @@ export interface Actor {
 export interface FileContext {
   readonly index: LogIndex;
   readonly actor: Actor;
+  readonly author?: Author | undefined;
 }
 
 /** The result of `decide`: replicated data, the same on every node. */
@@ -613,6 +634,8 @@ export interface EventBase {
   readonly s3Version: FileRecord["s3Version"];
   /** See `FileRecord.importedId`. A move has none. */
   readonly importedId?: ImportedId | undefined;
+  /** Who deleted or moved the file, from level 10 on. */
+  readonly by?: Author | undefined;
 }
 
 /** Records that no file existed under the name from `at` on. */

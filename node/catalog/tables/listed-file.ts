@@ -12,6 +12,7 @@ import type { FileName } from "../model/names.ts";
 import type { RemoteReplica } from "../model/remote-types.ts";
 import { clusterKeyIdOf } from "../model/seal.ts";
 import {
+  type Author,
   type Checksum,
   type CurrentPeriod,
   checksumAlgorithms,
@@ -80,8 +81,14 @@ const hasHistoryFields = (cursor: RowCursor): boolean =>
     ["origin", "earlier", "ended", "renewedAt", "s3Version", "namedAt", "staleUpTo", "isBackdated"],
     cursor,
   );
-/** The encoded optional fields of most files: only `hasDefaultCount`. */
-const onlyDefaultCount = Buffer.of(0x92, 3, 0xc3);
+
+/**
+ * Whether the optional fields at `at` are those of most files: `hasDefaultCount` (3), alone or with `author` (20). They
+ * are encoded as `92 03 c3` and `94 03 c3 14 …`.
+ */
+function hasUsualExtras(row: Buffer, at: number): boolean {
+  return row[at + 1] === 3 && (row[at] === 0x92 || (row[at] === 0x94 && row[at + 3] === 20));
+}
 
 /** A reusable buffer for building `placementKey`. */
 let scratch = Buffer.allocUnsafeSlow(1024);
@@ -102,7 +109,7 @@ export class ListedFile implements FileRecord {
   readonly #replicasOffset: number;
   readonly #holdersOffset: number;
   readonly #extrasOffset: number;
-  /** Whether `hasDefaultCount` is the only optional field. */
+  /** Whether `hasDefaultCount` is the only optional field, apart from `author`. */
   readonly #hasOnlyDefaultCount: boolean;
   #name: FileName | undefined;
   #record: FileRecord | undefined;
@@ -129,8 +136,7 @@ export class ListedFile implements FileRecord {
     cursor.skipValue();
     if ((length === 9) !== (cursor.offset === value.length))
       throw new Error("the file row's length does not match its fields");
-    this.#hasOnlyDefaultCount =
-      value.length - cursor.offset === onlyDefaultCount.length && value[cursor.offset + 1] === onlyDefaultCount[1];
+    this.#hasOnlyDefaultCount = hasUsualExtras(value, cursor.offset);
     this.#extrasOffset = this.#hasOnlyDefaultCount ? value.length : cursor.offset;
     guardAgainstSpread(this);
   }
@@ -224,6 +230,14 @@ export class ListedFile implements FileRecord {
 
   get namedAt(): WallMs | undefined {
     return this.#optional(hasHistoryFields) === true ? this.#decoded.namedAt : undefined;
+  }
+
+  get author(): Author | undefined {
+    return this.#decoded.author;
+  }
+
+  get deletedBy(): Author | undefined {
+    return this.#decoded.deletedBy;
   }
 
   get aclEpoch(): number | undefined {

@@ -32,6 +32,7 @@ import {
 import { choice, type Field, integer, repeated, rowOf, verbatim } from "../codec/layouts.ts";
 import { fieldsWithExtrasOf, OptionalFields } from "../codec/optional-fields.ts";
 import { attributeFields, attributesOf } from "../model/attributes.ts";
+import { authorField } from "../model/author.ts";
 import { featureLevels } from "../model/level.ts";
 import { maxContentTypeLength, maxLabelLength, maxSealedSecretBytes } from "../model/limits.ts";
 import { type FileName, maxStoredNameLength, parseStoredName } from "../model/names.ts";
@@ -127,6 +128,8 @@ export const fileExtras = new OptionalFields<
     | "importedId"
     | "staleUpTo"
     | "isBackdated"
+    | "author"
+    | "deletedBy"
   > &
     Pick<FileBlob, "seal" | "plainId">
 >({
@@ -157,6 +160,8 @@ export const fileExtras = new OptionalFields<
   plainId: { number: 17, level: featureLevels.encryption, write: uuidField, read: idOf },
   staleUpTo: { number: 18, level: featureLevels.presentTimes, ...integer },
   isBackdated: { number: 19, level: featureLevels.faithfulReverts, ...verbatim(flagOf) },
+  author: { number: 20, ...authorField },
+  deletedBy: { number: 21, ...authorField },
 });
 
 export function encodeClient(client: ClientRecord): Uint8Array {

@@ -18,9 +18,10 @@ import { choiceOf, decodeFields, encodeFields, fieldsOf, idOf, integerOf, option
 import { choice, type Field, integer, type Layout, optional, rowOf, verbatim } from "../codec/layouts.ts";
 import { type Definitions, fieldsWithExtrasOf, OptionalFields } from "../codec/optional-fields.ts";
 import { uuidFrom, uuidToBytes } from "../codec/uuid-bytes.ts";
+import { authorField } from "../model/author.ts";
 import { featureLevels } from "../model/level.ts";
 import type { FileName } from "../model/names.ts";
-import type { CatalogView, DeleteMarker, EventBase, FileRecord, HistoryPlace, WallMs } from "../model/types.ts";
+import type { Author, CatalogView, DeleteMarker, EventBase, FileRecord, HistoryPlace, WallMs } from "../model/types.ts";
 import type { Row } from "../tables/read-rows.ts";
 import { fileNameOf, historyPlaceField, importedIdField } from "../tables/row-codec.ts";
 import type { FileRules } from "../tables/rules.ts";
@@ -45,6 +46,8 @@ export interface MoveEvent extends EventBase {
   readonly to: HistoryPlace;
   /** The version's `FileRecord.movedFrom` while it had this name. */
   readonly movedFrom?: HistoryPlace | undefined;
+  /** The version's `FileRecord.author` while it had this name. */
+  readonly author?: Author | undefined;
 }
 
 /** An entry without bytes. */
@@ -73,13 +76,19 @@ const common = {
   s3Version: optional(choice(["own", "null", "displaced"] as const)),
 };
 type Stored<Event> = Omit<Event, "type" | "clientId" | "name" | "position">;
-const markerRow = rowWithExtrasOf<Omit<Stored<DeleteMarker>, "importedId">, Pick<DeleteMarker, "importedId">>(
+type MarkerExtras = Pick<DeleteMarker, "importedId" | "by">;
+type MoveExtras = Pick<MoveEvent, "movedFrom" | "by" | "author">;
+const markerRow = rowWithExtrasOf<Omit<Stored<DeleteMarker>, keyof MarkerExtras>, MarkerExtras>(
   { ...common, movedTo: optional(name) },
-  { importedId: { number: 1, level: featureLevels.imports, ...importedIdField } },
+  { importedId: { number: 1, level: featureLevels.imports, ...importedIdField }, by: { number: 2, ...authorField } },
 );
-const movedRow = rowWithExtrasOf<Omit<Stored<MoveEvent>, "movedFrom" | "importedId">, Pick<MoveEvent, "movedFrom">>(
+const movedRow = rowWithExtrasOf<Omit<Stored<MoveEvent>, keyof MoveExtras | "importedId">, MoveExtras>(
   { ...common, since: integer, to: historyPlaceField },
-  { movedFrom: { number: 1, level: featureLevels.moveOrigins, ...historyPlaceField } },
+  {
+    movedFrom: { number: 1, level: featureLevels.moveOrigins, ...historyPlaceField },
+    by: { number: 2, ...authorField },
+    author: { number: 3, ...authorField },
+  },
 );
 export const entryRefField = rowOf<EntryRef>({ type: choice(entryTypes), position });
 

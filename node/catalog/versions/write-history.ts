@@ -11,7 +11,7 @@ import { hasFeature } from "../model/level.ts";
 import { type CommandTime, expiryTime, isLocked } from "../model/locks.ts";
 import { type FileName, noncurrentName, originalName } from "../model/names.ts";
 import { keptAge, originOf } from "../model/record-updates.ts";
-import type { CatalogView, DeleteMarker, FileRecord, ImportedId, VersionEnd, WallMs } from "../model/types.ts";
+import type { Author, CatalogView, DeleteMarker, FileRecord, ImportedId, VersionEnd, WallMs } from "../model/types.ts";
 import { mayHaveBytes } from "../placement/remote-replica.ts";
 import type { Draft } from "../tables/draft.ts";
 import { readNoncurrentNull } from "../tables/read-rows.ts";
@@ -44,6 +44,7 @@ export interface NameChange {
   readonly mustKeep: boolean;
   /** Set if the change adds an entry from another store. */
   readonly importedId?: ImportedId | undefined;
+  readonly author?: Author | undefined;
 }
 
 /** Whether the version or delete marker that the change adds has an id of its own in S3, and not `null`. */
@@ -101,6 +102,7 @@ export function asNoncurrent(
     ended: { how, at: endTimeOf(current, time) },
     namedAt: namedAtOf(current),
     s3Version,
+    ...(how === "removed" && change.author && { deletedBy: change.author }),
   };
 }
 
@@ -232,6 +234,7 @@ export function addDeleteMarker(
     s3Version,
     movedTo,
     ...(importedId && { importedId }),
+    ...(change.author && { by: change.author }),
   };
   changeEvent(draft, undefined, marker);
   if (s3Version !== undefined) makeLatest(draft, marker);
@@ -262,6 +265,8 @@ export function addMoveEvent(draft: Draft, change: NameChange, source: FileRecor
     s3Version,
     to: { name: to.name, position: originOf(to).version },
     ...(source.movedFrom && { movedFrom: source.movedFrom }),
+    ...(change.author && { by: change.author }),
+    ...(source.author && { author: source.author }),
   });
 }
 

@@ -14,6 +14,7 @@ import type { EventRequest } from "../../catalog/events/event.ts";
 import { hasSubscriptions } from "../../catalog/events/outbox.ts";
 import { bucketOf } from "../../catalog/folders/folder.ts";
 import { type PublicAccess, publicAccess } from "../../catalog/folders/public-access.ts";
+import { hasFeature } from "../../catalog/model/level.ts";
 import { hasUploadTag } from "../../catalog/model/multipart-names.ts";
 import { type FileName, isHidden, type PublicName } from "../../catalog/model/names.ts";
 import {
@@ -35,7 +36,7 @@ import {
   readKeyByPublicId,
 } from "../../catalog/tables/access-keys.ts";
 import { readRights } from "../../catalog/tables/key-rights.ts";
-import { readClient, readFile } from "../../catalog/tables/read-rows.ts";
+import { readClient, readFile, readLevel } from "../../catalog/tables/read-rows.ts";
 import { Access, type Details } from "../policy/access.ts";
 import type { Exception } from "../policy/decide.ts";
 import { statementOfRights } from "../policy/presets.ts";
@@ -72,6 +73,12 @@ export interface SecretRow extends Pick<ClientRecord, "secretHash" | "sealedSecr
 }
 
 type Identity = Omit<SecretRow, "secretHash" | "sealedSecret">;
+
+interface RequestFields {
+  readonly provenBy: SecretFingerprint | undefined;
+  readonly isAnonymous?: true;
+  readonly request?: EventRequest;
+}
 
 /** Looks up the id in credentials. Undefined if it is unknown, the key has expired, or the client or user is disabled. */
 export function readSecretRow(
@@ -264,13 +271,19 @@ export class Grant {
   }
 
   /**
-   * The fields that a command takes from its request: the secret's fingerprint and, if a webhook may get an event, the
-   * request's description.
+   * The fields that a command takes from its request: the secret's fingerprint or the lack of credentials and, if a
+   * webhook may get an event, the request's description.
    */
-  fieldsFor(command: Command): { readonly provenBy: SecretFingerprint | undefined; readonly request?: EventRequest } {
+  fieldsFor(command: Command): RequestFields {
     const { provenBy, describeRequest } = this;
-    const isWanted = isFileCommand(command) && hasSubscriptions(this.#identity.catalog, command);
-    return isWanted && describeRequest !== undefined ? { provenBy, request: describeRequest() } : { provenBy };
+    const { catalog } = this.#identity;
+    const isAnonymous =
+      this.anonymous !== undefined &&
+      (command.type === "deposit" || command.type === "remove") &&
+      hasFeature(readLevel(catalog), "authors");
+    const sender = isAnonymous ? { provenBy, isAnonymous } : { provenBy };
+    const isWanted = isFileCommand(command) && hasSubscriptions(catalog, command);
+    return isWanted && describeRequest !== undefined ? { ...sender, request: describeRequest() } : sender;
   }
 
   /**

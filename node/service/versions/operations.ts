@@ -6,6 +6,7 @@
 import { retrievalOf } from "../read/retrieve.ts";
 import type { Grant } from "../request/grant.ts";
 import type { CleanupScope } from "../space/cleanup.ts";
+import { authorFilter } from "./authors.ts";
 import { listPast, type PastRequest } from "./list-past.ts";
 import { listVersions, readVersion, type VersionRef, type VersionsRequest } from "./list-versions.ts";
 import { historySourceOf } from "./options.ts";
@@ -24,6 +25,7 @@ export function versionOperations(options: RestoreOptions) {
   const source = historySourceOf(options);
   return {
     list: (request: VersionsRequest) => listVersions(source, request),
+    authorFilter: (grant: Grant, names: readonly string[]) => authorFilter(source.catalog, grant, names),
     /** Lists a folder as it was at a past time, or what has changed in it since. */
     listPast: (request: PastRequest) => listPast(options, request),
     /** Retrieves a version, current or noncurrent. @throws {DepositoError} `file-not-found` */

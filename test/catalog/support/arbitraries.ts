@@ -36,6 +36,7 @@ import { actions, permissions } from "../../../node/catalog/model/rights.ts";
 import { keyIdBytes, saltBytes } from "../../../node/catalog/model/seal.ts";
 import { secretFingerprint } from "../../../node/catalog/model/secret-fingerprint.ts";
 import {
+  type Author,
   type ClientRecord,
   type ClientSettings,
   type FileAttributes,
@@ -201,6 +202,19 @@ const anyEndReason = fc.constantFrom("replaced" as const, "removed" as const);
 const anyImportedId = fc.oneof(anyBlobId, fc.constant("null" as const));
 const anyImported = record({ id: anyImportedId, at: anyInteger });
 
+const anyKeyAuthor = (parent: fc.Arbitrary<Author | undefined>): fc.Arbitrary<Author> =>
+  record({
+    type: fc.constantFrom("key", "user", "person", "link"),
+    keyId: anyClientId,
+    name: fc.option(anyText, { nil: undefined }),
+    label: fc.option(anyText, { nil: undefined }),
+    parent,
+  });
+const anyAuthor: fc.Arbitrary<Author> = fc.oneof(
+  record({ type: fc.constantFrom("client", "root", "anonymous") }),
+  anyKeyAuthor(fc.option(anyKeyAuthor(fc.constant(undefined)), { nil: undefined })),
+);
+
 type FileExtras = Pick<
   FileRecord,
   | "modifiedAt"
@@ -212,6 +226,8 @@ type FileExtras = Pick<
   | "renewedAt"
   | "staleUpTo"
   | "isBackdated"
+  | "author"
+  | "deletedBy"
   | "s3Version"
   | "namedAt"
   | "aclEpoch"
@@ -240,6 +256,8 @@ export const anyFile: fc.Arbitrary<FileRecord> = withOptional<Omit<FileRecord, k
     renewedAt: anyInteger,
     staleUpTo: anyInteger,
     isBackdated: fc.constant(true),
+    author: anyAuthor,
+    deletedBy: anyAuthor,
     earlier: fc.array(record({ from: anyInteger, to: anyInteger, how: anyEndReason }), { maxLength: 3 }),
     ended: record({ how: anyEndReason, at: anyInteger }),
     s3Version: fc.constantFrom("own", "null", "displaced"),
@@ -828,6 +846,7 @@ export const anyCommand: fc.Arbitrary<Command> = fc.oneof(
       aclOf: anyBlobId,
       dates: record({ createdAt: anyInteger, modifiedAt: anyInteger }),
       savedCopy: anySavedCopy,
+      isAnonymous: fc.constant(true as const),
       imported: anyImported,
       completes: record({ name: anyName, partsBytes: anyInteger }),
       expiryAt: anyInteger,
@@ -889,6 +908,7 @@ export const anyCommand: fc.Arbitrary<Command> = fc.oneof(
       isExpiry: anyTrue,
       newer: fc.array(anyEntry, { maxLength: 3 }),
       imported: anyImported,
+      isAnonymous: fc.constant(true as const),
       expiryAt: anyInteger,
       blobId: anyBlobId,
       bypassesGovernance: fc.constant(true as const),

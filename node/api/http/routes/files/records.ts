@@ -25,6 +25,7 @@ import type { FileRecord } from "../../../../catalog/model/types.ts";
 import type { ListRequest } from "../../../../service/read/list-types.ts";
 import type { SearchRequest } from "../../../../service/read/search.ts";
 import type { EditPlan, PlannedSpace } from "../../../../service/types.ts";
+import type { AuthorFilter } from "../../../../service/versions/authors.ts";
 import { largeResponseBytes, RequestQueue } from "../../../admission/request-queue.ts";
 import type { Exchange } from "../../../exchange.ts";
 import { evaluateReadConditions, lastModifiedMs } from "../../../headers/conditions.ts";
@@ -35,6 +36,7 @@ import { requestContextOf } from "../../../request-context.ts";
 import { jsonHeaders, sendCompressed, sendJson } from "../../../response.ts";
 import { delayForRemote, sendJsonWithKeepAlive } from "../../../transfer/slow-response.ts";
 import { clientRoute, optimisticRoute } from "../../declare-route.ts";
+import { authorFieldJson } from "../../json/author-json.ts";
 import { partialMark } from "../../json/partial-mark.ts";
 import { guestRecordJson, recordJson } from "../../json/record-json.ts";
 import { serializeRecordList } from "../../json/record-list.ts";
@@ -73,22 +75,29 @@ export function recordRoute({ service }: ApiOptions): Route {
         // record is current.
         if (evaluateReadConditions(headers, validators, exchange.clock.wallMs()) === "precondition-failed")
           throw new DepositoError("precondition-failed", `the entity tag of the record is now ${etag}`);
+        const shown = await service.versions.authorFilter(grant, [name]);
         if (verify) {
           const verification = queue
             .acquire(grant.share, exchange.response)
-            .then(() => verifyRecord(service, exchange, record));
+            .then(() => verifyRecord(service, exchange, record, shown));
           return await sendJsonWithKeepAlive(exchange, verification, {
             serialize: ({ json }) => JSON.stringify(json),
             send: ({ json, etag }) => sendJson(exchange, 200, json, { ETag: etag }),
           });
         }
-        sendJson(exchange, 200, (grant.isGuest ? guestRecordJson : recordJson)(service, record), { ETag: etag });
+        const json = (grant.isGuest ? guestRecordJson : recordJson)(service, record);
+        sendJson(exchange, 200, { ...json, ...authorFieldJson("author", shown(name, record.author)) }, { ETag: etag });
       },
     );
 }
 
 /** Verifies a file's replicas and returns the resulting record. Aborts if the client disconnects. */
-async function verifyRecord(service: ApiOptions["service"], { response }: Exchange, requested: FileRecord) {
+async function verifyRecord(
+  service: ApiOptions["service"],
+  { response }: Exchange,
+  requested: FileRecord,
+  shown: AuthorFilter,
+) {
   const disconnect = new AbortController();
   const onClose = () => disconnect.abort(new DepositoError("upload-aborted", "the client went away"));
   response.once("close", onClose);
@@ -97,7 +106,8 @@ async function verifyRecord(service: ApiOptions["service"], { response }: Exchan
     .verify(requested, disconnect.signal)
     .finally(() => response.off("close", onClose));
   const json = recordJson({ health: () => health, clusterKeys: service.clusterKeys }, record);
-  return { json, etag: recordTag(record.version) };
+  const author = authorFieldJson("author", shown(record.name, record.author));
+  return { json: { ...json, ...author }, etag: recordTag(record.version) };
 }
 
 export function editRoute({ service, config }: ApiOptions): Route {

@@ -34,6 +34,7 @@ import type { HistoryEvent as StoredEvent } from "../../../../catalog/versions/h
 import { shownSha256 } from "../../../../encryption/digests.ts";
 import type { ClusterKeys } from "../../../../encryption/types.ts";
 import type { Grant } from "../../../../service/request/grant.ts";
+import type { AuthorFilter } from "../../../../service/versions/authors.ts";
 import type { ListedPast } from "../../../../service/versions/list-past.ts";
 import {
   type ListedVersion,
@@ -50,6 +51,7 @@ import { sendJson } from "../../../response.ts";
 import { delayForRemote, disconnectSignal } from "../../../transfer/slow-response.ts";
 import { batchContextOf } from "../../batch/batch-context.ts";
 import { clientRoute, optimisticRoute } from "../../declare-route.ts";
+import { authorFieldJson } from "../../json/author-json.ts";
 import { partialMark } from "../../json/partial-mark.ts";
 import { lockJson, recordJson } from "../../json/record-json.ts";
 import { idempotencyHeader, jsonResponse, recordHeaders, versionNumber } from "../../openapi/common-schemas.ts";
@@ -281,13 +283,22 @@ async function pageOf(
     withOrigins && place !== undefined && request.grant.may("list", place.name)
       ? { movedFrom: { name: place.name, version: place.position } }
       : {};
+  const names = [...versions.map(({ record }) => versionRefOf(record)), ...events].map(({ name }) => name);
+  const shown = await service.versions.authorFilter(request.grant, names);
   const visibleEvents = events.flatMap((event) => {
     const json = eventJson(request.grant, event);
-    return json === undefined ? [] : { ...json, ...originJson(event.type === "moved" ? event.movedFrom : undefined) };
+    if (json === undefined) return [];
+    const move = event.type === "moved" ? event : undefined;
+    return {
+      ...json,
+      ...originJson(move?.movedFrom),
+      ...authorFieldJson("by", shown(event.name, event.by)),
+      ...authorFieldJson("author", shown(event.name, move?.author)),
+    };
   });
   return {
     versions: versions.map((listed) => ({
-      ...versionJson(service.clusterKeys, listed),
+      ...versionJson(service.clusterKeys, listed, shown),
       ...originJson(listed.record.movedFrom),
     })),
     ...(visibleEvents.length > 0 && { events: visibleEvents }),
@@ -316,10 +327,12 @@ function eventJson(grant: Grant, event: StoredEvent): HistoryEvent | undefined {
 function versionJson(
   keys: ClusterKeys,
   { record, keptUntil, whileAmongNewest, keptAtMostUntil }: ListedVersion,
+  shown: AuthorFilter,
 ): FileVersion {
   const { blob, contentType, ended } = record;
+  const ref = versionRefOf(record);
   return {
-    ...versionRefOf(record),
+    ...ref,
     size: sizeOf(record),
     sha256: shownSha256(keys, blob),
     contentType,
@@ -330,5 +343,7 @@ function versionJson(
     ...(whileAmongNewest !== undefined && { whileAmongNewest }),
     ...(keptAtMostUntil !== undefined && { keptAtMostUntil: isoTime(keptAtMostUntil) }),
     ...lockJson(record),
+    ...authorFieldJson("author", shown(ref.name, record.author)),
+    ...authorFieldJson("deletedBy", shown(ref.name, record.deletedBy)),
   };
 }
