@@ -597,6 +597,18 @@ const clients = [
   route("POST /v1/links/{name}", (account) =>
     withJson({ expiresInSeconds: 60, throughProxy: true }, fileParams(account)),
   ),
+  route("POST /v1/folder-links", ({ bucket }) =>
+    withJson({ folder: `${bucket}/`, kind: "upload", expiresInSeconds: 60, limitBytes: 5000 }),
+  ),
+  route("GET /v1/folder-links"),
+  route("DELETE /v1/folder-links/{id}", async (account) => {
+    const { id = "" } = await account.setUpJson("POST /v1/folder-links", {
+      folder: `${account.bucket}/`,
+      kind: "view",
+    });
+    return { params: { id } };
+  }),
+  route("GET /v1/link", undefined, { refusal: "not a link's" }),
   route("GET /v1/sign-in"),
   route("POST /v1/sign-in/start", () => withJson({ baseUrl: "http://127.0.0.1" }), { refusal: "no OpenID provider" }),
   route("POST /v1/sign-in/finish", () => withJson({ query: "code=a&state=b" }), {
