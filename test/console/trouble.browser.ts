@@ -13,7 +13,7 @@ import { root, startServer } from "./support/root-server.ts";
 const credentials = { clientId: root.id, secret: root.secret };
 
 async function look(user: ConsoleUser, name: string): Promise<void> {
-  for (const width of [360, 1280]) {
+  for (const width of [360, 1001, 1280]) {
     await user.page.setViewportSize({ width, height: 900 });
     await user.assertFitsWidth();
     await user.assertAccessible();
