@@ -141,8 +141,12 @@ test("Links: an open page says when its link expires, and a link that is cut sho
   const { page } = guest;
   const visit = (hash: string) => page.evaluate((next) => location.assign(next), hash);
   for (const kind of ["view", "upload"] as const) {
-    await visit((await share({ folder: "inbox/", kind, expiresInSeconds: 5 })).hash);
-    await heading(page, /inbox/);
+    // On a busy machine, a link may expire before its page has opened.
+    for (let expiresInSeconds = 3, isOpen = false; !isOpen; expiresInSeconds *= 2) {
+      const { hash } = await share({ folder: "inbox/", kind, expiresInSeconds });
+      await Promise.all([page.waitForEvent("load"), visit(hash)]);
+      isOpen = (await page.getByRole("heading", { level: 1 }).innerText()) !== "This link does not work";
+    }
     await heading(page, "This link has expired");
   }
   await checkPage(guest, "link-expired");
@@ -321,4 +325,23 @@ test("Console: a user who may only upload gets a drop zone, and no stored file i
   await user.goTo("Files");
   await page.getByRole("link", { name: "inbox" }).waitFor();
   assert.equal(await page.getByRole("alert").count(), 0);
+});
+
+test("Console: a user with the policy writeonly is asked before an upload replaces a file", async (t) => {
+  const { browser, api, client } = await start(t);
+  const scanner = { clientId: "scanner", secret: "a long password" };
+  await client.addUser({ name: scanner.clientId, password: scanner.secret, policies: ["writeonly"] });
+  await client.put("inbox/scan.txt", "old");
+  const user = await ConsoleUser.open(browser, api, {}, "/console#/files/inbox/");
+  const { page } = user;
+  await user.signInAsClient(scanner);
+  await heading(page, "Send files to inbox");
+  await page.locator("input[type=file]").setInputFiles(textFile("scan.txt", "new"));
+  await page.getByRole("button", { name: "Replace: scan.txt" }).click();
+  await page
+    .getByRole("dialog")
+    .getByRole("button", { name: /^Replace/ })
+    .click();
+  await page.getByText(/1 file uploaded|do not allow/).waitFor();
+  assert.equal(await (await client.get("inbox/scan.txt")).text(), "new");
 });
