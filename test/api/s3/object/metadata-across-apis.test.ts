@@ -148,7 +148,10 @@ const metadataOf = (record: Partial<FileRecordJson>) =>
 for (const [name, deposit] of Object.entries(depositByApi))
   test(`File metadata: ${name} stores every field, and every response includes it`, async () => {
     await deposit(name);
-    const record = JSON.parse((await http.request("GET", `/v1/records/said/${name}`)).text) as FileRecordJson;
+    const { author, ...record } = JSON.parse(
+      (await http.request("GET", `/v1/records/said/${name}`)).text,
+    ) as FileRecordJson;
+    assert.deepEqual(author, { type: "client" });
     assert.deepEqual(metadataOf(record), sampleMetadata);
     const { records } = JSON.parse((await http.request("GET", `/v1/records?prefix=said/${name}`)).text) as RecordPage;
     assert.deepEqual(records, [record]);
