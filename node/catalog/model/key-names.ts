@@ -3,7 +3,7 @@
  * the key's generated id.
  */
 
-import { type Brand, parseClientId } from "../../base/ids.ts";
+import { type Brand, parseClientId, type Sha256 } from "../../base/ids.ts";
 
 /** A chosen key id. It is case-sensitive, unique in the cluster, and never has the form of a generated id. */
 export type KeyName = Brand<string, "KeyName">;
@@ -17,6 +17,15 @@ const keyNamePattern = /^(?!.*[:/,=])[!-~]{3,128}$/;
 /** What `parseKeyName` accepts, for error messages. */
 export const keyNameRule =
   "must have 3 to 128 ASCII characters without spaces or any of : / , = and must not be a UUID";
+
+/** The id of a link to a folder, made from a random hash. A UUID would make the link's URL too long for one line. */
+export function linkIdOf(hash: Sha256): string {
+  return `link-${BigInt(`0x${hash}`).toString(36).slice(-10)}`;
+}
+
+export function isLinkId(text: string): boolean {
+  return /^link-[a-z0-9]{10}$/.test(text);
+}
 
 /** Returns undefined if the text cannot be a chosen id. */
 export function parseKeyName(text: string): KeyName | undefined {

@@ -7,6 +7,7 @@ import { defaultLinkLimitBytes, type LinkKind } from "../../../client/base/folde
 import { DepositoError } from "../../base/errors.ts";
 import { newClientId, parseClientId } from "../../base/ids.ts";
 import { positionOfKey } from "../../catalog/access/access-index.ts";
+import { linkIdOf } from "../../catalog/model/key-names.ts";
 import type { Action } from "../../catalog/model/rights.ts";
 import type { CatalogView } from "../../catalog/model/types.ts";
 import {
@@ -50,7 +51,6 @@ interface LinkSelection extends PageRequest {
 type Options = ServiceOptions & KeySecretOptions & ListingOptions;
 
 const actionsOf: Readonly<Record<LinkKind, readonly Action[]>> = { view: ["list", "get"], upload: ["add"] };
-const idLength = 12;
 /** 22 characters of base64url have more than 128 bits. */
 const secretLength = 22;
 
@@ -111,10 +111,7 @@ async function createLink(
   const link = { kind, folder, limitBytes: kind === "upload" ? (limitBytes ?? defaultLinkLimitBytes) : undefined };
   const fields = {
     ...usesRightsOnly,
-    // A UUID would make the URL too long for one line.
-    id: BigInt(`0x${hashSecret(keyId)}`)
-      .toString(36)
-      .slice(-idLength),
+    id: linkIdOf(hashSecret(keyId)),
     label: undefined,
     // A retry keeps the expiry that its first attempt got.
     endsAt: readAccessKey(catalog, keyId)?.endsAt ?? clock.wallMs() + 1000 * expiresInSeconds,

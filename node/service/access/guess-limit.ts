@@ -19,7 +19,7 @@
 import { hash } from "node:crypto";
 import type { Clock } from "../../base/clock.ts";
 import { DepositoError } from "../../base/errors.ts";
-import { parseKeyName } from "../../catalog/model/key-names.ts";
+import { isLinkId, parseKeyName } from "../../catalog/model/key-names.ts";
 import type { AccessKey, KeyId } from "../../catalog/tables/access-keys.ts";
 import type { GuessGate } from "./chosen-secrets.ts";
 
@@ -102,7 +102,9 @@ export class GuessLimit {
    * needs no limit, because its secret is or would be a generated one. The gate throws `too-many-requests`.
    */
   gate(id: string, key: AccessKey | undefined, sender: Sender): GuessGate | undefined {
-    if (key === undefined ? parseKeyName(id) === undefined : key.isSecretChosen !== true) return undefined;
+    // The many guests of an ended link must learn that it has ended, and not be told to wait.
+    if (key === undefined ? parseKeyName(id) === undefined || isLinkId(id) : key.isSecretChosen !== true)
+      return undefined;
     return {
       require: () => {
         if (!this.#isProven(key, sender)) this.#requireGuess(this.#guessesOf(id, key), key, sender);

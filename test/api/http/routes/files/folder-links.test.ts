@@ -24,7 +24,8 @@ const tus = { "tus-resumable": "1.0.0" };
 
 async function share(fields: object, maker = owner): Promise<Credentials> {
   const { url } = await jsonOf(http("POST", "folder-links", { folder: "trip/", kind: "view", ...fields }), maker);
-  const [, clientId = "", secret = ""] = /\/console#\/link\/([a-z0-9]{12})\.([\w-]{22})$/.exec(url) ?? assert.fail(url);
+  const [, clientId = "", secret = ""] =
+    /\/console#\/link\/(link-[a-z0-9]{10})\.([\w-]{22})$/.exec(url) ?? assert.fail(url);
   return { clientId, secret };
 }
 
@@ -183,6 +184,7 @@ test("Folder links: the maker and administrators list and end a link, and anothe
   assert.deepEqual(await listed(maker), [third.clientId]);
   await sendAs(http("DELETE", "links"), maker);
   for (const link of [first, second, third]) assert.equal(await statusOf(http("GET", "link"), link), 401);
+  for (let guest = 0; guest < 20; guest++) assert.equal(await statusOf(http("GET", "link"), first), 401);
   assert.equal(await statusOf(http("GET", "link"), ofOther), 200);
 });
 
@@ -209,7 +211,7 @@ test("Folder links: a retry gets the same link", async () => {
   const keyed = { ...request, headers: { ...request.headers, "idempotency-key": `"${crypto.randomUUID()}"` } };
   const first = await jsonOf(keyed);
   nodes.advance(1000);
-  assert.deepEqual(await jsonOf(keyed), first);
+  assert.deepEqual(await jsonOf(keyed), { ...first, kind: "view" });
 });
 
 test("Folder links: the routes for keys and MinIO's admin API neither show nor change a link", async () => {
