@@ -46,7 +46,10 @@ test("Command line: share makes, lists and ends links to folders", async () => {
   const view = await run(["share", "photos/cafe\u0301/"]);
   const guest = guestOf(view.stdout);
   assert.equal((await guest.folderLinks.own()).folder, "photos/caf\u00e9/");
-  assert.match(view.stderr, /download the files in .* until .*\n.*deposito share --end \w+\n.*only on this machine/);
+  assert.match(
+    view.stderr,
+    /download the files in .* until .*\n.*deposito share --end link-\w+\n.*only on this machine/,
+  );
 
   const made = await run(["share", "photos/new/", "--upload", "--limit", "5MiB", "--expires", "30d", "--json"]);
   const [upload] = jsonLines(made.stdout);
