@@ -15,6 +15,7 @@ import type { Texts } from "../../texts/texts.ts";
 import { addBackupList, isMissing, listBackup } from "./search-backup.ts";
 
 interface HistoryOptions extends CommonOptions {
+  readonly authors?: boolean;
   readonly deleted?: boolean;
   readonly fromBackup?: boolean;
 }
@@ -32,17 +33,19 @@ export function addHistory(program: Command): void {
       .description(
         "Lists a file's versions, moves and deletions, newest first, also under its earlier names. --json prints only the versions.\n" +
           "A name that ends with / lists the versions of all files in that folder.\n" +
-          "If you may manage the folder, it shows who made each version, deletion and move.\n" +
+          "In a terminal, and if you may manage the folder, it shows who made each version, deletion and move.\n" +
           "An administrator also sees what the backup has, as far as it answers within 5 seconds.\n" +
           "Use deposito rule to keep earlier versions, and deposito revert to restore one.",
       )
+      .option("--authors", "show who made each change, also in a pipe")
       .option("--deleted", "list only the deleted files in a folder")
       .option("--from-backup", "list only what the backup has, however long that takes"),
-    { "--deleted": "always", "--from-backup": "always" },
+    { "--authors": "always", "--deleted": "always", "--from-backup": "always" },
   ).run(history);
 }
 
-async function history(session: Session, name: string, { deleted = false, fromBackup }: HistoryOptions): Promise<void> {
+async function history(session: Session, name: string, options: HistoryOptions): Promise<void> {
+  const { deleted = false, fromBackup } = options;
   const { output, signal } = session;
   const isFolder = deleted || name.endsWith("/");
   const folder = {
@@ -59,7 +62,7 @@ async function history(session: Session, name: string, { deleted = false, fromBa
   // Programs expect only versions in the JSON.
   const addBackup = async (hasVersions: boolean) =>
     !output.isJson && (await addBackupList(session, name, scopes, hasVersions));
-  const hasVersions = await listVersions(session, name, isFolder, deleted).catch(async (error: unknown) => {
+  const hasVersions = await listVersions(session, name, isFolder, options).catch(async (error: unknown) => {
     if (isMissing(error)) await addBackup(false);
     throw error;
   });
@@ -70,8 +73,15 @@ async function history(session: Session, name: string, { deleted = false, fromBa
 }
 
 /** Returns whether there were any. */
-async function listVersions(session: Session, name: string, isFolder: boolean, deleted: boolean): Promise<boolean> {
+async function listVersions(
+  session: Session,
+  name: string,
+  isFolder: boolean,
+  { authors = false, deleted = false }: HistoryOptions,
+): Promise<boolean> {
   const { output, signal } = session;
+  // Scripts parse the piped table, so it grows only on request.
+  const showsAuthors = authors || output.isTerminal;
   const { versions } = session.client();
   const prefix = toPrefix(name);
   const found = isFolder
@@ -81,7 +91,7 @@ async function listVersions(session: Session, name: string, isFolder: boolean, d
   let pending: Entry[] = [];
   const flush = async () => {
     const showsNames = isFolder || pending.some((entry) => entry.name !== name);
-    if (!output.isJson) output.result(pending, await tableOf(session, pending, showsNames));
+    if (!output.isJson) output.result(pending, await tableOf(session, pending, { showsNames, showsAuthors }));
     pending = [];
   };
   for await (const entry of found) {
@@ -95,9 +105,13 @@ async function listVersions(session: Session, name: string, isFolder: boolean, d
   return !isEmpty;
 }
 
-function tableOf({ output }: Session, entries: readonly Entry[], showsNames: boolean): Promise<readonly string[]> {
+function tableOf(
+  { output }: Session,
+  entries: readonly Entry[],
+  { showsNames, showsAuthors }: { readonly showsNames: boolean; readonly showsAuthors: boolean },
+): Promise<readonly string[]> {
   const { texts } = output;
-  const authors = authorColumns(entries, texts);
+  const authors = showsAuthors ? authorColumns(entries, texts) : [];
   const cells = entries.map((entry, row) => [
     ...("type" in entry ? eventCells(entry, texts) : versionCells(entry, texts)),
     ...authors.map(({ cells }) => cells[row] ?? "-"),
