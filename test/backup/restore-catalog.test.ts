@@ -4,10 +4,11 @@ import { backupId } from "../../node/backup/format.ts";
 import { hasCode } from "../../node/base/errors.ts";
 import { type BackupId, newClientId } from "../../node/base/ids.ts";
 import { applyEntries, readMeta } from "../../node/catalog/apply/apply.ts";
+import { parseFileName } from "../../node/catalog/model/names.ts";
 import { secretFingerprint } from "../../node/catalog/model/secret-fingerprint.ts";
 import { readAccessKey } from "../../node/catalog/tables/access-keys.ts";
 import { readLineage } from "../../node/catalog/tables/lineage.ts";
-import { readMembers } from "../../node/catalog/tables/read-rows.ts";
+import { readFile, readMembers } from "../../node/catalog/tables/read-rows.ts";
 import { restoredCatalogWrites } from "../../node/startup/bootstrap.ts";
 import { addKey, ann, deposit, n1, sha, TestCatalog } from "../catalog/support/fixture.ts";
 import { commandEntry, foundingOf, registerClient } from "../consensus/support/node-disk.ts";
@@ -59,7 +60,7 @@ describe("the first catalog of a restored cluster", () => {
     );
   });
 
-  test("keeps a link to a folder, with what the link has received", async () => {
+  test("keeps a link to a folder, with what the link has received and the author of that", async () => {
     const [original, keyId] = [new TestCatalog(), newClientId()];
     original.apply(addKey(keyId, { parent: ann, link: { kind: "upload", folder: "in/", limitBytes: 9000 } }));
     original.apply(deposit("a", 1, [n1], { provenBy: secretFingerprint(sha(keyId)) }));
@@ -68,6 +69,7 @@ describe("the first catalog of a restored cluster", () => {
     const { header, catalog } = await contentOf(await backupOf(rows));
     catalog.write(restoredCatalogWrites(catalog, backupId(header), foundingOf("n1", "n2")));
     assert.deepEqual(readAccessKey(catalog, keyId), { ...readAccessKey(original, keyId), receivedBytes: 4096 });
+    assert.equal(readFile(catalog, ann, parseFileName("a"))?.author?.keyId, keyId);
   });
 
   test("records the store of the backup as its ancestor, unless a seed's release knows no ancestors", async () => {

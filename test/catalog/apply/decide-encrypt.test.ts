@@ -1,10 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
-import { type BlobId, logIndex } from "../../../node/base/ids.ts";
+import { type BlobId, type ClientId, logIndex } from "../../../node/base/ids.ts";
 import type { Command } from "../../../node/catalog/commands/command-types.ts";
 import { currentLevel } from "../../../node/catalog/model/level.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
+import { secretFingerprint } from "../../../node/catalog/model/secret-fingerprint.ts";
 import type { FileRecord, Outcome } from "../../../node/catalog/model/types.ts";
 import { countPresent } from "../../../node/catalog/placement/holders.ts";
 import { storingMembers } from "../../../node/catalog/placement/members.ts";
@@ -15,6 +16,7 @@ import { versionIdOf } from "../../../node/catalog/versions/s3-version-id.ts";
 import { examples } from "../../support/long-form.ts";
 import { assertCovering } from "../support/covering-walks.ts";
 import {
+  addKey,
   ann,
   atLevel3,
   bob,
@@ -29,6 +31,7 @@ import {
   n2,
   n3,
   remove,
+  sha,
   TestCatalog,
 } from "../support/fixture.ts";
 import { put, restore, setRules } from "../support/history-fixture.ts";
@@ -61,6 +64,18 @@ test("Encrypting a blob: it is refused for too few copies, an edited version, an
   assert.equal(outcomeAfter(edit({ name: "in/a", contentType: "text/plain" })), "precondition-failed");
   assert.equal(outcomeAfter(edit({ name: "in/a", newName: parseFileName("out/a") })), "file-not-found");
   assert.equal(outcomeAfter(remove({ name: "in/a", isPermanent: true })), "file-not-found");
+});
+
+test("Encrypting a blob: the version keeps who made it and who deleted it", () => {
+  const catalog = setRules(new TestCatalog(), "", { restorableMs: 1e9 });
+  const [maker, deleter] = [id<ClientId>(0x101), id<ClientId>(0x102)];
+  for (const keyId of [maker, deleter]) catalog.apply(addKey(keyId));
+  put(catalog, "a", "content", 1, { provenBy: secretFingerprint(sha(maker)) });
+  catalog.apply(remove({ provenBy: secretFingerprint(sha(deleter)) }));
+  setRules(catalog, "", { encryption: "s3" });
+  catalog.apply(encryptBlob(versionOf(catalog, 1), 9, [n1, n2]));
+  const { author, deletedBy } = versionOf(catalog, 9);
+  assert.deepEqual([author?.keyId, deletedBy?.keyId], [maker, deleter]);
 });
 
 test("Encrypting a blob: it does not give up the replica that blocks a drain", () => {

@@ -1,9 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
+import type { ClientId } from "../../../node/base/ids.ts";
 import { readAccessCount } from "../../../node/catalog/access/access-index.ts";
 import { encodeFolder } from "../../../node/catalog/folders/folder.ts";
 import { readFolderRow } from "../../../node/catalog/folders/read-folders.ts";
+import { secretFingerprint } from "../../../node/catalog/model/secret-fingerprint.ts";
 import { checkFiles } from "../../../node/catalog/salvage/check-files.ts";
 import { closeAccess, dependsOnTags, type Randomness } from "../../../node/catalog/salvage/close-access.ts";
 import { rebuildCatalog } from "../../../node/catalog/salvage/rebuild.ts";
@@ -15,7 +17,7 @@ import { type Row, readClient } from "../../../node/catalog/tables/read-rows.ts"
 import { encodeFile } from "../../../node/catalog/tables/row-codec.ts";
 import { examples } from "../../support/long-form.ts";
 import { addTenants } from "../../support/tenants.ts";
-import { ann, bob, founding, id, remove, sha, TestCatalog } from "../support/fixture.ts";
+import { addKey, ann, bob, founding, id, remove, sha, TestCatalog } from "../support/fixture.ts";
 import { put, setRules } from "../support/history-fixture.ts";
 import { allEvents, allFiles, checkCatalog } from "../support/invariant-checker.ts";
 import { commandOf, walkMembers } from "../support/random-commands.ts";
@@ -70,6 +72,20 @@ test("Salvage: a rebuild keeps intact records, and is consistent with any rows l
     for (const some of fc.sample(fc.shuffledSubarray([...earlier]), { seed, numRuns: 4, unbiased: true }))
       await rebuilt([...some, ...needed]);
   }
+});
+
+test("Salvage: authors outlast the rows of their keys", async () => {
+  const catalog = setRules(new TestCatalog(), "", { restorableMs: 1e9 });
+  const keyId = id<ClientId>(0x101);
+  const proof = { provenBy: secretFingerprint(sha(keyId)) };
+  catalog.apply(addKey(keyId));
+  put(catalog, "a", "content", 1, proof);
+  catalog.apply(remove(proof));
+
+  const salvaged = await rebuilt([...catalog.rows.values()].filter(({ key }) => key[0] !== table.accessKey));
+
+  const [[file], [marker]] = [allFiles(salvaged), allEvents(salvaged)];
+  assert.deepEqual([file?.author?.keyId, file?.deletedBy?.keyId, marker?.by?.keyId], [keyId, keyId, keyId]);
 });
 
 test("Salvage: a deleted file's row is dropped if the blob rows are intact, and otherwise reported", async () => {

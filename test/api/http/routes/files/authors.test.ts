@@ -6,6 +6,8 @@ import { visitFolder } from "../../../../../client/index.ts";
 import type { AuthorJson } from "../../../../../client/wire/author.ts";
 import type { VersionPage } from "../../../../../client/wire/versions.ts";
 import type { FileRecordJson } from "../../../../../client/wire.ts";
+import { temporaryKeyIn } from "../../../../model/access/account-requests.ts";
+import { sts } from "../../../../model/access/s3-operations.ts";
 import { type Credentials, type Request, startNodes } from "../../../../model/server.ts";
 
 const server = await startNodes();
@@ -49,7 +51,9 @@ test("Authors: only those who may manage a file's folder learn them", async () =
   });
   const reader = await addUser("reader", { policies: ["readwrite"] });
   const namesWriter = async (as: Credentials, folder: string) => {
-    const paths = [`records/${folder}new`, `versions/${folder}old`];
+    // A verification waits until the rate limit has paid for the previous one, and this clock stands still.
+    server.advance(1000);
+    const paths = [`records/${folder}new`, `records/${folder}new?verify=true`, `versions/${folder}old`];
     paths.push(`versions/${folder}gone`, `versions?prefix=${folder}`, `versions?prefix=${folder}&deleted=true`);
     const answers: unknown[] = [];
     for (const path of paths) answers.push(await http(as, "GET", path));
@@ -100,6 +104,19 @@ test("Authors: a resumable upload, a batch and S3's deletion of many objects nam
   const body = "<Delete><Object><Key>many</Key></Object></Delete>";
   await send(writer, { api: "s3", method: "POST", path: "/team?delete", body });
   assert.deepEqual([await deleterOf("team/batch"), await deleterOf("team/many")], ["user writer", "user writer"]);
+});
+
+test("Authors: a temporary key counts as its user, and a multipart upload names the key that completes it", async () => {
+  const temporary = temporaryKeyIn((await send(writer, sts("AssumeRole"))).text);
+  await put(temporary, "team/temporary");
+  assert.equal(await authorOf("team/temporary"), "user writer");
+  const { text } = await send(temporary, { api: "s3", method: "POST", path: "/team/parts?uploads" });
+  const upload = `team/parts?uploadId=${/<UploadId>(.+)<\/UploadId>/.exec(text)?.[1]}`;
+  const { headers } = await put(temporary, `${upload}&partNumber=1`);
+  const part = `<Part><PartNumber>1</PartNumber><ETag>${headers.etag}</ETag></Part>`;
+  const body = `<CompleteMultipartUpload>${part}</CompleteMultipartUpload>`;
+  await send(owner, { api: "s3", method: "POST", path: `/${upload}`, body });
+  assert.equal(await authorOf("team/parts"), "the client's secret");
 });
 
 test("Authors: a guest's upload names the link and its maker, and no guest learns an author", async () => {
