@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
-import { readFileSync, writeFileSync } from "node:fs";
+import { readFileSync, utimesSync, writeFileSync } from "node:fs";
 import { connect, createServer, type Socket } from "node:net";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
@@ -233,6 +233,21 @@ test("Links: a guest sends files from a phone, up to the limit and until the lin
   await heading(page, "This link has been ended");
   await page.getByText("Not uploaded: 1 of 2 files.").waitFor();
   await checkPage(guest, "link-upload-ended");
+});
+
+test("Links: a guest's file counts as uploaded only if its bytes were, whatever its name, size and time", async (t) => {
+  const { client, share, stored } = await start(t);
+  const { page } = await (await share({ folder: "inbox/", kind: "upload" })).open();
+  const path = join(temporaryFolder(t), "scan.txt");
+  for (const content of ["one", "one", "two"]) {
+    writeFileSync(path, content);
+    utimesSync(path, 1_700_000_000, 1_700_000_000);
+    await page.locator("input[type=file]").setInputFiles(path);
+    await page.getByText("1 file uploaded").waitFor();
+    await page.reload();
+  }
+  const contents = (await stored("inbox/")).map(async ({ name }) => await (await client.get(name)).text());
+  assert.deepEqual(await Promise.all(contents), ["two", "one"]);
 });
 
 /** Relays to a server. Chromium's own throttling would not do: it delays only the reports of progress. */

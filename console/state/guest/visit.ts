@@ -34,12 +34,30 @@ export function nameInVisit(picked: readonly PickedFile[]): readonly PickedFile[
   const named = picked.map(({ path, file }) => {
     const stamp = path.endsWith("/") ? "" : `${file.size} ${file.lastModified}`;
     let free = path;
-    for (let number = 2; (stamps.get(free) ?? stamp) !== stamp; number++)
-      free = path.replace(/(?:(?<=[^/])\.[^./]*)?$/, (extension) => ` (${number})${extension}`);
+    for (let number = 2; (stamps.get(free) ?? stamp) !== stamp; number++) free = numbered(path, number);
     stamps.set(free, stamp);
     return { path: folder + free, file };
   });
   visit.value = { guestName: guestName.peek(), folder, files: [...stamps] };
   remember(storageName, visit.peek());
   return named;
+}
+
+/** Returns the name to try next, for a file whose name has turned out to hold other or unknown bytes. */
+export function nextNameInVisit(name: string, file: File): string {
+  const path = numbered(name.slice(visit.peek()?.folder.length), 2);
+  return (nameInVisit([{ path, file }])[0] as PickedFile).path;
+}
+
+function numbered(path: string, number: number): string {
+  return path.replace(/(?:(?<=[^/])\.[^./]*)?$/, (extension) => ` (${number})${extension}`);
+}
+
+/** A guest cannot read a record, so the tab keeps the digest of each file that the server has confirmed. */
+export function rememberDigest(name: string, sha256: string): void {
+  if (guestLink !== undefined) remember(`digest ${name}`, sha256);
+}
+
+export function recallDigest(name: string): string | undefined {
+  return recall<string>(`digest ${name}`);
 }

@@ -19,6 +19,7 @@ import { onFileEvent } from "../events.ts";
 import { applyChange } from "../files/listing.ts";
 import { markerType } from "../files/names.ts";
 import { guestLink } from "../guest/credentials.ts";
+import { nextNameInVisit, recallDigest, rememberDigest } from "../guest/visit.ts";
 import {
   client,
   hasExpired,
@@ -199,6 +200,7 @@ async function sendBatch(members: readonly Deposit[], api: DepositoClient): Prom
     if ("error" in result) failures.push({ deposit, error: result.error });
     else {
       acknowledged.set(deposit.id, { stage: stageOf(result, result) });
+      rememberDigest(deposit.name, result.sha256);
       applyChange(deposit.name, result);
     }
   }
@@ -289,6 +291,7 @@ async function send(deposit: Deposit, api: DepositoClient): Promise<void> {
       },
     });
     if (resumable) forget(pausedName);
+    rememberDigest(name, response.sha256);
     setStage(id, stageOf(response, response));
     applyChange(name, response);
   } catch (error) {
@@ -319,9 +322,8 @@ async function afterConflict(
   { name, file, controller, replaces }: Deposit,
   api: DepositoClient,
 ): Promise<Partial<Deposit>> {
-  // In a guest's visit, a name belongs to one file: see `nameInVisit`.
-  if (guestLink !== undefined) return { stage: { type: "done", outcome: "unchanged" } };
   try {
+    if (guestLink !== undefined) return await afterGuestConflict(name, file, controller.signal);
     const record = await api.stat(name, { signal: controller.signal });
     if (await isAlreadyStored(file, record, controller.signal))
       return { stage: stageOf({ ...record, outcome: "unchanged" }, record) };
@@ -333,6 +335,14 @@ async function afterConflict(
     if (hasSlug(thrown, "forbidden")) return { stage: { type: "exists", etag: "*", isNewer: false } };
     return { stage: { type: "failed", error: thrown } };
   }
+}
+
+/** A guest can neither compare nor replace. In doubt the file is sent under another name: a duplicate loses nothing. */
+async function afterGuestConflict(name: string, file: File, signal: AbortSignal): Promise<Partial<Deposit>> {
+  const stored = recallDigest(name);
+  if (name.endsWith("/") || (stored !== undefined && stored === (await digestOf(file, signal))))
+    return { stage: { type: "done", outcome: "unchanged" } };
+  return { name: nextNameInVisit(name, file), stage: { type: "waiting" } };
 }
 
 function isConflict(error: unknown): boolean {
@@ -363,12 +373,16 @@ async function isAlreadyStored(
   signal: AbortSignal,
 ): Promise<boolean> {
   if (size !== file.size || state === "lost" || state === "unreachable") return false;
+  return (await digestOf(file, signal)) === sha256;
+}
+
+async function digestOf(file: File, signal: AbortSignal): Promise<string> {
   const hash = newSha256();
   for await (const chunk of iterateChunks(file.stream())) {
     signal.throwIfAborted();
     hash.update(chunk);
   }
-  return hexOf(hash.digest()) === sha256;
+  return hexOf(hash.digest());
 }
 
 function hasSlug(error: unknown, slug: string): boolean {
