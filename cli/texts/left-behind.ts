@@ -5,7 +5,8 @@ export const englishLeftBehind = {
     `whoever may read ${folder} can also read old versions of files that were moved or deleted, alone or with their bucket, such as ${example}.`,
   unchecked: (folder: string) =>
     `whoever may read ${folder} can also read its old versions. Not all could be checked for files that were moved or deleted.`,
-  advice: (command: string) => `To delete those for good: ${command}`,
+  advice: (command: string) =>
+    `If those must stay private, delete them for good. This also empties the folder's trash: ${command}`,
   purgeCount: (folder: string, count: number) =>
     `this permanently deletes ${count} old ${count === 1 ? "version" : "versions"} in ${folder}`,
   abortCount: (folder: string, count: number, size: string) =>
@@ -22,7 +23,8 @@ export const portugueseLeftBehind: typeof englishLeftBehind = {
     `quem pode ler ${folder} também pode ler versões antigas de arquivos que foram movidos ou excluídos, sozinhos ou com seu bucket, como ${example}.`,
   unchecked: (folder) =>
     `quem pode ler ${folder} também pode ler suas versões antigas. Não foi possível procurar arquivos movidos ou excluídos em todas.`,
-  advice: (command) => `Para excluí-las de vez: ${command}`,
+  advice: (command) =>
+    `Se elas devem continuar privadas, exclua-as de vez. Isso também esvazia a lixeira da pasta: ${command}`,
   purgeCount: (folder, count) =>
     `isto exclui permanentemente ${count} ${count === 1 ? "versão antiga" : "versões antigas"} em ${folder}`,
   abortCount: (folder, count, size) =>

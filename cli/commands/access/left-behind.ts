@@ -7,7 +7,8 @@ import type { Session } from "../../session.ts";
 export async function warnOfLeftBehind(session: Session, prefixes: readonly string[]): Promise<void> {
   const { output, signal } = session;
   const texts = output.texts.users.leftBehind;
-  for (const prefix of prefixes) {
+  // Nothing is hidden from whoever may read all files, and the advice would empty every trash.
+  for (const prefix of prefixes.filter((each) => each !== "")) {
     // The right has been given by now, so a refusal of the check must not make the command look failed.
     const { names, isComplete } = await session
       .client()
@@ -17,9 +18,10 @@ export async function warnOfLeftBehind(session: Session, prefixes: readonly stri
       );
     const [example] = names;
     if (example === undefined && isComplete) continue;
-    const folder = prefix || "/";
-    const finding = example === undefined ? texts.unchecked(folder) : texts.found(folder, example);
-    const command = purgeCommandFor(prefix);
-    output.warning({ warning: "leftBehind", folder: prefix, names, isComplete }, `${finding} ${texts.advice(command)}`);
+    const message =
+      example === undefined
+        ? texts.unchecked(prefix)
+        : `${texts.found(prefix, example)} ${texts.advice(purgeCommandFor(prefix))}`;
+    output.warning({ warning: "leftBehind", folder: prefix, names, isComplete }, message);
   }
 }

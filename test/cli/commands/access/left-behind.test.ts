@@ -22,6 +22,8 @@ test("Giving a folder warns of what moved and deleted files left in it, and the 
     [0, ["deposito purge --left-behind team/moved/"]],
   );
   assert.match((await run("user set ana --read team/reused")).stderr, /such as team\/reused\/a\./);
+  const forAll = await run("key add backup --can read --folder /");
+  assert.deepEqual([forAll.code, forAll.stderr.match(/deposito purge.*/g)], [0, null]);
 
   assert.equal((await run("purge --left-behind team/")).code, 2);
   assert.match((await run("purge --left-behind team/ --force")).stdout, /: 3$/m);
