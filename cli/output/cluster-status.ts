@@ -4,7 +4,7 @@
  */
 
 import { backupHistory, backupText } from "../../client/display/backup-status.ts";
-import { failureCostText, forOneServer } from "../../client/display/failure-cost.ts";
+import { areOneServer, failureCostText, forOneServer } from "../../client/display/failure-cost.ts";
 import { shownFileCount } from "../../client/display/file-count.ts";
 import { ageText, timeText, timeWithSeconds } from "../../client/display/format.ts";
 import { problemsOf, remoteNeedsAttention } from "../../client/display/problem-list.ts";
@@ -28,7 +28,7 @@ export async function describeCluster(status: ClusterStatusJson, output: Output)
     ...uploadsLines(status, output),
   ];
   if (failureCost !== undefined) {
-    const labels = server === undefined ? texts.failureCost : forOneServer(texts.failureCost);
+    const labels = output.isTerminal && areOneServer(nodes) ? forOneServer(texts.failureCost) : texts.failureCost;
     const text = failureCostText(failureCost, status, labels, texts.locale);
     lines.push(failureCost.costsNothing ? text : output.styled("yellow", text));
   }

@@ -46,6 +46,13 @@ const pt: FailureCostLabels = {
 
 export const failureCostLabels = { en, pt };
 
+/** Whether all nodes are the disks of one `deposito server`, so that it does not matter which of them leads or votes. */
+export function areOneServer(nodes: ClusterStatusJson["nodes"]): boolean {
+  return (
+    nodes.length === 1 || new Set(nodes.map(({ machine, api }) => `${machine} ${api.host} ${api.port}`)).size === 1
+  );
+}
+
 /** That a single server stops with its machine goes without saying. */
 export function forOneServer(labels: FailureCostLabels): FailureCostLabels {
   return { ...labels, stops: labels.stopsServer, losesAndStops: labels.loses };

@@ -1,7 +1,7 @@
 /** Turns the cluster's status into the sentences at the top of the Cluster page. */
 
 import { backupNeedsAttention } from "../../client/display/backup-status.ts";
-import { failureCostText, forOneServer } from "../../client/display/failure-cost.ts";
+import { areOneServer, failureCostText, forOneServer } from "../../client/display/failure-cost.ts";
 import { shownFileCount } from "../../client/display/file-count.ts";
 import { needsAttention, problemsOf, type ShownProblem } from "../../client/display/problem-list.ts";
 import type { ClusterStatusJson } from "../../client/index.ts";
@@ -20,7 +20,7 @@ export function healthOf(status: ClusterStatusJson, text: Text): Health {
   const { nodes, replicas, failureCost } = status;
   const problems = problemsOf(status);
   const up = nodes.filter(({ state }) => state === "up").length;
-  const costLabels = nodes.length === 1 ? forOneServer(text.failureCost) : text.failureCost;
+  const costLabels = areOneServer(nodes) ? forOneServer(text.failureCost) : text.failureCost;
   return {
     severity: problems[0]?.severity,
     headline: problems.length === 0 ? allIsWell(status, text) : attentionText(status, text),

@@ -4,6 +4,7 @@
  */
 
 import { computed, effect, signal } from "@preact/signals";
+import { areOneServer } from "../../client/display/failure-cost.ts";
 import { type ClusterNodeJson, type ClusterStatusJson, DepositoProblem } from "../../client/index.ts";
 import { baseUrl } from "./base-url.ts";
 import { clearEvents, connectedTo, followEvents, logEarlierFailures } from "./events.ts";
@@ -66,10 +67,7 @@ export const isSingleServer = computed(() => {
   return nodes.length === 1 && remotes.length === 0;
 });
 
-/** Whether all nodes are the disks of one `deposito server`, so that it does not matter which of them leads or votes. */
-export const isOneServer = computed(
-  () => new Set(cluster.value?.nodes.map(({ machine, api }) => `${machine} ${api.host} ${api.port}`)).size === 1,
-);
+export const isOneServer = computed(() => areOneServer(cluster.value?.nodes ?? []));
 
 let refreshing: Promise<void> | undefined;
 let isStale = false;

@@ -85,6 +85,24 @@ test("Console: the headline does not say that nothing needs attention while file
   );
 });
 
+test("Console: one server with several disks is not called a cluster", async () => {
+  await FakePage.open();
+  const { healthOf } = await import("../../console/cluster/health.ts");
+  const { text } = await import("../../console/text/text.ts");
+  const cost = (ports: readonly number[]) => {
+    const status = {
+      problems: [{ severity: "warning" }],
+      nodes: ports.map((port) => ({ machine: "nas", api: { host: "nas", port } })),
+      files: { total: 1 },
+      replicas: { wanted: 2 },
+      failureCost: { isExact: true, machines: [{ name: "nas", files: 0, stopsCluster: true }], disks: [] },
+    };
+    return healthOf(status as unknown as ClusterStatusJson, text.value).details[0] ?? "";
+  };
+  assert.match(cost([9001, 9001]), /would stop the server/);
+  assert.match(cost([9001, 9002]), /would stop the cluster/);
+});
+
 test("Console: a check of the backup passes only if it has read everything, and found a point and no damage", async () => {
   await FakePage.open();
   const { verdictOf } = await import("../../console/state/backup-check.ts");
