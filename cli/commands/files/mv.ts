@@ -4,6 +4,7 @@ import type { Command } from "commander";
 import { publicationsLeftBy } from "../../../client/display/public-parts.ts";
 import { shellQuote } from "../../../client/display/shell-quote.ts";
 import type { BatchingClient, PublicFolderJson, RulesMoved } from "../../../client/index.ts";
+import { linksLeftBy } from "../../../client/operations/lists.ts";
 import { clusterCommand } from "../../cluster-command.ts";
 import type { CommonOptions, Session } from "../../session.ts";
 import { toAlreadyExistsError } from "../../stored-files/already-exists.ts";
@@ -58,9 +59,12 @@ async function mv(session: Session, name: string, destination: string, options: 
     async aroundFolder(from, to, moveFiles) {
       ends = [from, to];
       const left = publicationsLeftBy(await published(), from);
+      const links = await linksLeftBy(session.client(), from, { signal: session.signal });
       const isFound = await withRules(session, from, to, moveFiles);
       for (const folder of isFound ? left : [])
         output.warning({ warning: "publicationStays", folder }, output.texts.publicationStays(shellQuote(folder)));
+      for (const { id, folder } of isFound ? links : [])
+        output.warning({ warning: "linkStays", folder, id }, output.texts.folderLinks.stays(folder, id));
       return isFound;
     },
   });

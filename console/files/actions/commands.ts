@@ -176,8 +176,8 @@ export async function dropEntries(entries: readonly Entry[], destination: string
   const names = newNames(entries, destination);
   await readSettings([...names].flat());
   if (warningsOf(names).length + promotedFolders(names).length === 0) {
-    const { reasons, leavesDenial } = await planRulesMove(names);
-    if (reasons.length === 0 && !leavesDenial) return await moveEntries(entries, destination);
+    const { reasons, leavesDenial, leavesLinks } = await planRulesMove(names);
+    if (reasons.length === 0 && !leavesDenial && !leavesLinks) return await moveEntries(entries, destination);
   }
   pendingCommand.value = { id: "move", entries, destination };
 }

@@ -38,6 +38,7 @@ export function MoveWarnings({ names, plan, error: planError, settingsError: err
   const warnings = [
     ...warningsOf(names).map((warning) => moveWarnings[warning]),
     ...(plan?.leavesDenial ? [denialStays] : []),
+    ...(plan?.leavesLinks ? [text.value.folderLinks.stays] : []),
     ...(plan?.reasons ?? []).map((reason) => rulesStay[reason]),
   ];
   return (

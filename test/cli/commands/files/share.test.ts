@@ -110,3 +110,12 @@ test("Command line: an empty bucket can be shared, and a user who may only add c
   assert.match(stderr, /can add up to 10(\.0)? GiB/);
   assert.equal((await guestOf(stdout).folderLinks.own()).kind, "upload");
 });
+
+test("Command line: mv names the links that stay with a folder's old name", async () => {
+  const { client, run } = await startCliUser();
+  await client.put("photos/trip/day/a.jpg", "photo");
+  await client.folderLinks.create({ folder: "photos/", kind: "view" });
+  const { id } = await client.folderLinks.create({ folder: "photos/trip/day/", kind: "view" });
+  const { code, stderr } = await run(["mv", "photos/trip/", "photos/2026/"]);
+  assert.deepEqual([code, stderr.match(/deposito share .*/g)], [0, [`deposito share --end ${id}`]]);
+});
