@@ -27,7 +27,7 @@ test("Folder links: the library accepts a guest's reduced answers", async () => 
 
 test("Folder links: concurrent uploads that all pass the check before the body do not exceed the limit", async () => {
   const [guest, folder] = [
-    await guestOf({ folder: "inbox/", kind: "upload", limitBytes: 250_000 }),
+    await guestOf({ folder: "inbox/", kind: "upload", limitBytes: 125_000 }),
     visitFolder("inbox/"),
   ];
   const { promise, resolve } = Promise.withResolvers<void>();
@@ -38,10 +38,24 @@ test("Folder links: concurrent uploads that all pass the check before the body d
     if (type === "deposit") await promise;
     return propose();
   };
-  const results = await Promise.allSettled([..."abcde"].map((name) => guest.put(folder + name, name.repeat(100_000))));
+  const results = await Promise.allSettled([..."abcde"].map((name) => guest.put(folder + name, name.repeat(50_000))));
   assert.equal(results.filter(({ status }) => status === "fulfilled").length, 2);
-  assert.equal((await owner.usage({ prefix: "inbox/" })).bytes, 200_000);
-  assert.equal((await owner.folderLinks.list({ folder: "inbox/" }))[0]?.receivedBytes, 200_000);
+  assert.equal((await owner.usage({ prefix: "inbox/" })).bytes, 100_000);
+  assert.equal((await owner.folderLinks.list({ folder: "inbox/" }))[0]?.receivedBytes, 100_000);
+});
+
+test("Folder links: a file over the limit neither keeps its link busy nor counts as a lack of disk space", async () => {
+  const [guest, folder] = [
+    await guestOf({ folder: "small/", kind: "upload", limitBytes: 100_000 }),
+    visitFolder("small/"),
+  ];
+  const { id, replication } = api.cluster.node(0);
+  replication.intercept = (_, propose) => propose();
+  await guest.put(`${folder}a`, "a".repeat(70_000));
+  for (const resumable of [false, true])
+    await assert.rejects(guest.put(`${folder}b`, "b".repeat(70_000), { resumable }), { slug: "not-enough-space" });
+  const refusals = api.cluster.incidents.get(id)?.recent()?.refusals ?? [];
+  assert.deepEqual(refusals, []);
 });
 
 test("Folder links: a cluster below level 10 says what it lacks", async () => {

@@ -6,9 +6,11 @@
 
 import { asExpectedError } from "../../base/errors.ts";
 import type { BlobId, ClientId, NodeId } from "../../base/ids.ts";
+import { refuseOverLinkLimit } from "../../catalog/apply/prechecks.ts";
 import { rulesOf } from "../../catalog/folders/read-folders.ts";
 import { type FileName, isHidden } from "../../catalog/model/names.ts";
 import { maxDefaultCount, writeQuorum } from "../../catalog/placement/replica-count.ts";
+import { readAccessKey } from "../../catalog/tables/access-keys.ts";
 import { bucketOfFile, readBucketTotals } from "../../catalog/tables/bucket-totals.ts";
 import { defaultReplicaCount } from "../../catalog/tables/rules.ts";
 import { headroomBytes } from "../../maintenance/disk/capacity.ts";
@@ -37,13 +39,15 @@ const anyBlob = "00000000-0000-4000-8000-000000000000" as BlobId;
 /** Call it when a deposit has failed with `not-enough-space`. */
 export function noteRefusal(
   { replication: { catalog }, defaultReplicas, incidents }: ServiceOptions,
-  { clientId, hasFullAccess }: Grant,
+  { clientId, keyId, hasFullAccess }: Grant,
   {
     name,
     sizeBytes,
     replicas,
   }: { readonly name: FileName; readonly sizeBytes: number; readonly replicas?: number | undefined },
 ): void {
+  // More disk space would not help, and a guest must neither raise the problem nor replace a program's refusal.
+  if (refuseOverLinkLimit(readAccessKey(catalog, keyId), sizeBytes) !== undefined) return;
   const bucket = bucketOfFile({ name });
   incidents.addRefusal({
     clientId,
