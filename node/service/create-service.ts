@@ -42,6 +42,7 @@ import { clusterOperations } from "./cluster/operations.ts";
 import { registerStatusMetrics } from "./cluster/status-metrics.ts";
 import { deposit, precheckDeposit } from "./deposit/deposit.ts";
 import { DepositBatcher } from "./deposit/deposit-batcher.ts";
+import { LinkBodies } from "./deposit/link-bodies.ts";
 import { storedDeposit } from "./deposit/replay-deposit.ts";
 import { hasReadableReplica } from "./deposit/replica-probe.ts";
 import { EncryptionJob } from "./encryption/encryption-job.ts";
@@ -140,10 +141,11 @@ export function createService(node: NotifierOptions): RunningService {
   const events = new ClusterEvents({ ...options, status });
   const listening = { ...options, barrier, ticks: new TickLimiter(clock) };
   const depositOptions = { ...coordinator, batcher: new DepositBatcher(coordinator) };
+  const linkBodies = new LinkBodies();
   const runDeposit = (request: DepositRequest) =>
     clients.track(() =>
       depositAsAllowed(options, request, (allowed) =>
-        withMaskedTags(options, allowed, (masked) => deposit(depositOptions, masked)),
+        withMaskedTags(options, allowed, (masked) => linkBodies.run(masked, () => deposit(depositOptions, masked))),
       ),
     );
   const localUploads = createLocalUploads(node, runDeposit);

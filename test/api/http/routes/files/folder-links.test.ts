@@ -170,6 +170,19 @@ test("Folder links: unfinished resumable uploads count towards the limit, and a 
   assert.equal(held.status, 403);
 });
 
+test("Folder links: the bodies that are arriving reserve no more disk space than the limit", async () => {
+  const [link, other, folder] = [await inbox(250_000), await inbox(250_000), visitFolder("inbox/")];
+  const start = (name: string, as = link, sizeBytes = 100_000) =>
+    nodes.hold(put(folder + name, "", { "content-length": `${sizeBytes}`, expect: "100-continue" }), as);
+  const held = [await start("a"), await start("b"), await start("c"), await start("d", link, 250_001)];
+  held.push(await start("e", other));
+  for (const each of held) each.close();
+  assert.deepEqual(
+    held.map(({ status }) => status),
+    [100, 100, 429, 507, 100],
+  );
+});
+
 test("Folder links: the maker and administrators list and end a link, and another user cannot", async () => {
   const [maker, other] = [await newUser("maker"), await newUser("other")];
   const [first, second, third] = [await share({}, maker), await share({}, maker), await share({}, maker)];
