@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { previewKindOf } from "../../console/files/details/preview-kind.ts";
 import { isBitmap, kindOf } from "../../console/state/files/file-kind.ts";
 
 const untyped = "application/octet-stream";
@@ -23,4 +24,9 @@ test("Console: only pictures that browsers decode to pixels are bitmaps", () => 
   assert.equal(isBitmap("logo.svg", "image/svg+xml"), false);
   assert.equal(isBitmap("IMG_1.CR2", "image/x-canon-cr2"), false);
   assert.equal(isBitmap("report.pdf", "image/png"), false);
+});
+
+test("Console: a type that a browser would take for HTML is not framed as a PDF", () => {
+  const types = ["application/pdf", "application/pdf; version=1.7", "application/pdf;a=b,text/html"];
+  assert.deepEqual(types.map(previewKindOf), ["document", "document", undefined]);
 });
