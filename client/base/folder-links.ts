@@ -12,7 +12,6 @@ export const minCountedBytes = 4096;
 
 const maxGuestNameLength = 60;
 const alphabet = "abcdefghijklmnopqrstuvwxyz0123456789";
-const visitPattern = /^\d{4}-\d\d-\d\d(?: [^/]+)? [a-z0-9]{12}\/./su;
 
 /**
  * Makes up the subfolder that one visit to an upload link sends its files to: `inbox/2027-01-04 Ana k3x9q0b7m2zd/`.
@@ -20,11 +19,9 @@ const visitPattern = /^\d{4}-\d\d-\d\d(?: [^/]+)? [a-z0-9]{12}\/./su;
  */
 export function visitFolder(folder: string, guestName = "", now: Date = new Date()): string {
   const random = Array.from(crypto.getRandomValues(new Uint32Array(12)), (value) => alphabet[value % alphabet.length]);
-  const name = [...guestName.replace(/[\p{C}\s/\\]+/gu, " ").trim()].slice(0, maxGuestNameLength).join("").trim();
+  const name = Array.from(guestName.replace(/[\p{C}\s/\\]+/gu, " ").trim())
+    .slice(0, maxGuestNameLength)
+    .join("")
+    .trim();
   return `${folder}${now.toISOString().slice(0, 10)}${name && ` ${name}`} ${random.join("")}/`;
-}
-
-/** Whether a file's name lies in a subfolder that `visitFolder` could have made. */
-export function isInVisitFolder(folder: string, name: string): boolean {
-  return name.startsWith(folder) && visitPattern.test(name.slice(folder.length));
 }

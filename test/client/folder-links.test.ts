@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { isInVisitFolder } from "../../client/base/folder-links.ts";
 import { DepositoClient, type FolderLinkRequest, visitFolder } from "../../client/index.ts";
+import { isInVisitFolder } from "../../node/service/request/link-deposits.ts";
 import { type RunningApi, startApi } from "../api/support/running-api.ts";
 
 const api = await startApi();
@@ -38,7 +38,9 @@ test("Folder links: concurrent uploads that all pass the check before the body d
     if (type === "deposit") await promise;
     return propose();
   };
-  const results = await Promise.allSettled([..."abcde"].map((name) => guest.put(folder + name, name.repeat(50_000))));
+  const results = await Promise.allSettled(
+    ["a", "b", "c", "d", "e"].map((name) => guest.put(folder + name, name.repeat(50_000))),
+  );
   assert.equal(results.filter(({ status }) => status === "fulfilled").length, 2);
   assert.equal((await owner.usage({ prefix: "inbox/" })).bytes, 100_000);
   assert.equal((await owner.folderLinks.list({ folder: "inbox/" }))[0]?.receivedBytes, 100_000);

@@ -161,7 +161,7 @@ test("Links: opening and ending a link leaves the browser's own sign-in alone", 
   const user = await ConsoleUser.open(browser, api);
   const { page } = user;
   await user.signInAsClient(admin);
-  const storage = () => page.evaluate(() => JSON.stringify(Object.entries(localStorage).sort()));
+  const storage = () => page.evaluate(() => JSON.stringify(Object.entries(localStorage).map(String).sort()));
   const before = await storage();
 
   await page.evaluate((hash) => location.assign(hash), link.hash);

@@ -3,9 +3,9 @@
  * current rights, narrowed to one folder, and ends with the maker. `api/http/guests.ts` has the routes that it may use.
  */
 
-import { defaultLinkLimitBytes, type LinkKind } from "../../../client/base/folder-links.ts";
 import { DepositoError } from "../../base/errors.ts";
 import { newClientId, parseClientId } from "../../base/ids.ts";
+import { invariant } from "../../base/invariant.ts";
 import { positionOfKey } from "../../catalog/access/access-index.ts";
 import { linkIdOf } from "../../catalog/model/key-names.ts";
 import type { Action } from "../../catalog/model/rights.ts";
@@ -31,11 +31,14 @@ import { type Page, type PageRequest, pageOf, searchFor } from "./pages.ts";
 import { parentNameOf } from "./service-accounts.ts";
 import { requireAccountsLevel } from "./user-input.ts";
 
+type LinkKind = LinkKey["link"]["kind"];
+
 export interface NewLink {
   readonly kind: LinkKind;
   /** Ends in `/`. */
   readonly folder: string;
   readonly expiresInSeconds: number;
+  /** Needed for the kind `upload`. */
   readonly limitBytes?: number | undefined;
 }
 
@@ -103,12 +106,13 @@ async function createLink(
   requireAccountsLevel(catalog, "links to folders", "folderLinks");
   if (kind === "view" && limitBytes !== undefined)
     throw new DepositoError("invalid-body", "only a link that receives files has a limit in bytes: leave it out");
+  invariant(kind === "view" || limitBytes !== undefined, () => "a link that receives files has no limit");
   const actions = actionsOf[kind];
   const missing = actions.find((action) => grant.access.reach(action, folder, { isPrefix: true }) === "none");
   if (missing !== undefined) throw lackOf(grant, missing, folder, { isPrefix: true });
   const keyId = parseClientId(credentials?.clientId ?? "") ?? newClientId(random);
   const secret = (credentials?.secret ?? newSecret(random)).slice(0, secretLength);
-  const link = { kind, folder, limitBytes: kind === "upload" ? (limitBytes ?? defaultLinkLimitBytes) : undefined };
+  const link = { kind, folder, limitBytes };
   const fields = {
     ...usesRightsOnly,
     id: linkIdOf(hashSecret(keyId)),

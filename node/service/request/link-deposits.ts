@@ -1,6 +1,5 @@
 /** What a link that receives files must keep to beyond its rights, in every way of uploading. */
 
-import { isInVisitFolder } from "../../../client/base/folder-links.ts";
 import { DepositoError } from "../../base/errors.ts";
 import type { DepositRequest } from "./file-requests.ts";
 
@@ -30,4 +29,9 @@ export function requireGuestDeposit({
     );
   if (declaredBytes === undefined) throw new GuestRefusal("a link needs the file's size first: send Content-Length");
   if (metadata.replicas !== undefined) throw new GuestRefusal("a link cannot choose the replica count: leave it out");
+}
+
+/** Whether a file's name lies in a subfolder that the library's `visitFolder` could have made. */
+export function isInVisitFolder(folder: string, name: string): boolean {
+  return name.startsWith(folder) && /^\d{4}-\d\d-\d\d(?: [^/]+)? [a-z0-9]{12}\/./su.test(name.slice(folder.length));
 }

@@ -286,7 +286,7 @@ test("Eviction: a link of a client with full access evicts nothing", async () =>
   const { service, cluster } = node;
   await service.editClient(cluster.client, { quotaBytes: 10_000 });
   for (let at = 0; at < 3; at++) await node.put("documents/a", 2000);
-  const wanted = { kind: "upload", folder: "inbox/", expiresInSeconds: 3600 } as const;
+  const wanted = { kind: "upload", folder: "inbox/", expiresInSeconds: 3600, limitBytes: 2 ** 34 } as const;
   const { link, secret } = await service.folderLinks.create(cluster.grant, wanted);
   const as = { clientId: link.name ?? "", secret };
   const send = (name: string) => node.put(`inbox/2030-01-01%20abcdefghijkl/${name}`, 3000, { as });

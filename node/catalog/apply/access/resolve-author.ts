@@ -51,5 +51,5 @@ function typeOf({ person, isUser, link }: AccessKey): Author["type"] {
 }
 
 function shortened(label: string): string {
-  return label.length <= maxLabelCharacters ? label : [...label].slice(0, maxLabelCharacters).join("");
+  return label.length <= maxLabelCharacters ? label : Array.from(label).slice(0, maxLabelCharacters).join("");
 }

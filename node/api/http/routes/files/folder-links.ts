@@ -1,5 +1,6 @@
 /** Routes that create, list and end links to folders, and the one with which a guest asks what its link is for. */
 
+import { defaultLinkLimitBytes } from "../../../../../client/base/folder-links.ts";
 import {
   createdFolderLink,
   type FolderLinkJson,
@@ -58,7 +59,11 @@ export function folderLinkRoutes({ service, config }: ApiOptions): readonly Rout
         if (base === undefined) throw new DepositoError("invalid-request", "the Host header is not a valid host");
         const { link, secret } = await service.folderLinks.create(
           grant,
-          { ...body, folder },
+          {
+            ...body,
+            folder,
+            limitBytes: body.limitBytes ?? (body.kind === "upload" ? defaultLinkLimitBytes : undefined),
+          },
           {
             credentials: deriveKeyCredentials(idempotencyKeyOf(request), `the links of ${grant.keyId}`),
             isAborted: () => response.destroyed,

@@ -27,7 +27,7 @@ test("Encrypted files: records, listings, versions and usage have the plain size
   const deposited = await send("PUT", "files/shown/a", {}, bytes);
   assert.equal(deposited.headers.get("etag"), etag);
   const { records } = await jsonOf(send("GET", "records?prefix=shown/"));
-  const record = await jsonOf(send("GET", "records/shown/a", { "if-match": etag }));
+  const { author: _, ...record } = await jsonOf(send("GET", "records/shown/a", { "if-match": etag }));
   assert.deepEqual([record.size, record.sha256, record.etag, record.encryption], [70_000, sha256, etag, "sse-s3"]);
   assert.deepEqual(records, [record]);
   const { versions } = await jsonOf(send("GET", "versions/shown/a"));
@@ -94,7 +94,7 @@ test("Encrypted files: HEAD and records answer without the key, and have the dig
   Object.assign(keys, missingKeys);
   const { status, headers } = await send("HEAD", "files/keyless");
   assert.deepEqual([status, headers.get("content-length"), headers.get("repr-digest")], [200, "70000", null]);
-  const record = await jsonOf(send("GET", "records/keyless"));
+  const { author: _, ...record } = await jsonOf(send("GET", "records/keyless"));
   assert.deepEqual([record.masked, record.etag], [true, headers.get("etag")]);
   assert.deepEqual((await jsonOf(send("GET", "records?prefix=keyless"))).records, [record]);
   returnKey();

@@ -146,7 +146,7 @@ test("Folder links: a guest uploads only new files into a visit's folder, and no
 
 test("Folder links: each file of an archive counts at least 4 KiB towards the limit, also after it is deleted", async () => {
   const [link, folder] = [await inbox(3 * 4096), visitFolder("inbox/")];
-  const { text } = await sendAs(archiveOf(...[..."abcde"].map((name) => folder + name)), link);
+  const { text } = await sendAs(archiveOf(...["a", "b", "c", "d", "e"].map((name) => folder + name)), link);
   assert.deepEqual([text.match(/"created"/g)?.length, text.match(/"status":507/g)?.length], [3, 2]);
   await sendAs(http("DELETE", `files/${encodeURI(folder)}a`), owner);
   assert.equal((await jsonOf(http("GET", "link"), link)).receivedBytes, 3 * 4096);
