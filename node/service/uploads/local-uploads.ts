@@ -140,8 +140,12 @@ export class LocalUploads implements UploadHolder {
         if (end !== undefined) return this.#stateOf(uploadId, file.record);
         if (part.offset !== offset)
           throw new DepositoError("upload-conflict", `the upload is at offset ${offset}, not at ${part.offset}`);
-        await this.#freeQuota(uploadId, file.record.facts, []);
-        this.#checkQuota(uploadId, file.record.facts); // in the same tick in which the upload is marked as receiving
+        // An earlier attempt may have stored the file, which would count twice here. The deposit checks for itself.
+        const isRetry = file.record.blobIds.length > 0 && offset === sizeBytes - 1;
+        if (!isRetry) {
+          await this.#freeQuota(uploadId, file.record.facts, []);
+          this.#checkQuota(uploadId, file.record.facts); // in the same tick in which the upload is marked as receiving
+        }
         const reservation = this.#options.reserve(sizeBytes - offset);
         this.#receiving.add(uploadId);
         const activity = () => this.#activity();

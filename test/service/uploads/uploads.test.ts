@@ -3,10 +3,13 @@ import { createHash } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, test } from "node:test";
+import { visitFolder } from "../../../client/base/folder-links.ts";
 import { DepositoError, hasCode } from "../../../node/base/errors.ts";
 import { nodeOfUpload, type UploadId } from "../../../node/base/ids.ts";
 import type { Preconditions } from "../../../node/catalog/commands/command-types.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
+import { secretFingerprint } from "../../../node/catalog/model/secret-fingerprint.ts";
+import { readAccessKey } from "../../../node/catalog/tables/access-keys.ts";
 import { readMember } from "../../../node/catalog/tables/read-rows.ts";
 import { systemDisk } from "../../../node/storage/system/system-disk.ts";
 import type { UploadState } from "../../../node/storage/uploads/upload-holder.ts";
@@ -180,6 +183,30 @@ test("Upload: a deposit whose response was lost is recognised on retry, even if 
   const { version } = await cluster.record(0, "once");
   const { end } = await append(0, upload, 9, bytes.subarray(9));
   assert.deepEqual(end?.type === "deposited" && [end.outcome, end.version], ["created", version]);
+});
+
+test("Upload: a retry after a lost response is not refused for the space that its own file takes", async () => {
+  const { service, replication } = cluster.node(0);
+  const wanted = { kind: "upload", folder: "inbox/", expiresInSeconds: 86_400, limitBytes: 10_000 } as const;
+  const { keyId: clientId, secretHash } = (await service.folderLinks.create(cluster.grant, wanted)).link;
+  const { uploadId } = await create(1, `${visitFolder("inbox/")}a`, 9000, { clientId });
+  const provenBy = secretFingerprint(secretHash);
+  const send = (offset: number) =>
+    cluster
+      .uploadsAt(2)
+      .append(
+        { clientId, uploadId: uploadId as UploadId },
+        { offset, checksum: undefined, bytes: chunksOf(Buffer.alloc(9000 - offset)), provenBy },
+      );
+  for (const node of cluster.nodes)
+    node.replication.intercept = (_, propose) => {
+      propose();
+      throw new DepositoError("no-quorum", "the answer was lost");
+    };
+  assert.equal((await send(0)).offset, 8999);
+  for (const node of cluster.nodes) node.replication.intercept = (_, propose) => propose();
+  assert.equal((await send(8999)).end?.type, "deposited");
+  assert.equal(readAccessKey(replication.catalog, clientId)?.receivedBytes, 9000);
 });
 
 test("Upload: retrying a deposit whose response was lost creates no second file if the first was renamed", async () => {
