@@ -8,6 +8,7 @@ import type { WaitOptions } from "../options/common-options.ts";
 import type { TransferProgress } from "../output/progress.ts";
 import type { Session } from "../session.ts";
 import type { Texts } from "../texts/texts.ts";
+import { isForbidden } from "./resolve-name.ts";
 
 const pollMs = 250;
 
@@ -58,13 +59,12 @@ export async function waitForReplicas<T extends FileRecordJson>(
   while (presentReplicas(current) < current.replicas && performance.now() < deadlineMs) {
     transfer.phase(session.output.texts.progress.replicating(presentReplicas(current), current.replicas));
     await delay(pollMs, undefined, { signal: session.signal });
+    const latest = await client.stat(record.name, { signal: session.signal }).catch((error: unknown) => {
+      const { waitForbidden, waitForbiddenHint } = session.output.texts;
+      throw isForbidden(error) ? new CommandError("refused", waitForbidden(record.name), waitForbiddenHint) : error;
+    });
     // The record of a safe file lacks these fields, so clear their previous values.
-    current = {
-      ...current,
-      colocated: undefined,
-      remedy: undefined,
-      ...(await client.stat(record.name, { signal: session.signal })),
-    };
+    current = { ...current, colocated: undefined, remedy: undefined, ...latest };
   }
   return current;
 }

@@ -46,6 +46,8 @@ export const english = {
   replicas: (count: number) => (count === 1 ? "1 replica" : `${count} replicas`),
   partialReplicas: (present: number, wanted: number) => `${present} of ${wanted} replicas so far`,
   waitTimedOut: (subject: string, seconds: number) => `${subject}: not done after ${seconds} s`,
+  waitForbidden: (name: string) => `${name} is stored, but this key cannot confirm its replicas`,
+  waitForbiddenHint: 'leave out --wait, or ask an administrator for the right "get" there',
   waitTimedOutHint:
     "the operation continues in the background; deposito status shows what is missing, and running the command again resumes the wait",
   wouldCopy: (size: string, nodes: string) => `would copy ${size} to ${nodes}`,

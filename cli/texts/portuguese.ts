@@ -43,6 +43,8 @@ export const portuguese: Texts = {
   replicas: (count) => (count === 1 ? "1 réplica" : `${count} réplicas`),
   partialReplicas: (present, wanted) => `${present} de ${wanted} réplicas até agora`,
   waitTimedOut: (subject, seconds) => `${subject}: não terminou em ${seconds} s`,
+  waitForbidden: (name) => `${name} foi guardado, mas esta chave não pode confirmar as suas réplicas`,
+  waitForbiddenHint: 'não use --wait, ou peça a um administrador o direito "get" nesse local',
   waitTimedOutHint:
     "a operação continua em segundo plano; deposito status mostra o que falta, e basta repetir o comando para voltar a aguardar",
   wouldCopy: (size, nodes) => `copiaria ${size} para ${nodes}`,

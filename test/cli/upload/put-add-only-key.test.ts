@@ -52,4 +52,9 @@ test("Command line: put by a user who may not list or read stores small and resu
     { folder },
   );
   assert.deepEqual([code, stdout], [0, "created  inbox/a  1 B  1 replica\ncreated  inbox/b  64.0 MiB\n"], stderr);
+
+  const args = ["put", "inbox/b", "--name", "inbox/c", "--wait"];
+  const waited = await runCommand(args, environmentOf(endpoints, customer), { folder });
+  assert.match(waited.stderr, /inbox\/c is stored, but this key cannot confirm its replicas\nhint: /);
+  assert.deepEqual([waited.code, (await owner.stat("inbox/c")).size], [4, 64 * 1024 * 1024]);
 });
