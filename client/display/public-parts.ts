@@ -85,6 +85,12 @@ export function becomesListed(publications: readonly Report[], from: string, to:
   return isListed(to) && !isListed(from);
 }
 
+/** Whether a file that a link's guest uploads to `folder` can be public. Guests cannot write to its other subfolders. */
+export function publishesGuestFiles(publications: readonly Report[], folder: string): boolean {
+  const around = publications.filter((each) => folder.startsWith(each.folder));
+  return accessAt(around, folder).read !== undefined;
+}
+
 /** The published folders that a move of `from` leaves behind. */
 export function publicationsLeftBy(publications: readonly Report[], from: string): readonly string[] {
   return publications.map(({ folder }) => folder).filter((folder) => from.endsWith("/") && folder.startsWith(from));

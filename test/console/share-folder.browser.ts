@@ -99,6 +99,15 @@ test("Console: links to folders", async (t) => {
     await guest.put(`${visitFolder("photos/")}a.txt`, "x".repeat(10_240));
   });
 
+  await t.test("Request files warns first if the folder is public", async () => {
+    await client.publish("photos/");
+    await admin.choose("Folder", "Request files");
+    const dialog = page.getByRole("dialog");
+    await dialog.getByText(/This folder is public/).waitFor();
+    await dialog.getByRole("button", { name: "Cancel" }).click();
+    await client.unpublish("photos/");
+  });
+
   await t.test("a reader may only share, and sees only her own links", async () => {
     const ana = await signIn({ clientId: "ana", secret: password });
     assert.deepEqual(await openMenu(ana), ["Open", "Download", "Share", "Settings"]);

@@ -119,3 +119,15 @@ test("Command line: mv names the links that stay with a folder's old name", asyn
   const { code, stderr } = await run(["mv", "photos/trip/", "photos/2026/"]);
   assert.deepEqual([code, stderr.match(/deposito share .*/g)], [0, [`deposito share --end ${id}`]]);
 });
+
+test("Command line: share --upload warns if the guests' files would be public", async () => {
+  const { client, run } = await startCliUser();
+  await client.put("site/www/index.html", "page");
+  await client.publish("site/www/", { name: "pages" });
+  const warns = async (...words: readonly string[]) =>
+    /^warning: .* is public/.test((await run(["share", ...words])).stderr);
+  assert.deepEqual(
+    [await warns("site/www/inbox/", "--upload"), await warns("site/", "--upload"), await warns("site/www/")],
+    [true, false, false],
+  );
+});
