@@ -9,6 +9,7 @@ import type { FileName } from "../catalog/model/names.ts";
 import { readAccessKey } from "../catalog/tables/access-keys.ts";
 import { readFile, readVersionByBlob } from "../catalog/tables/read-rows.ts";
 import { clusterClock } from "../consensus/cluster-clock.ts";
+import { usableBytesOf } from "../maintenance/disk/capacity.ts";
 import { currentKeys } from "../maintenance/health/key-state.ts";
 import { currentRemotes } from "../maintenance/health/remote-state.ts";
 import { RiskCounter } from "../maintenance/health/risk-counter.ts";
@@ -71,6 +72,7 @@ import type { ServiceOptions } from "./options.ts";
 import { precheckQuota } from "./placement/quota.ts";
 import { noteRefusal } from "./placement/refused-deposits.ts";
 import { SpaceLedger } from "./placement/space-ledger.ts";
+import { reserveFor, reserveRefusal } from "./placement/undo-reserve.ts";
 import { BlobCache, withBlobCache } from "./read/blob-cache.ts";
 import { list } from "./read/list.ts";
 import { retrieve, withTrafficTracking } from "./read/retrieve.ts";
@@ -278,6 +280,13 @@ function createLocalUploads(options: ServiceOptions, deposit: LocalUploadsOption
       if (refusal?.type !== "refused" || refusal.code === "bucket-full") return;
       const others = `unfinished uploads use another ${otherUploadBytes} bytes: finish or delete some`;
       throw new DepositoError("not-enough-space", `${refusal.detail}; ${others}`);
+    },
+    checkUndoReserve: (info, bytes) => {
+      const grant = Grant.forwarded(replication.catalog, info.clientId, undefined, options.clock.wallMs());
+      const reserveBytes = grant && reserveFor(options, grant)?.(options.self);
+      // Unlike the last measurement, the holder allows for the parts that are arriving.
+      if (reserveBytes !== undefined && usableBytesOf(holder.freeBytes(), limits) - reserveBytes < bytes)
+        throw reserveRefusal();
     },
     deposit,
     grantOf: async ({ clientId }, provenBy, sessionLimits) => {

@@ -46,6 +46,8 @@ export interface LocalUploadsOptions
   readonly reserve: (bytes: number) => Reservation;
   /** @throws {DepositoError} `not-enough-space`: the file plus `otherUploadBytes` exceeds the client's quota. */
   readonly checkQuota: (facts: UploadInfo, otherUploadBytes: number) => void;
+  /** @throws {DepositoError} `not-enough-space`: `bytes` more could cause an eviction, which the upload's key may not. */
+  readonly checkUndoReserve: (facts: UploadInfo, bytes: number) => void;
 }
 
 /** A lease with what authenticated its request. */
@@ -145,6 +147,7 @@ export class LocalUploads implements UploadHolder {
         if (!isRetry) {
           await this.#freeQuota(uploadId, file.record.facts, []);
           this.#checkQuota(uploadId, file.record.facts); // in the same tick in which the upload is marked as receiving
+          this.#options.checkUndoReserve(file.record.facts, sizeBytes - offset);
         }
         const reservation = this.#options.reserve(sizeBytes - offset);
         this.#receiving.add(uploadId);

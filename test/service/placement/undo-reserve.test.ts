@@ -1,11 +1,17 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { parseReplicaCount, type ReplicaCount } from "../../../node/base/ids.ts";
+import { parseReplicaCount, type ReplicaCount, type UploadId } from "../../../node/base/ids.ts";
 import { bucketOf } from "../../../node/catalog/folders/folder.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
 import { PlacedFiles } from "../../remote/support/placed-files.ts";
 import { grantOf } from "../../support/grants.ts";
-import { InProcessCluster, minFreeBytes, noPreconditions, someBytes } from "../../support/in-process-cluster.ts";
+import {
+  chunksOf,
+  InProcessCluster,
+  minFreeBytes,
+  noPreconditions,
+  someBytes,
+} from "../../support/in-process-cluster.ts";
 
 const refusal = { code: "not-enough-space", message: /this key may not evict files from the trash/ };
 
@@ -42,6 +48,25 @@ test("Undo reserve: a restricted key cannot fill a disk so far that the undo his
     refusal,
   );
   await cluster.deposit(0, "in/by-the-owner", someBytes(200_000));
+});
+
+test("Undo reserve: nor can its unfinished resumable uploads, which were all started while each still fitted", async () => {
+  const { cluster, addUndo, grant } = await start([0, 1, 2]);
+  await addUndo();
+  const uploads = cluster.uploadsAt(0);
+  const begin = async (name: string, clientId = grant.keyId) => {
+    const file = { name: parseFileName(name), sizeBytes: 40_000, sha256: undefined, contentType: undefined };
+    const terms = { replicas: undefined, preconditions: noPreconditions, metadata: "" };
+    const { uploadId } = await uploads.create({ clientId, ...file, ...terms });
+    const part = { offset: 0, checksum: undefined, bytes: chunksOf(someBytes(39_000)) };
+    return () => uploads.append({ clientId, uploadId: uploadId as UploadId }, part);
+  };
+  const [first, second, third] = [await begin("in/a"), await begin("in/b"), await begin("in/c")];
+  const ofOwner = await begin("in/d", cluster.client);
+  await first();
+  await second();
+  await assert.rejects(third(), refusal);
+  await ofOwner();
 });
 
 test("Undo reserve: a restricted key's files avoid a nearly full node, and the key cannot request a replica there", async () => {
