@@ -37,6 +37,7 @@ import type { DepositResult } from "../types.ts";
 import { BodyReader, maxBufferedBodyBytes } from "./body-reader.ts";
 import { hasUnseenDigest, unseenScheme } from "./choose-digest.ts";
 import { commitDeposit, commitIdentical } from "./commit-deposit.ts";
+import type { CopyPlan } from "./copies.ts";
 import { copyReplicas } from "./copies.ts";
 import type { DepositBatcher } from "./deposit-batcher.ts";
 import { linkReplicas } from "./linked-copies.ts";
@@ -99,6 +100,20 @@ export async function deposit(options: DepositOptions, given: DepositRequest): P
 }
 
 /**
+ * The plan compares one body with the measured free space, so bodies that arrive together could use the undo reserve.
+ * The ledger makes them count together. It errs towards refusing, so it does not hold up the owner's own keys.
+ * @throws {DepositoError} `not-enough-space`
+ */
+function reserveForGuest(
+  { ledger }: DepositOptions,
+  { candidates, count, maxBytes }: CopyPlan,
+  { grant, declaredBytes: sizeBytes = 0 }: DepositRequest,
+): (() => void) | undefined {
+  if (!grant.isGuest || maxBytes === undefined) return undefined;
+  return ledger.reserve({ nodes: candidates.slice(0, count), sizeBytes, grant });
+}
+
+/**
  * Runs the stages once, and takes the cheapest path that applies: reuse identical bytes, link uploaded parts, copy
  * another file's replicas, stream a large body, or batch a small one.
  */
@@ -146,9 +161,11 @@ async function attemptDeposit(
       const scheme = unseenScheme(options, blobId);
       if (hasUnseenDigest(request)) body.digestBy(scheme);
       const sealer = encryption && new PartSealer(encryption, options.random);
+      const release = reserveForGuest(options, plan, request);
       const durable = await (sealer === undefined
         ? streamCopies(options, plan, body, declaredBytes)
-        : streamCopies(options, plan, body.sealedBy(sealer, scheme), declaredBytes && sealedSize(declaredBytes)));
+        : streamCopies(options, plan, body.sealedBy(sealer, scheme), declaredBytes && sealedSize(declaredBytes))
+      ).finally(release);
       pending.setBody(body.info, sealer);
       pending.detectType(body.isText);
       return await commitDeposit(options, { deposit: pending, plan, durable });

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { visitFolder } from "../../../client/base/folder-links.ts";
 import { parseReplicaCount, type ReplicaCount, type UploadId } from "../../../node/base/ids.ts";
 import { bucketOf } from "../../../node/catalog/folders/folder.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
@@ -67,6 +68,29 @@ test("Undo reserve: nor can its unfinished resumable uploads, which were all sta
   await second();
   await assert.rejects(third(), refusal);
   await ofOwner();
+});
+
+test("Undo reserve: the bodies that a link's guests send at the same time count together", async () => {
+  const { cluster, service, addUndo } = await start([0, 1, 2]);
+  await addUndo();
+  const wanted = { kind: "upload", folder: "in/", expiresInSeconds: 86_400, limitBytes: 1e9 } as const;
+  const { link } = await service.folderLinks.create(cluster.grant, wanted);
+  const grant = grantOf(cluster.node(0).replication.catalog, link.keyId);
+  const send = (body = chunksOf(someBytes(90_000))) =>
+    cluster.deposit(0, `${visitFolder("in/")}a`, someBytes(90_000), { grant, replicas: undefined, body });
+  const [started, cut] = [Promise.withResolvers<void>(), Promise.withResolvers<never>()];
+  async function* stalled() {
+    yield someBytes(1000);
+    started.resolve();
+    await cut.promise;
+  }
+  const first = send(stalled());
+  await started.promise;
+  const second = await send().catch((error: unknown) => error);
+  cut.reject(new Error("the connection was cut"));
+  await assert.rejects(first);
+  assert.match(String(second), refusal.message);
+  assert.equal((await send()).outcome, "created");
 });
 
 test("Undo reserve: a restricted key's files avoid a nearly full node, and the key cannot request a replica there", async () => {
