@@ -64,6 +64,8 @@ function hintOf({ slug, status, detail }: DepositoProblem, texts: Texts): string
   // The usual hint is about credentials, but no credentials override a lock.
   if (slug === "forbidden" && /^this version is (locked|under legal hold)|^\d+ locked version/.test(detail))
     return undefined;
+  // A key that only adds files gets this detail, and may be unable to follow the usual hint.
+  if (slug === "precondition-failed" && detail.includes("a file with this name exists")) return texts.nameTakenHint;
   // The usual hint is about a file. These details are about something else, and name their own next step.
   if (
     slug === "precondition-failed" &&

@@ -58,6 +58,7 @@ export const english = {
   changesMissed: (endpoint: string) => `the connection to ${endpoint} ended: changes are missed until it is back`,
   quotaUsed: (used: string, quota: string) => `${used} of the ${quota} quota used`,
   usedByS3Versions: (size: string) => `${size} by noncurrent S3 versions`,
+  nameTakenHint: "choose another name, or ask the owner about the existing file",
   overQuotaHint:
     "deposito rm --forever deletes files with their versions; an operator can raise the quota with deposito client set --quota",
   noSpaceOrQuotaHint:

@@ -54,6 +54,7 @@ export const portuguese: Texts = {
   changesMissed: (endpoint) => `a conexão com ${endpoint} terminou: as alterações não aparecem até que ela volte`,
   quotaUsed: (used, quota) => `${used} da cota de ${quota} em uso`,
   usedByS3Versions: (size) => `${size} por versões não atuais do S3`,
+  nameTakenHint: "escolha outro nome, ou pergunte ao dono sobre o arquivo existente",
   overQuotaHint:
     "deposito rm --forever exclui arquivos e suas versões; um operador pode aumentar a cota com deposito client set --quota",
   noSpaceOrQuotaHint:

@@ -39,6 +39,15 @@ test("Command line: a refusal during a hand-over does not suggest fewer replicas
   assert.match(hintFor("2 replicas need 2 nodes") ?? "", /fewer replicas/);
 });
 
+test("Command line: a key that may not see a file is told to choose another name, not to look at the file", () => {
+  const detail = "If-None-Match does not hold: a file with this name exists";
+  const { hint } = toFailure(
+    new DepositoProblem({ slug: "precondition-failed", status: 412, title: "", detail }),
+    english,
+  );
+  assert.match(hint ?? "", /^choose another name/);
+});
+
 test("Command line: a refused change of the encryption key points to the nodes' keys, not to a file", async () => {
   const { environment } = await startCliUser();
   const { stderr } = await runCommand(["encryption", "start-over"], {
