@@ -14,10 +14,12 @@ const en = {
     key: "key",
     user: "user",
     person: "person",
-    link: "link",
+    link: "a guest of",
   },
   removed: "removed",
   of: "of",
+  createdBy: "created by",
+  createdWith: "created with",
 };
 
 const pt: typeof en = {
@@ -31,10 +33,12 @@ const pt: typeof en = {
     key: "chave",
     user: "usuário",
     person: "pessoa",
-    link: "link",
+    link: "convidado de",
   },
   removed: "não existe mais",
   of: "de",
+  createdBy: "criado por",
+  createdWith: "criado com o",
 };
 
 export function authorLabels(locale: string): typeof en {
@@ -53,5 +57,8 @@ export function authorText({ type, id, label, removed, parent }: AuthorJson, loc
     removed === true ? `(${labels.removed})` : undefined,
   ];
   const text = escapeUnprintable(words.filter((word) => word !== undefined).join(" "));
-  return parent === undefined ? text : `${text} ${labels.of} ${authorText(parent, locale)}`;
+  if (parent === undefined) return text;
+  const maker = authorText(parent, locale);
+  if (type !== "link") return `${text} ${labels.of} ${maker}`;
+  return `${text} (${parent.type === "client" ? labels.createdWith : labels.createdBy} ${maker})`;
 }

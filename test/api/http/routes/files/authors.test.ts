@@ -127,8 +127,8 @@ test("Authors: a guest's upload names the link and its maker, and no guest learn
     return { clientId, secret };
   };
   for (const [by, makerText] of [
-    [maker, "user maker"],
-    [owner, "the client's secret"],
+    [maker, "by user maker"],
+    [owner, "with the client's secret"],
   ] as const) {
     const [sender, viewer] = [await guestOf(by, "upload"), await guestOf(by, "view")];
     const name = `${visitFolder("team/in/")}a`;
@@ -145,7 +145,7 @@ test("Authors: a guest's upload names the link and its maker, and no guest learn
     ];
     assert.doesNotMatch(JSON.stringify(seen), /author|maker/);
     await http(by, "DELETE", `folder-links/${sender.clientId}`);
-    assert.equal(await authorOf(encodeURI(name)), `link ${sender.clientId} of ${makerText}`);
+    assert.equal(await authorOf(encodeURI(name)), `a guest of ${sender.clientId} (created ${makerText})`);
   }
 });
 
