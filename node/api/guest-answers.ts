@@ -22,6 +22,11 @@ export function guestDetail(code: string, message: string, error: unknown): stri
   return details[code] ?? "the server cannot do this now: try again later, or ask whoever sent the link";
 }
 
+/** The title for a guest, if the usual one can speak of nodes. Such a problem is the server's, not the request's. */
+export function guestTitle(status: number): string | undefined {
+  return [410, 423, 503].includes(status) ? "The server cannot do this now" : undefined;
+}
+
 const hiddenHeader = /^(?:deposito-replicas|x-amz-(?!request-id$).*|x-minio-.*)$/i;
 
 /** Takes and returns alternating names and values. */

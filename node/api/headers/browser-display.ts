@@ -32,10 +32,11 @@ const inertTypes = new RegExp(`^(?:(?:audio|video)/[\\w.-]+|image/(?!svg)[\\w.-]
 
 /**
  * The Content-Security-Policy of a file opened through a link. Scripts may run, but in an opaque origin from which they
- * cannot reach other files.
+ * cannot reach other files. A guest's URL runs none: the console frames it as a PDF, and a page may have replaced that.
  */
-export function linkSecurityPolicyOf(contentType: string): string | undefined {
-  return inertTypes.test(contentType) ? undefined : linkPolicy;
+export function linkSecurityPolicyOf(contentType: string, isGuest = false): string | undefined {
+  if (inertTypes.test(contentType)) return undefined;
+  return isGuest ? documentPolicy : linkPolicy;
 }
 
 /** Whether a browser will display or play the response. False for `fetch` and for other programs. */

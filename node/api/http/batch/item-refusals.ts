@@ -7,8 +7,7 @@ import type { RefusedFile } from "../../../../client/wire/batch.ts";
 import { DepositoError } from "../../../base/errors.ts";
 import type { ItemResult } from "../../../service/batch/types.ts";
 import type { ApiResponse } from "../../exchange.ts";
-import { guestDetail } from "../../guest-answers.ts";
-import { problemDocument } from "../problems/problem-document.ts";
+import { problemFor } from "../problems/problem-document.ts";
 import { type ProblemCode, problemOf } from "../problems/problems.ts";
 
 /** An item that was refused before it reached the service. */
@@ -49,10 +48,6 @@ export function problemFromError(error: unknown, { locals }: ApiResponse): Refus
   const { code, message } = expectedFailure(error);
   locals.failure = { code, message, error };
   return problemFor(locals, code, message, error);
-}
-
-function problemFor({ isGuest, requestId }: ApiResponse["locals"], code: ProblemCode, message: string, error: unknown) {
-  return problemDocument(code, isGuest ? guestDetail(code, message, error) : message, requestId);
 }
 
 function expectedFailure(error: unknown): { readonly code: ProblemCode; readonly message: string } {

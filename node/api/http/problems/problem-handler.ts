@@ -7,10 +7,9 @@ import type { IncomingMessage } from "node:http";
 import { DepositoError, hasCode } from "../../../base/errors.ts";
 import { InvariantError } from "../../../base/invariant.ts";
 import type { ApiResponse } from "../../exchange.ts";
-import { guestDetail } from "../../guest-answers.ts";
 import type { ApiOptions } from "../../options.ts";
 import { send } from "../../response.ts";
-import { problemDocument, problemMediaType } from "./problem-document.ts";
+import { problemFor, problemMediaType } from "./problem-document.ts";
 import { type Problem, type ProblemCode, problemOf, problems } from "./problems.ts";
 
 interface ResolvedProblem {
@@ -32,7 +31,7 @@ export class ProblemHandler {
    * Sends the error response. The caller must already have set any special headers (`Allow`, `WWW-Authenticate`, …).
    */
   respond(error: unknown, request: IncomingMessage, response: ApiResponse): void {
-    const { requestId, isGuest } = response.locals;
+    const { requestId } = response.locals;
     const { code, problem, detail } = adjustForTus(request, this.#translate(error, requestId));
     response.locals.failure = { code, message: detail, error };
     if (problem.status >= 500) this.#log(error, problem, { requestId, method: request.method, code });
@@ -50,7 +49,7 @@ export class ProblemHandler {
         {
           status: problem.status,
           headers: { "Cache-Control": "no-store", "Content-Type": problemMediaType },
-          body: JSON.stringify(problemDocument(code, isGuest ? guestDetail(code, detail, error) : detail, requestId)),
+          body: JSON.stringify(problemFor(response.locals, code, detail, error)),
         },
       );
     }

@@ -116,7 +116,7 @@ async function explainMissing(options: S3Options, exchange: S3Exchange, error: u
 /** Returns the response headers that describe the object. */
 function objectHeaders(
   options: S3Options,
-  { request, query }: S3Exchange,
+  { request, response, query }: S3Exchange,
   record: FileRecord,
   checksum: Checksum | undefined,
 ): OutgoingHttpHeaders {
@@ -139,7 +139,7 @@ function objectHeaders(
     const field = responseOverrides.get(parameter);
     if (field !== undefined) headers[field] = toHeaderValue(parameter, value);
   }
-  headers["Content-Security-Policy"] = linkSecurityPolicyOf(String(headers["Content-Type"]));
+  headers["Content-Security-Policy"] = linkSecurityPolicyOf(String(headers["Content-Type"]), response.locals.isGuest);
   return headers;
 }
 

@@ -3,6 +3,9 @@ import { after, test } from "node:test";
 import { visitFolder } from "../../../../../client/base/folder-links.ts";
 import { paddingOf } from "../../../../../client/tar/format.ts";
 import { tarEnd, tarHead } from "../../../../../client/tar/write.ts";
+import type { ApiResponse } from "../../../../../node/api/exchange.ts";
+import { refusedFile } from "../../../../../node/api/http/batch/item-refusals.ts";
+import { DepositoError } from "../../../../../node/base/errors.ts";
 import { admin, encrypted } from "../../../../model/access/admin-operations.ts";
 import { http, s3 } from "../../../../model/requests.ts";
 import { type Credentials, type Request, startNodes } from "../../../../model/server.ts";
@@ -118,6 +121,30 @@ test("Folder links: a guest's URL for one file tells no version, and ends with t
   );
   await sendAs(http("DELETE", `folder-links/${link.clientId}`), owner);
   assert.equal(await statusOf(request, undefined), 403);
+});
+
+test("Folder links: a page that replaces a PDF runs no scripts at the guest's URL for that PDF", async () => {
+  const link = await share({});
+  await sendAs(put("trip/plan", "%PDF-", { "content-type": "application/pdf" }), owner);
+  const { pathname, search } = new URL(
+    (await jsonOf(http("POST", "links/trip/plan", { expiresInSeconds: 60 }), link)).url,
+  );
+  const policy = async () =>
+    (await sendAs({ api: "http", method: "GET", path: pathname + search }, undefined)).headers[
+      "content-security-policy"
+    ];
+  assert.equal(await policy(), undefined, "a sandbox would break the browser's PDF viewer");
+  await sendAs(put("trip/plan", "<script></script>", { "content-type": "text/html" }), owner);
+  assert.match(String(await policy()), /^sandbox; default-src 'none'/);
+  await sendAs(http("DELETE", "files/trip/plan"), owner);
+});
+
+test("Folder links: the title of a guest's error tells nothing of nodes", () => {
+  const response = { locals: { isGuest: true, requestId: "1" } } as ApiResponse;
+  for (const code of ["upload-unreachable", "no-quorum", "not-enough-nodes", "not-enough-space"] as const) {
+    const { title } = refusedFile("a", new DepositoError(code, ""), response).problem;
+    assert.doesNotMatch(title, /node|cluster|majority/i);
+  }
 });
 
 test("Folder links: a guest uploads only new files into a visit's folder, and no refusal tells what exists", async () => {
