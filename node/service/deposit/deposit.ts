@@ -37,8 +37,7 @@ import type { DepositResult } from "../types.ts";
 import { BodyReader, maxBufferedBodyBytes } from "./body-reader.ts";
 import { hasUnseenDigest, unseenScheme } from "./choose-digest.ts";
 import { commitDeposit, commitIdentical } from "./commit-deposit.ts";
-import type { CopyPlan } from "./copies.ts";
-import { copyReplicas } from "./copies.ts";
+import { type CopyPlan, copyReplicas } from "./copies.ts";
 import type { DepositBatcher } from "./deposit-batcher.ts";
 import { linkReplicas } from "./linked-copies.ts";
 import { PendingDeposit } from "./pending-deposit.ts";
@@ -207,7 +206,9 @@ export function precheckDeposit(
   const isIdentical = sha256 !== undefined && pending.isIdentical(sha256, sizeBytes);
   if (candidates.length > minCopies || isIdentical) return candidates;
   // Every candidate must store a copy, so the node that also holds the parts needs twice the space.
-  const spoolNodes = chooseNodes(options, blobId, 2 * sizeBytes).candidates;
+  const roomy = chooseNodes(options, blobId, 2 * sizeBytes).candidates;
+  // Any other node would refuse a restricted key's parts, to keep its undo reserve.
+  const spoolNodes = roomy.filter((node) => candidates.includes(node));
   if (spoolNodes.length > 0) return spoolNodes;
   throw new DepositoError(
     "not-enough-space",

@@ -104,6 +104,17 @@ test("Undo reserve: a restricted key's files avoid a nearly full node, and the k
   await assert.rejects(service.edit(raise), refusal);
 });
 
+test("Undo reserve: the parts of a restricted key's resumable upload avoid a nearly full node too", async () => {
+  const { cluster, addUndo, grant } = await start([0]);
+  await addUndo();
+  const [uploads, clientId] = [cluster.uploadsAt(0), grant.keyId];
+  const file = { name: parseFileName("in/a"), sizeBytes: 200_000, sha256: undefined, contentType: undefined };
+  const terms = { replicas: parseReplicaCount(2), preconditions: noPreconditions, metadata: "" };
+  const { uploadId } = await uploads.create({ clientId, ...file, ...terms });
+  const part = { offset: 0, checksum: undefined, bytes: chunksOf(someBytes(150_000)) };
+  assert.equal((await uploads.append({ clientId, uploadId: uploadId as UploadId }, part)).offset, 150_000);
+});
+
 test("Undo reserve: a user cannot fill the disks with a rule that raises replica counts", async () => {
   const { cluster, service, addUndo } = await start([0, 1, 2]);
   const rights = [{ prefix: "in/", actions: ["configure"] }] as const;
