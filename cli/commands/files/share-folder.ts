@@ -13,7 +13,7 @@ import { isBucket } from "../../stored-files/top-level.ts";
 
 export interface FolderLinkOptions {
   /** In seconds. */
-  readonly expires?: number;
+  readonly expires: number;
   readonly upload?: true;
   readonly limit?: number;
 }

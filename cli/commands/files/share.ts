@@ -1,7 +1,7 @@
 /** `deposito share`: prints a presigned S3 URL for one file, or a link to a folder. It also lists and ends links. */
 
-import { type Command, InvalidArgumentError } from "commander";
-import { maxLinkSeconds } from "../../../client/base/folder-links.ts";
+import { type Command, InvalidArgumentError, Option } from "commander";
+import { defaultLinkSeconds, maxLinkSeconds } from "../../../client/base/folder-links.ts";
 import { durationText } from "../../../client/display/format.ts";
 import { shellQuote } from "../../../client/display/shell-quote.ts";
 import { exitCodes } from "../../../node/process/exit-codes.ts";
@@ -41,10 +41,13 @@ export function addShare(program: Command): void {
           "  deposito share photos/                  shows the folder's files in a browser\n" +
           "  deposito share photos/inbox/ --upload   receives files, and shows none",
       )
-      .option(
-        "--expires <time>",
-        "how long the link is valid, such as 30m or 12h; at most 7d for a file (default: 1d), and 365d for a folder (default: 7d)",
-        durationParser(maxLinkSeconds / daySeconds),
+      .addOption(
+        new Option(
+          "--expires <time>",
+          "how long the link is valid, such as 30m or 12h; for a folder 7d by default and at most 365d, and for a file at most 7d",
+        )
+          .argParser(durationParser(maxLinkSeconds / daySeconds))
+          .default(daySeconds, "1d"),
       )
       .option("--upload", "let guests add files to the folder, instead of seeing it")
       .option("--limit <size>", "how much the link may receive in all, such as 500MiB (default: 10GiB)", parseLimit)
@@ -72,7 +75,9 @@ export function addShare(program: Command): void {
       command.error("error: missing required argument 'name'", { exitCode: exitCodes.usage.code });
     return inSession(options, async (session) => {
       const isFolder = options.upload ?? (await namesFolder(session, name));
-      await (isFolder ? shareFolder : shareFile)(session, name, options);
+      if (!isFolder) return await shareFile(session, name, options);
+      const isDefault = command.getOptionValueSource("expires") === "default";
+      await shareFolder(session, name, isDefault ? { ...options, expires: defaultLinkSeconds } : options);
     });
   });
 }
@@ -96,11 +101,7 @@ async function endAll(session: Session): Promise<void> {
   session.output.result({ linksEnded: true }, session.output.texts.linksEnded);
 }
 
-async function shareFile(
-  session: Session,
-  name: string,
-  { expires: seconds = daySeconds }: ShareOptions,
-): Promise<void> {
+async function shareFile(session: Session, name: string, { expires: seconds }: ShareOptions): Promise<void> {
   const { folderLinks: texts } = session.output.texts;
   if (seconds > maxFileDays * daySeconds)
     throw new CommandError("usage", texts.tooLongForFile(maxFileDays), texts.tooLongForFileHint);
