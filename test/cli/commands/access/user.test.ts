@@ -185,7 +185,7 @@ test("user ls, set --sign-out, key ls: the operator sees a person from the provi
   await service.authenticate(session);
   assert.match(
     await run(`user set ${person.publicId} --sign-out`),
-    /ana@example.org have ended. Their keys still work/,
+    /ana@example.org have ended. Their keys and links to folders still work/,
   );
   await assert.rejects(service.authenticate(session), { code: "unauthenticated" });
   await run(`user remove ${person.publicId} --force`);
