@@ -16,6 +16,7 @@ else {
   // A sync keeps its thread until the disk answers. The pool's size cannot be changed after the first file operation.
   if (serves || command === "get" || command === "sync") process.env["UV_THREADPOOL_SIZE"] ??= serves ? "64" : "16";
   if (serves) (await import("./process/v8-flags.ts")).setV8Flags();
+  (await import("./base/outbound/address-timeout.ts")).raiseAddressTimeout();
   if (process.send !== undefined) (await import("./process/exit-signals.ts")).stopWithSupervisor();
   // The image starts as root. A command that opens a node's folder becomes its owner later (`server/root/`). `reset` and
   // `import --remove-minio` remove what only root may, and `mc` reads files that were mounted for MinIO's image.

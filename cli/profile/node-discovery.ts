@@ -6,6 +6,7 @@
 import { isOnThisMachine } from "../../client/base/this-machine.ts";
 import { hasNodeHeaders } from "../../client/connection/response-checks.ts";
 import { type ClusterNodeJson, DepositoClient } from "../../client/index.ts";
+import { addressTimeoutMs } from "../../node/base/outbound/address-timeout.ts";
 import { apiUrl } from "./api-url.ts";
 import type { Profile, Profiles } from "./profiles.ts";
 import type { UnreachableNodes } from "./unreachable-nodes.ts";
@@ -16,7 +17,7 @@ interface KnownClient {
   readonly secret: string;
 }
 
-const probeTimeoutMs = 2000;
+const probeTimeoutMs = addressTimeoutMs + 1000;
 /** A short retry policy for an address that the user just typed, which is probably wrong if it does not respond. */
 export const shortRetry = { timeoutMs: 2000 };
 

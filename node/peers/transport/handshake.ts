@@ -23,6 +23,7 @@ import { DepositoError } from "../../base/errors.ts";
 import { idSchema } from "../../base/id-schema.ts";
 import { type NodeId, parseClusterId, parseIncarnation, parseNodeId } from "../../base/ids.ts";
 import { parseJson } from "../../base/json.ts";
+import { addressTimeoutMs } from "../../base/outbound/address-timeout.ts";
 import type { Address } from "../../catalog/model/types.ts";
 import type { PeerDirectory } from "../peer-directory.ts";
 import { type ClusterSecrets, Encryption, isKeyMismatchError, isPlaintextPeerError } from "./encryption.ts";
@@ -104,8 +105,10 @@ export async function dial(
   signal.addEventListener("abort", abort);
   let cancelDeadline = () => {};
   // The kernel accepts connections even for a busy node, so a connect timeout means that the node is unreachable. The
-  // timer starts after the DNS lookup, because slow DNS says nothing about the node.
-  socket.once("connectionAttempt", () => {
+  // timer starts after the DNS lookup, because slow DNS says nothing about the node. Each of the host's addresses
+  // gets the whole time.
+  socket.on("connectionAttempt", () => {
+    cancelDeadline();
     cancelDeadline = clock.after(connectTimeoutMs, () => socket.destroy(new Error(connectTimeoutMessage)));
   });
   socket.once("connect", () => cancelDeadline());
@@ -324,6 +327,7 @@ const greetingSchema = z.object({
 const harmlessRefusalCodes = new Set(["unauthenticated", "not-a-member", "no-quorum", "no-catalog"]);
 const noProof = Buffer.alloc(proofBytes);
 const maxMessageBytes = 8 * 1024;
-const connectTimeoutMs = 2_000;
+/** Above `addressTimeoutMs`, after which Node tries the host's next address. */
+const connectTimeoutMs = addressTimeoutMs + 100;
 const connectTimeoutMessage = "the connection attempt timed out";
 const keepAliveMs = 15_000;

@@ -4,6 +4,7 @@ import { type AddressInfo, connect, Socket } from "node:net";
 import { test } from "node:test";
 import { hasCode } from "../../../node/base/errors.ts";
 import { type NodeId, newIncarnation, parseClusterId } from "../../../node/base/ids.ts";
+import { addressTimeoutMs } from "../../../node/base/outbound/address-timeout.ts";
 import type { PeerDirectory } from "../../../node/peers/peer-directory.ts";
 import { encodeStreamFrame } from "../../../node/peers/streams/stream-frames.ts";
 import { Encryption } from "../../../node/peers/transport/encryption.ts";
@@ -247,7 +248,7 @@ test("Handshake: the dial fails if the acceptor never responds or closes immedia
   await assert.rejects(busy.dial(), failsWith("peer-unreachable"));
 });
 
-test("Handshake: a connection attempt times out long before the handshake with a busy node would", async () => {
+test("Handshake: the attempt at each address times out long before the handshake with a busy node would", async () => {
   const cluster = new PeerCluster();
   const [n1, n2] = [cluster.add("n1"), cluster.add("n2")];
   const clock = new ManualClock();
@@ -260,8 +261,12 @@ test("Handshake: a connection attempt times out long before the handshake with a
   const local = { ...handshakeOf(cluster.directory(n1), { secret }, clock), handshakeMs: 10_000, encryption };
   const address = { host: "127.0.0.1", port: 9 };
   const dialed = dialNode(local, { to: n2, address, purpose: "calls", signal: neverAborted });
-  socket.emit("connectionAttempt", address.host, address.port, 4);
-  clock.advance(2_000);
+  for (const family of [6, 4]) {
+    socket.emit("connectionAttempt", address.host, address.port, family);
+    clock.advance(addressTimeoutMs);
+    assert.equal(socket.destroyed, false);
+  }
+  clock.advance(2_000 - addressTimeoutMs);
   await assert.rejects(dialed, failsWith("peer-unreachable"));
 });
 
