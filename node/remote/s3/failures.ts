@@ -60,7 +60,9 @@ export function failureOf(request: FailedRequest, error: XmlElement | undefined)
   const reject = (meaning: ErrorCode, advice = "") => new Rejection(meaning, message + advice, status);
   const saysFull = fullCodes.test(code) || (status === 403 && method !== "GET" && fullMessages.test(detail));
   if (status === 507 || (saysFull && !trafficMessages.test(detail))) return reject("remote-full");
-  if (status === 429 || status === 503 || code === "SlowDown" || code === "Throttling")
+  // Cloudflare R2 takes one write a second to a key, so an earlier retry would be refused again.
+  if (status === 429) return new Throttling(message, Math.max(1, Number(headers["retry-after"]) || 0));
+  if (status === 503 || code === "SlowDown" || code === "Throttling")
     return new Throttling(message, Number(headers["retry-after"]));
   if ((status >= 500 && status !== 501) || status === 408 || transientCodes.test(code))
     return new TransientFailure(message, Number(headers["retry-after"]));

@@ -6,6 +6,7 @@ import https from "node:https";
 import { type TestContext, test } from "node:test";
 import { promisify } from "node:util";
 import { bucketUrl, defaultS3Tuning } from "../../../node/remote/s3/connection.ts";
+import { failureOf } from "../../../node/remote/s3/failures.ts";
 import { S3Store } from "../../../node/remote/s3/s3-store.ts";
 import type { RemoteStoreSettings } from "../../../node/remote/types.ts";
 import { lacksOpenssl, TestAuthority } from "../../support/certificates.ts";
@@ -78,7 +79,6 @@ test("S3 client: each error has its meaning, and only transient ones are retried
     [400, "RequestTimeout", "remote-unreachable", maxAttempts],
     [400, "BadDigest", "remote-unreachable", maxAttempts],
     [409, "ConditionalRequestConflict", "remote-unreachable", maxAttempts],
-    [429, "", "remote-unreachable", maxAttempts],
     [502, "", "remote-unreachable", maxAttempts],
     [404, "", "remote-unreachable", 1],
     [404, "NoSuchKey", "remote-not-found", 1],
@@ -94,6 +94,19 @@ test("S3 client: each error has its meaning, and only transient ones are retried
     await assert.rejects(bytesOf(store.get("a", undefined, signal)), { code: meaning });
     assert.equal(requests.length, 2 * attempts, `${status} ${code}`);
   }
+});
+
+test("S3 client: a 429 is retried after a second, or after its Retry-After if that is longer", async (t) => {
+  const { store, url } = await scripted(t, reply(429, "<html>a proxy"), reply(200));
+  await store.put("a", small, signal);
+  const pauses = [undefined, "0", "Mon, 04 Jan 2027 00:00:00 GMT", "7"].map((value) => {
+    const answer = { status: 429, headers: { "retry-after": value }, body: "", isListing: false };
+    return failureOf({ ...answer, address: settingsFor(url), method: "PUT", nowMs: 0, route: "" }, undefined);
+  });
+  assert.deepEqual(
+    pauses.map(({ retryAfterSeconds }) => retryAfterSeconds),
+    [1, 1, 1, 7],
+  );
 });
 
 test("S3 client: a 403 means a full store only if a write meets a limit on storage", async (t) => {
