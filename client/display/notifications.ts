@@ -25,5 +25,7 @@ export const targetExamples = [
   "https://ntfy.sh/TOPIC",
   "https://hooks.slack.com/services/…",
   "https://discord.com/api/webhooks/…",
+  "slack+https://MATTERMOST/hooks/…",
+  "https://GOTIFY/message?token=TOKEN",
   "heartbeat+https://HOST/PATH",
 ];

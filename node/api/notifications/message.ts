@@ -56,7 +56,8 @@ export function requestOf(kind: Exclude<Target["kind"], "mail">, address: string
       // Older releases of Uptime Kuma take no POST.
       return { url: address, token: undefined, method: "GET", body: "" };
     case "json":
-      return post(message);
+      // Gotify requires `message`. Its `priority` is left out, because Mattermost refuses a number in that field.
+      return post({ ...message, message: text });
     case "ntfy": {
       // ntfy takes JSON only at its root.
       const topic = url.pathname.slice(url.pathname.lastIndexOf("/") + 1);
@@ -66,20 +67,27 @@ export function requestOf(kind: Exclude<Target["kind"], "mail">, address: string
     }
     case "slack": {
       const block = { type: "plain_text", text: fit(escapeSlack(`${title}\n\n${text}`), maxBytes.slack), emoji: false };
-      return post({ text: escapeSlack(title), mrkdwn: false, blocks: [{ type: "section", text: block }] });
+      // Mattermost has no blocks. It shows `text` as Markdown, and rewrites `<!here>` and `<a|b>` even in a code block.
+      const shown = /(^|\.)slack(-gov)?\.com$/.test(url.hostname)
+        ? escapeSlack(title)
+        : codeBlock(`${title}\n\n${text}`.replaceAll(/<(?! )/g, unicodeEscape), maxBytes.slack);
+      return post({ text: shown, mrkdwn: false, blocks: [{ type: "section", text: block }] });
     }
     case "discord": {
       // Otherwise Discord reports success for a message that it has not saved.
       url.searchParams.set("wait", "true");
-      // A code block has no markup, and only a run of backticks can end it.
-      const code = fit(`${title}\n\n${text}`.replaceAll(/`(?=`)/g, unicodeEscape), maxBytes.discord);
       return post({
-        content: `\`\`\`\n${code}\n\`\`\``,
+        content: codeBlock(`${title}\n\n${text}`, maxBytes.discord),
         allowed_mentions: { parse: [] },
         flags: discordSuppressEmbeds,
       });
     }
   }
+}
+
+/** A code block has no markup, and only a run of backticks can end it. */
+function codeBlock(text: string, sizeBytes: number): string {
+  return `\`\`\`\n${fit(text.replaceAll(/`(?=`)/g, unicodeEscape), sizeBytes)}\n\`\`\``;
 }
 
 function escapeSlack(text: string): string {

@@ -7,8 +7,9 @@ import { version } from "../../base/version.ts";
 import type { PostEvent } from "./post-event.ts";
 
 const undici = lazyPackage<{ readonly Agent: typeof Agent }>("undici");
-/** Only the status counts. A body is read so that the connection can be used again, and a longer one closes it. */
+/** A body is read so that the connection can be used again, and a longer one closes it. */
 const maxResponseBytes = 64 * 1024;
+const maxRefusalBytes = 2048;
 
 export function createHttpPost(): PostEvent {
   const agents = new Map<string, Agent>();
@@ -30,7 +31,11 @@ export function createHttpPost(): PostEvent {
       let request: { abort(reason: Error): void } | undefined;
       let status = 0;
       let responseBytes = 0;
-      const end = (error?: unknown) => (status >= 200 ? resolve({ status }) : reject(error));
+      const refusal: Buffer[] = [];
+      const end = (error?: unknown) =>
+        status >= 200
+          ? resolve({ status, ...(refusal.length > 0 && { text: Buffer.concat(refusal).toString() }) })
+          : reject(error);
       signal.addEventListener("abort", () => {
         request?.abort(signal.reason);
         end(signal.reason);
@@ -44,6 +49,8 @@ export function createHttpPost(): PostEvent {
           },
           onResponseStart: (_, statusCode) => void (status = statusCode),
           onResponseData(controller, chunk) {
+            if (status >= 300 && responseBytes < maxRefusalBytes)
+              refusal.push(Buffer.from(chunk.subarray(0, maxRefusalBytes - responseBytes)));
             responseBytes += chunk.length;
             if (responseBytes > maxResponseBytes) controller.abort(new Error("the response is too long"));
           },

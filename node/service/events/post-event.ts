@@ -11,13 +11,18 @@ export interface EventPost {
 }
 
 /** Follows no redirect. Rejects if the connection fails, and with the signal's reason as soon as that aborts. */
-export type PostEvent = (post: EventPost, signal: AbortSignal) => Promise<{ readonly status: number }>;
+export type PostEvent = (
+  post: EventPost,
+  signal: AbortSignal,
+) => Promise<Pick<Answer, "text"> & { readonly status: number }>;
 
 export interface Answer {
   /** Undefined if the target did not respond. */
   readonly status: number | undefined;
   /** Undefined if the target accepted the event. It never contains the URL, which may have a secret. */
   readonly failure: string | undefined;
+  /** The start of a refusal's body. It may echo a secret. */
+  readonly text?: string | undefined;
   readonly tookMs: number;
 }
 
@@ -35,8 +40,8 @@ export async function postInTime(
     controller.abort(new Error(`no response within ${deadlineMs / 1000} s`)),
   );
   try {
-    const { status } = await postEvent(post, controller.signal);
-    return { status, failure: failureOf(status), tookMs: clock.monotonicMs() - startMs };
+    const { status, text } = await postEvent(post, controller.signal);
+    return { status, text, failure: failureOf(status), tookMs: clock.monotonicMs() - startMs };
   } catch (error) {
     // A host with several addresses fails with an `AggregateError`, whose message is empty.
     const { message, code } = error as NodeJS.ErrnoException;

@@ -18,7 +18,7 @@ import type { ClusterStatus } from "../types.ts";
 import { findNews, noObservations, observe } from "./news.ts";
 import { changeStoredTargets, heartbeatPause, readStoredTargets } from "./stored-targets.ts";
 import { maxTargets, parseTarget, type Target } from "./target.ts";
-import type { News, NotifierOptions } from "./types.ts";
+import type { Notice, NotifierOptions } from "./types.ts";
 
 /** Uptime Kuma expects a beat in every minute by default, and Healthchecks takes at most five. */
 const beatEveryMs = 30_000;
@@ -114,7 +114,7 @@ export class Notifier {
   async test(name: string): Promise<string | undefined> {
     const target = requireTarget(await this.#currentTargets(), name);
     if (this.#statusOf(target).isPaused) return "the heartbeat is paused: see deposito status";
-    const error = await this.#send(target, undefined);
+    const error = await this.#send(target, { news: undefined, quotesAnswer: true });
     // What the target has missed then follows without the wait for a failing one.
     if (error === undefined && this.#stateOf(name).failure !== undefined) this.#change(name, { failure: undefined });
     return error;
@@ -172,7 +172,7 @@ export class Notifier {
     const news = isHeartbeat(target) ? undefined : findNews(this.#observations, { name, told }, nowMs);
     if (news === undefined && !isHeartbeat(target)) return;
     this.#triedAtMs.set(name, Infinity);
-    const message = await this.#send(target, news).finally(() =>
+    const message = await this.#send(target, { news }).finally(() =>
       this.#triedAtMs.set(name, this.#observations.watchedMs),
     );
     if (message === undefined) return this.#change(name, { told: news?.ifSent ?? [], failure: undefined });
@@ -180,7 +180,7 @@ export class Notifier {
     this.#change(name, { told: news?.ifFailed ?? [], turn: turn + 1, failure: { count: failures + 1, host, message } });
   }
 
-  async #send(target: Target, news: News | undefined): Promise<string | undefined> {
+  async #send(target: Target, content: Pick<Notice, "news" | "quotesAnswer">): Promise<string | undefined> {
     const { self, replication, notifications } = this.#options;
     if (notifications === undefined) return "this node sends no notifications";
     const member = replication.members().find(({ id }) => id === self);
@@ -188,7 +188,7 @@ export class Notifier {
       cluster: readMeta(replication.catalog).clusterName,
       machine: member === undefined ? self : machineOf(member),
       isRehearsal: heartbeatPause(replication.catalog) === "rehearsal",
-      news,
+      ...content,
     });
   }
 

@@ -19,6 +19,8 @@ export interface Notice {
   readonly isRehearsal: boolean;
   /** Undefined for a test or a heartbeat. */
   readonly news: News | undefined;
+  /** Whether a failure quotes the receiver. Only the operator's test does: other failures go on to logs and targets. */
+  readonly quotesAnswer?: boolean;
 }
 
 export interface NotificationOptions {

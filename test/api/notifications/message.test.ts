@@ -41,6 +41,19 @@ test("Notification: Slack gets plain text without a mention, within its limit", 
   assert.ok(json.blocks[0].text.text.length <= 3000);
 });
 
+test("Notification: Mattermost gets the whole text in one code block, and Slack only the title there", () => {
+  const { text } = requestFor("slack+https://chat.invalid/hooks/a", 40).json;
+  assert.match(text, /^```\n\[home on .*deposito notify test\n.*\n```$/s);
+  assert.deepEqual(text.match(/``+|<!/g), ["```", "```"]);
+  assert.match(requestFor("https://hooks.slack.com/services/a/b/c", 1).json.text, /^\[home on .*node-down$/);
+});
+
+test("Notification: JSON has the released fields, and the text again as Gotify's message", () => {
+  const { message, ...json } = requestFor("https://gotify.invalid/message?token=a", 1).json;
+  assert.equal(message, json.text);
+  assert.deepEqual(Object.keys(json), ["server", "title", "text", "isTest", "problems", "ended", "openCount"]);
+});
+
 test("Notification: Discord gets one code block that mentions nobody, within its limit", () => {
   const { url, json } = requestFor("https://discord.com/api/webhooks/1/a?thread_id=2", 40);
   assert.match(url, /\?thread_id=2&wait=true$/);
