@@ -42,7 +42,10 @@ export const folderLink = z
     ...ownLink.shape,
     createdAt: z.iso.datetime(),
     madeBy: z.string().meta({ description: "The user or key that made the link" }),
-    lastUsedAt: z.iso.datetime().optional().meta({ description: "To the hour" }),
+    lastUsedAt: z.iso
+      .datetime()
+      .optional()
+      .meta({ description: "The time of the last use, as precise as that of an access key; absent if never used" }),
   })
   .meta({ id: "FolderLink" });
 export type FolderLinkJson = z.infer<typeof folderLink>;

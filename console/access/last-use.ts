@@ -3,11 +3,11 @@
 import { ago } from "../format.ts";
 import { text } from "../text/text.ts";
 
-const hourMs = 3_600_000;
+const recentMs = 120_000;
 
-/** Nodes record only the hour of a use, so a count of minutes would be wrong. */
+/** Nodes record only the minute of a use, and up to a minute later, so a count of seconds would be wrong. */
 export function lastUseText(lastUsedAt: string | null): string {
   const { unused, usedRecently } = text.value.access;
   if (lastUsedAt === null) return unused;
-  return Date.now() - Date.parse(lastUsedAt) < hourMs ? usedRecently : ago(lastUsedAt);
+  return Date.now() - Date.parse(lastUsedAt) < recentMs ? usedRecently : ago(lastUsedAt);
 }

@@ -56,7 +56,7 @@ export const accessEn = {
   never: "never",
   lastUsed: "Last used",
   unused: "never",
-  usedRecently: "in the last hour",
+  usedRecently: "just now",
 
   create: "Create key",
   writesAll: "This key can read, replace and delete the files of every bucket. To limit it, name a folder above.",

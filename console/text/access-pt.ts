@@ -58,7 +58,7 @@ export const accessPt: AccessText = {
   never: "nunca",
   lastUsed: "Último uso",
   unused: "nunca",
-  usedRecently: "na última hora",
+  usedRecently: "agora mesmo",
 
   create: "Criar chave",
   writesAll:

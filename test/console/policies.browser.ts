@@ -223,7 +223,9 @@ test("Console: the owner manages the policies of users, groups and buckets", asy
     await submit("Remove");
     assert.ok((await api.policies.list()).every(({ name }) => name !== "user-uncle"));
     await page.reload();
-    await row("Keys", "tablet").getByText("in the last hour").waitFor();
+    await row("Keys", "tablet")
+      .getByText(/just now|minutes ago/)
+      .waitFor();
     await inspect("access");
   });
 

@@ -284,7 +284,8 @@ export const pages: Readonly<Record<string, Page>> = {
     },
     after: {
       "deposito trace": '[[ $(deposito trace) == *photos/dog.jpg*"may only read"*"gallery from"* ]]',
-      "deposito key": "api 401 files/photos/cat.jpg -u gallery:its-secret",
+      "deposito key": `api 200 files/photos/cat.jpg -u gallery:its-secret
+        deposito key remove gallery; api 401 files/photos/cat.jpg -u gallery:its-secret`,
     },
   },
   "docs/reference/from-minio.md": {

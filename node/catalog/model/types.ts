@@ -35,7 +35,7 @@ export interface ClientSettings {
   readonly quotaBytes?: number | undefined;
   /** The secret, encrypted with a key that only nodes have. It is needed to verify signatures. */
   readonly sealedSecret?: Uint8Array | undefined;
-  /** When the client's own secret was last used, to the hour. */
+  /** When the client's own secret was last used, to the minute. */
   readonly usedAt?: WallMs | undefined;
   /** Counts the sign-outs. A session token is valid only in the epoch in which it was made. */
   readonly sessionEpoch?: number | undefined;

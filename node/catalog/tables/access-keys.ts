@@ -85,7 +85,7 @@ export interface AccessKey extends TokenOrigin {
   readonly createdAt: WallMs;
   /** See `ClientSettings.sealedSecret`. */
   readonly sealedSecret?: Uint8Array | undefined;
-  /** When the key was last used, to the hour. */
+  /** When the key was last used, to the minute. */
   readonly usedAt?: WallMs | undefined;
   /** See `ClientSettings` for both epochs. */
   readonly sessionEpoch?: number | undefined;

@@ -1,6 +1,6 @@
 /**
- * Records when each client and access key was last used. The catalog stores that time to the hour, so each node
- * collects the uses that the catalog lacks and proposes them once a minute.
+ * Records when each client and access key was last used. The catalog stores that time to the minute. Each node
+ * collects the uses that the catalog lacks, and proposes them together once a minute.
  */
 
 import type { Clock } from "../../base/clock.ts";
@@ -22,8 +22,8 @@ export interface KeyUseRecorderOptions {
   readonly closing: AbortSignal;
 }
 
-const hourMs = 3_600_000;
-const flushIntervalMs = 60_000;
+const minuteMs = 60_000;
+const flushIntervalMs = minuteMs;
 /** Kept small: every node applies a command in one step. */
 const maxUsesPerCommand = 250;
 
@@ -46,7 +46,7 @@ export class KeyUseRecorder {
   /** Called for each request. A use of a key also counts as a use of its client. */
   add({ client, key }: Pick<Grant, "client" | "key">): void {
     const nowMs = this.#options.clock.wallMs();
-    const at = nowMs - (nowMs % hourMs);
+    const at = nowMs - (nowMs % minuteMs);
     this.#record(client.clientId, client.usedAt, at);
     if (key !== undefined) this.#record(key.keyId, key.usedAt, at);
   }

@@ -7,9 +7,9 @@ import { readAccessKey } from "../../../node/catalog/tables/access-keys.ts";
 import { readClient } from "../../../node/catalog/tables/read-rows.ts";
 import { InProcessCluster } from "../../support/in-process-cluster.ts";
 
-const [minuteMs, hourMs] = [60_000, 3_600_000];
+const minuteMs = 60_000;
 
-test("Keys: the last use is recorded to the hour, with at most one command per hour across all requests and nodes", async () => {
+test("Keys: the last use is recorded to the minute, with at most one command per minute and node", async () => {
   const cluster = await InProcessCluster.start({ nodes: 2 });
   const { service, replication } = cluster.node(0);
   const settings = { label: undefined, can: "read", folder: "", endsAt: undefined } as const;
@@ -21,18 +21,19 @@ test("Keys: the last use is recorded to the hour, with at most one command per h
     readClient(replication.catalog, cluster.client)?.usedAt,
   ];
   assert.deepEqual(usedAt(), [undefined, undefined]);
-  for (const expected of [1, 2]) {
-    const hour = Math.floor(cluster.clock.wallMs() / hourMs) * hourMs;
-    for (let minutes = 0; minutes < 5; minutes += 1) {
+  for (let round = 1; round <= 3; round += 1) {
+    const minute = Math.floor(cluster.clock.wallMs() / minuteMs) * minuteMs;
+    for (let requests = 0; requests < 20; requests += 1)
       for (const node of cluster.nodes)
         node.service.recordUse(await node.service.authenticate({ clientId: key.keyId, secret }));
-      cluster.clock.advance(minuteMs);
-      await cluster.until(async () => usedAt()[0] === hour, "the use is recorded");
-    }
-    assert.deepEqual(usedAt(), [hour, hour]);
-    assert.equal(proposedUses().length, expected);
-    cluster.clock.advance(hourMs);
+    cluster.clock.advance(minuteMs);
+    await cluster.until(async () => usedAt()[0] === minute, "the use is recorded");
+    assert.deepEqual(usedAt(), [minute, minute]);
+    assert.ok(proposedUses().length <= round * cluster.nodes.length);
   }
+  const proposed = proposedUses().length;
+  cluster.clock.advance(10 * minuteMs);
+  assert.equal(proposedUses().length, proposed, "an idle key costs nothing");
 });
 
 test("Keys: uses are recorded only once the cluster's level supports the command", async () => {

@@ -117,7 +117,7 @@ export function decideRemoveKey(draft: Draft, command: CommandOf<"remove-key">):
 
 /**
  * Advances the last-use time of keys and clients. Coordinators report only a few uses, so each key costs at most one
- * row write per hour.
+ * row write per minute.
  */
 export function decideNoteUses(draft: Draft, { uses }: CommandOf<"note-uses">): Outcome {
   for (const { keyId, at: usedAt } of uses) {

@@ -9,8 +9,8 @@ test("Last use: neither a client nor a key is reported as used before it was cre
   const api = await HttpClient.open(cluster, 0);
   const json = async <T>(...request: Parameters<HttpClient["request"]>) =>
     JSON.parse((await api.request(...request)).text) as T;
-  const hourMs = 3_600_000;
-  cluster.clock.advance(hourMs - (cluster.clock.wallMs() % hourMs) + hourMs / 2);
+  const minuteMs = 60_000;
+  cluster.clock.advance(minuteMs - (cluster.clock.wallMs() % minuteMs) + minuteMs / 2);
   const as = await json<{ clientId: string; secret: string }>("POST", "/v1/clients");
   const newKey = { as, headers: { "content-type": "application/json" }, body: '{"can":"read"}' };
   const { keyId, secret } = await json<MadeKey>("POST", "/v1/keys", newKey);
@@ -19,8 +19,10 @@ test("Last use: neither a client nor a key is reported as used before it was cre
   assert.notEqual((await readKey())?.lastUsedAt, null, "the node that saw the use reports it at once");
   const headers = { authorization: `Bearer ${operatorToken}` };
   const readClient = () => json<ClientEntry>("GET", `/v1/clients/${as.clientId}`, { headers });
-  cluster.clock.advance(60_000);
+  cluster.clock.advance(minuteMs);
   await cluster.until(async () => (await readClient()).lastUsedAt !== null, "the use is recorded");
-  const [key, client] = [await readKey(), await readClient()];
+  const client = await readClient();
+  // A request with the key itself would be a later use.
+  const [key] = (await json<ClientKeys>("GET", "/v1/keys", { as })).keys;
   assert.deepEqual([key?.lastUsedAt, client.lastUsedAt], [key?.createdAt, client.createdAt]);
 });

@@ -22,6 +22,7 @@ import type { ApiOptions } from "../../../options.ts";
 import { requestContextOf } from "../../../request-context.ts";
 import { jsonArray } from "../../../transfer/long-json.ts";
 import { clientRoute } from "../../declare-route.ts";
+import { lastUseJson } from "../../json/last-use-json.ts";
 import { idempotencyHeader, secretIdempotencyHeader } from "../../openapi/common-schemas.ts";
 import { pathSegment } from "../../path-parameters.ts";
 import type { Route } from "../../route.ts";
@@ -32,8 +33,7 @@ const path = "/v1/folder-links";
 export function folderLinkRoutes({ service, config }: ApiOptions): readonly Route[] {
   const linkJson = (link: ListedLink): FolderLinkJson => {
     const id = publicIdOf(link);
-    const usedAt = service.lastUseOf(id);
-    const lastUsedAt = usedAt === undefined ? undefined : isoTime(usedAt);
+    const lastUsedAt = lastUseJson({ usedAt: service.lastUseOf(id), createdAt: link.createdAt }) ?? undefined;
     return { id, ...ownLinkJson(link), createdAt: isoTime(link.createdAt), madeBy: link.maker, lastUsedAt };
   };
   return [
