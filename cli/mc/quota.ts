@@ -2,6 +2,7 @@
 
 import { z } from "zod";
 import { sizeText } from "../../client/display/sizes.ts";
+import { parseSize, sizeAdvice } from "../../client/display/typed-size.ts";
 import { callAdmin, readAdmin } from "./admin-call.ts";
 import { bucketOf } from "./aliases.ts";
 import { type Call, type McCommands, McError } from "./command.ts";
@@ -25,8 +26,9 @@ export const quotaCommands: McCommands = {
 };
 
 async function set(call: Call, flag: string): Promise<void> {
-  const quota = parseQuota(call.valueOf(flag) ?? "");
-  if (quota === undefined) throw new McError(`--${flag} needs a size, such as 500MB or 2GiB`);
+  const typed = call.valueOf(flag) ?? "";
+  const quota = parseQuota(typed);
+  if (quota === undefined) throw new McError(`--${flag} needs a size, such as ${sizeAdvice(typed, "500MB or 2GiB")}`);
   const bucket = await put(call, { quota, quotatype: "hard" });
   call.print(`Successfully set bucket quota of ${sizeText(quota, "en")} on \`${bucket}\``, {
     bucket,
@@ -65,8 +67,6 @@ function onAlias(call: Call): Call {
 
 /** Unlike in deposito's own commands, `G` and `GB` are powers of 1000 here. Only `Gi` and `GiB` are those of 1024. */
 function parseQuota(text: string): number | undefined {
-  const [, number, letter, binary] = /^(\d+(?:\.\d+)?) ?(?:([kmgtp])(i)?)?b?$/.exec(text.toLowerCase()) ?? [];
-  const power = " kmgtp".indexOf(letter ?? " ");
-  const bytes = Math.floor(Number(number) * (binary === undefined ? 1000 : 1024) ** power);
+  const bytes = parseSize(text, { kilo: 1000, round: Math.floor });
   return Number.isSafeInteger(bytes) ? bytes : undefined;
 }

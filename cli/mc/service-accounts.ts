@@ -2,7 +2,9 @@
 
 import { readFileSync } from "node:fs";
 import { z } from "zod";
+import { readTime } from "../../client/display/typed-time.ts";
 import { s3Codecs } from "../../node/server/server.ts";
+import { timeAdvice } from "../options/time.ts";
 import { callAdmin, readAdmin } from "./admin-call.ts";
 import { type Call, type McCommands, McError } from "./command.ts";
 
@@ -70,12 +72,16 @@ async function readSettings(call: Call) {
     name: call.valueOf("name"),
     description: call.valueOf("description"),
     policy: policyFile === undefined ? undefined : await readPolicy(policyFile),
-    // The server checks the time. One without a zone is in UTC.
-    expiration: expiry
-      ?.replace(/^[\d-]{10}$/, "$&T00:00")
-      .replace(/T\d\d:\d\d$/, "$&:00")
-      .replace(/T[\d:]{8}$/, "$&Z"),
+    expiration: expiry === undefined ? undefined : parseExpiry(expiry),
   };
+}
+
+/** As in MinIO's `mc`, a time without a zone is local, and an account ends when the given day starts. */
+function parseExpiry(text: string): string {
+  const span = readTime(text);
+  if ("problem" in span)
+    throw new McError(`--expiry ${text}: ${timeAdvice(span, "Use a time such as 2030-01-31T18:00.")}`);
+  return span.start.toISOString();
 }
 
 async function editAccount(call: Call): Promise<void> {

@@ -1,8 +1,8 @@
 /** The menu's way to lend disk space: prompts for the settings, and runs `deposito lend` until the user stops it. */
 
 import { join } from "node:path";
-import { parseSize } from "../../client/display/format.ts";
 import { shellQuote } from "../../client/display/shell-quote.ts";
+import { parseSize, twoReadings } from "../../client/display/typed-size.ts";
 import { DepositoError } from "../../node/base/errors.ts";
 import { lendAddresses } from "../../node/server/flags.ts";
 import { findServerDirectory, operatorLine, parseBindAddress, readLoan } from "../../node/server/server.ts";
@@ -41,7 +41,10 @@ async function promptArguments({ output }: Session): Promise<readonly [string, .
   const quota = await input({
     message: lending.quota,
     default: String(findServerDirectory(folder)?.manifest.lent?.quotaBytes ?? "100GiB"),
-    validate: (text) => (parseSize(text.trim()) ?? 0) >= 1 || lending.invalidQuota,
+    validate: (text) => {
+      const readings = twoReadings(text);
+      return readings ? lending.ambiguousQuota(...readings) : (parseSize(text) ?? 0) >= 1 || lending.invalidQuota;
+    },
   });
   const address = await input({
     message: lending.address,

@@ -1,25 +1,47 @@
-/** Parses the past times in command-line options, such as `--as-of 2h`. */
+/** Parses the times in command-line options, such as `--as-of 2h`. */
 
 import { InvalidArgumentError } from "commander";
+import { readTime, type TimeRefusal, type TimeSpan } from "../../client/display/typed-time.ts";
 import { durationParser } from "./duration.ts";
 
-/** Parses a time in the local time zone, or an age such as `2h`. */
-export function parseTime(text: string): Date {
-  const isDuration = /^\d+[smhd]$/.test(text);
-  const time = isDuration
-    ? new Date(Date.now() - 1000 * durationParser(36_500)(text))
-    : new Date(/^\d{4}-\d\d-\d\d$/.test(text) ? `${text}T00:00` : text.replace(" ", "T"));
-  // `Date` reads a duration without its unit, such as 2, as a month of 2001.
-  if (Number.isNaN(time.getTime()) || /^\d+$/.test(text))
-    throw new InvalidArgumentError("Use a time such as 2026-12-20T18:00, or an age such as 2h or 3d.");
-  if (time.getTime() > Date.now()) throw new InvalidArgumentError("It is in the future.");
-  return time;
+/** Parses a past time, a date or an age such as `2h`. A date is the whole day, in every command. */
+export function parseTimeSpan(text: string): TimeSpan {
+  if (/^\d+ ?(?:[smhdwy]|mo|min)$/i.test(text)) {
+    const start = new Date(Date.now() - 1000 * durationParser(36_500)(text));
+    return { start, end: start, isDay: false };
+  }
+  const span = readTime(text);
+  if ("problem" in span)
+    throw new InvalidArgumentError(
+      timeAdvice(
+        span,
+        "Use a time such as 2026-12-20T18:00 or 2026-12-20T18:00-03:00, yesterday, or an age such as 2h or 3d.",
+      ),
+    );
+  if (span.start.getTime() > Date.now()) throw new InvalidArgumentError("It is in the future.");
+  return span;
 }
 
-/** As `parseTime`, but returns the end of the given day, minute or second, because lists cut off the rest of a time. */
+/** The start of the given day, minute or second, for what lies before it or has happened since. */
+export function parseTime(text: string): Date {
+  return parseTimeSpan(text).start;
+}
+
+/** The end of the given day, minute or second, because lists cut off the rest of a time. */
 export function parseInclusiveTime(text: string): Date {
-  if (/^\d{4}-\d\d-\d\d$/.test(text)) return new Date(parseTime(text).setHours(23, 59, 59, 999));
-  const [clock, seconds] = /[T ]\d\d:\d\d(:\d\d)?(?![:.\d])/.exec(text) ?? [];
-  const restMs = seconds === undefined ? 59_999 : 999;
-  return new Date(parseTime(text).getTime() + (clock === undefined ? 0 : restMs));
+  return parseTimeSpan(text).end;
+}
+
+/** Says why a time was refused, and what to write. `forms` is the sentence that lists the option's forms. */
+export function timeAdvice(refusal: TimeRefusal, forms: string): string {
+  switch (refusal.problem) {
+    case "unknown-form":
+      return forms;
+    case "no-such-time":
+      return `The calendar or the local clock has no such time. ${forms}`;
+    case "no-year":
+      return `It has no year. Write ${refusal.readings.join(" or ")}.`;
+    case "ambiguous":
+      return `It can be read in more than one way. Write ${refusal.readings.join(" or ")}.`;
+  }
 }

@@ -233,6 +233,7 @@ export const english = {
     `would abort ${count === 1 ? "1 unfinished upload" : `${count} unfinished uploads`}`,
   wouldExpireEarlier: "a parent folder's rule would take over, and delete files or abort uploads earlier",
   versionsNotCounted: "may permanently delete versions or abort uploads: this node is too old to count them",
+  confirmMinutes: "Do you mean minutes?",
   meansMinutes: (count: number) =>
     count === 1
       ? "1m is 1 minute; for 1 month write 30d"

@@ -235,6 +235,7 @@ export const portuguese: Texts = {
     "a regra de uma pasta acima passaria a valer, e excluiria arquivos ou cancelaria uploads mais cedo",
   versionsNotCounted:
     "pode excluir versões permanentemente ou cancelar uploads: este nó é antigo demais para contá-los",
+  confirmMinutes: "Você quer dizer minutos?",
   meansMinutes: (count) =>
     count === 1
       ? "1m é 1 minuto; para 1 mês, use 30d"

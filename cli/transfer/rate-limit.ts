@@ -5,7 +5,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { InvalidArgumentError } from "commander";
 import { openSource } from "../../client/base/source.ts";
-import { parseSize } from "../../client/display/format.ts";
+import { parseSize, sizeAdvice } from "../../client/display/typed-size.ts";
 import type { Source } from "../../client/index.ts";
 
 export interface RateOptions {
@@ -22,7 +22,7 @@ export const limitRate = [
 function parseRate(text: string): number {
   const bytes = parseSize(text) ?? 0;
   if (bytes > 0) return bytes;
-  throw new InvalidArgumentError("Write it as 500KiB or 2MiB.");
+  throw new InvalidArgumentError(`Write it as ${sizeAdvice(text, "500KiB or 2MiB")}.`);
 }
 
 /** Chunks are split so that at least this many pass each second, which keeps the rate smooth. */

@@ -1,4 +1,4 @@
-/** Formats durations, times and long names for CLI output, and parses sizes that the user types. */
+/** Formats durations, times and long names for CLI output. */
 
 /** Shortens a name to `maxLength` by cutting off its start: `…/2026/cat.jpg`. */
 export function truncateStart(name: string, maxLength: number): string {
@@ -38,11 +38,4 @@ export function timeText(iso: string): string {
 /** `2026-03-01 12:00:07`, in the local time zone. */
 export function timeWithSeconds(iso: string): string {
   return `${timeText(iso)}:${String(new Date(iso).getSeconds()).padStart(2, "0")}`;
-}
-
-/** Parses `4096`, `4K`, `4KiB` or `1.5 MiB` into bytes. Returns undefined for invalid input. */
-export function parseSize(text: string): number | undefined {
-  const [, number, letter = ""] = /^(\d+(?:\.\d+)?) ?(?:([KMGT])i?B?|B)?$/i.exec(text.trim()) ?? [];
-  if (number === undefined) return undefined;
-  return Math.round(Number(number) * 1024 ** " KMGT".indexOf(letter.toUpperCase() || " "));
 }

@@ -12,6 +12,7 @@
  */
 
 import { computed, effect, signal } from "@preact/signals";
+import { readTime } from "../../client/display/typed-time.ts";
 import { belongsToAnother, guestLink } from "./guest/credentials.ts";
 import { linkFolder } from "./guest/link.ts";
 
@@ -65,9 +66,14 @@ export function parseRoute(hash: string): Route {
   if (view === "past") {
     const [moment = "", ...path] = segments;
     const [time = "", point] = moment.split("@");
-    // `Date.parse` alone finds a date in almost any text with a number, such as "photos 1".
-    const timeMs = /^\d{4}-\d\d-\d\d/.test(time) ? Date.parse(time) : Number.NaN;
-    if (!Number.isNaN(timeMs)) return { view, timeMs, ...(point && { point }), ...parsePath(path) };
+    const span = readTime(time);
+    if (!("problem" in span))
+      return {
+        view,
+        timeMs: (span.isDay ? span.end : span.start).getTime(),
+        ...(point && { point }),
+        ...parsePath(path),
+      };
   }
   return { view: "home" };
 }

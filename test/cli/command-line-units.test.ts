@@ -14,9 +14,10 @@ import { resolveProfile } from "../../cli/profile/resolve-profile.ts";
 import { UnreachableNodes } from "../../cli/profile/unreachable-nodes.ts";
 import { english } from "../../cli/texts/english.ts";
 import { textsFor } from "../../cli/texts/texts.ts";
-import { durationText, parseSize, truncateStart } from "../../client/display/format.ts";
+import { durationText, truncateStart } from "../../client/display/format.ts";
 import { shellQuote } from "../../client/display/shell-quote.ts";
 import { sizeText } from "../../client/display/sizes.ts";
+import { parseSize } from "../../client/display/typed-size.ts";
 import { temporaryFolder } from "../support/serve.ts";
 
 describe("Command line: unit tests", () => {
@@ -25,14 +26,14 @@ describe("Command line: unit tests", () => {
     assert.deepEqual(sizes, ["0 B", "1,023 B", "1.0 KiB", "47.1 KiB", "150 MiB", "1.0 TiB"]);
     assert.equal(sizeText(48_213, "pt"), "47,1 KiB");
     assert.deepEqual([0.2, 59, 187, 8100].map(durationText), ["1 s", "59 s", "3:07 min", "2:15 h"]);
-    assert.deepEqual(["4096", "4K", "64KiB", "1.5 MiB", "1 GB"].map(parseSize), [
-      4096,
-      4096,
-      2 ** 16,
-      1_572_864,
-      2 ** 30,
-    ]);
-    assert.deepEqual(["12 X", "", "-1"].map(parseSize), [undefined, undefined, undefined]);
+    assert.deepEqual(
+      ["4096", "4K", "64KiB", "1.5 MiB", "1 GB"].map((text) => parseSize(text)),
+      [4096, 4096, 2 ** 16, 1_572_864, 2 ** 30],
+    );
+    assert.deepEqual(
+      ["12 X", "", "-1"].map((text) => parseSize(text)),
+      [undefined, undefined, undefined],
+    );
     assert.deepEqual(
       [truncateStart("2026/cat.jpg", 12), truncateStart("2026/cat.jpg", 8)],
       ["2026/cat.jpg", "…cat.jpg"],

@@ -30,11 +30,22 @@ test("Route: links typed by hand lead to their page", () => {
   for (const view of ["files", "trash"])
     assert.deepEqual(parseRoute(`#/${view}`), { view, folder: "", file: undefined });
   assert.deepEqual(parseRoute("#/files/100%/"), { view: "files", folder: "100%/", file: undefined });
-  const timeMs = Date.UTC(2026, 4, 1);
+  // A date means the end of the local day, as for `--as-of`.
+  const timeMs = new Date(2026, 4, 2).getTime() - 1;
   assert.deepEqual(parseRoute("#/past/2026-05-01"), { view: "past", timeMs, folder: "", file: undefined });
 });
 
 test("Route: a fragment that names no page, or no time, leads to the landing page", () => {
-  for (const hash of ["", "#", "#/", "#/unknown", "#/past", "#/past/photos/", "#/past/photos 1/", "#/past/2026-13-01/"])
+  for (const hash of [
+    "",
+    "#",
+    "#/",
+    "#/unknown",
+    "#/past",
+    "#/past/photos/",
+    "#/past/photos 1/",
+    "#/past/2026-13-01/",
+    "#/past/2026-02-30/",
+  ])
     assert.deepEqual(parseRoute(hash), { view: "home" }, hash);
 });

@@ -367,4 +367,11 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
     changelog: "A copy of a cluster whose cluster file gives every member a new peer address",
     matches: [],
   },
+  {
+    from: ["0.9.0"],
+    reason:
+      "A revert to a date with day and month swapped, or to the start of a day, replaced and deleted newer files.",
+    changelog: "A date or a size with two readings",
+    matches: [],
+  },
 ];

@@ -7,6 +7,7 @@ import type { ListedBackup, RemoteEdit, RemoteJson } from "../../../client/index
 import { attempt } from "../../attempt.ts";
 import { clusterCommand } from "../../cluster-command.ts";
 import { CommandError } from "../../errors/command-error.ts";
+import { DeletingPeriod } from "../../options/deleting-period.ts";
 import { parseTime } from "../../options/time.ts";
 import { canPrompt, confirm } from "../../output/confirm.ts";
 import type { CommonOptions, Session } from "../../session.ts";
@@ -37,7 +38,13 @@ export function addRemotePoints(remote: Command): void {
       "Deletes backups, and about an hour later the files that only they need. The newest backup always stays. The " +
         "newest recovery point goes only by its id, and only if a partial backup follows it.",
     )
-    .option("--before <time>", "all before a time such as 2026-12-20T18:00, or an age such as 7d", parseTime)
+    .addOption(
+      new DeletingPeriod(
+        "--before <time>",
+        "all before a time such as 2026-12-20T18:00, or an age such as 7d",
+        parseTime,
+      ),
+    )
     .option("--dry-run", "only list what would be deleted")
     .option("-f, --force", "skip the confirmation");
   clusterCommand(command, { "--before": "always", "--dry-run": { conflicts: ["--force"] }, "--force": "always" }).run(

@@ -22,6 +22,7 @@ import {
 import { clusterCommand } from "../../cluster-command.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import { addressingOption, integerParser, parseByteSize } from "../../options/common-options.ts";
+import { DeletingPeriod } from "../../options/deleting-period.ts";
 import { durationParser } from "../../options/duration.ts";
 import { canPrompt, confirm } from "../../output/confirm.ts";
 import { loadCaCertificates } from "../../profile/certificate-authority.ts";
@@ -190,10 +191,12 @@ function withSettings(command: Command, defaultRegion: string): Command {
       "how many of the latest backups to keep, besides the history",
       integerParser(1, 100),
     )
-    .option(
-      "--history <time>",
-      "how far back to keep recovery points, or off; a new backup without --keep-backups gets 30d",
-      (text) => (text === "off" ? 0 : durationParser(730)(text)),
+    .addOption(
+      new DeletingPeriod(
+        "--history <time>",
+        "how far back to keep recovery points, or off; a new backup without --keep-backups gets 30d",
+        (text) => (text === "off" ? 0 : durationParser(730)(text)),
+      ),
     )
     .option("--protect", "let no request erase the history within 7 days; cancels changes that wait")
     .option("--no-protect", "do without that; an existing protection ends after 7 days");

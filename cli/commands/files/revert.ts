@@ -12,6 +12,7 @@ import { timeText } from "../../../client/display/format.ts";
 import { publicChangeOf } from "../../../client/display/public-parts.ts";
 import { shellQuote } from "../../../client/display/shell-quote.ts";
 import { sizeText } from "../../../client/display/sizes.ts";
+import type { TimeSpan } from "../../../client/display/typed-time.ts";
 import {
   DepositoProblem,
   type FileVersion,
@@ -23,7 +24,7 @@ import { clusterCommand } from "../../cluster-command.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import { integerParser, toFolderPrefix } from "../../options/common-options.ts";
 import { isFolderName, oneFile } from "../../options/option-rules.ts";
-import { parseInclusiveTime, parseTime } from "../../options/time.ts";
+import { parseTimeSpan } from "../../options/time.ts";
 import { canPrompt, confirm } from "../../output/confirm.ts";
 import type { CommonOptions, Session } from "../../session.ts";
 import { emptyPrefixError, hasAny } from "../../stored-files/list-prefix.ts";
@@ -36,7 +37,7 @@ import { isMissing, suggestBackup } from "./search-backup.ts";
 interface RevertOptions extends CommonOptions, FromBackupOptions {
   readonly to?: number;
   /** `end` is the end of the given day, minute or second, so that the listed time of a recovery point selects it. */
-  readonly asOf?: { readonly start: Date; readonly end: Date };
+  readonly asOf?: TimeSpan;
   readonly fromBackup?: boolean;
 }
 
@@ -67,10 +68,11 @@ export function addRevert(program: Command): void {
           "destroyed, but only after a confirmation.",
       )
       .option("--to <version>", "the version to restore, as listed by deposito history", integerParser(1))
-      .option("--as-of <time>", "a time such as 2026-12-20T18:00, or an age such as 2h", (text) => ({
-        start: parseTime(text),
-        end: parseInclusiveTime(text),
-      }))
+      .option(
+        "--as-of <time>",
+        "a time such as 2026-12-20T18:00, a date for the end of that day, or an age such as 2h",
+        parseTimeSpan,
+      )
       .option("--from-backup", "restore from the newest recovery point that has the name, or the last up to --as-of")
       .option("--into <folder>", "with --from-backup: restore into this folder, and delete nothing")
       .option("--keep-added", "with --from-backup: keep the files that were created later")
@@ -91,12 +93,26 @@ export function addRevert(program: Command): void {
     const { asOf, fromBackup } = options;
     if (fromBackup === true) return revertFromBackup(session, name, asOf?.end, options);
     const work =
-      asOf === undefined ? revertToVersion(session, name, options) : revertToTime(session, name, asOf.start, options);
+      asOf === undefined
+        ? revertToVersion(session, name, options)
+        : revertToTime(session, name, momentOf(asOf), options);
     return work.catch(async (error: unknown) => {
       if (isMissing(error)) await suggestBackup(session, name, asOf?.end);
       throw error;
     });
   });
+}
+
+/** A date includes its day, as it does for a backup. A revert to the end of today would do nothing, and look done. */
+function momentOf({ start, end, isDay }: TimeSpan): Date {
+  if (!isDay) return start;
+  if (end.getTime() <= Date.now()) return end;
+  const midnight = timeText(start.toISOString()).replace(" ", "T");
+  throw new CommandError(
+    "usage",
+    "a date means the end of that day, and today has not ended",
+    `for the start of today, use --as-of ${midnight}`,
+  );
 }
 
 async function revertToVersion(session: Session, name: string, { to, dryRun }: RevertOptions): Promise<void> {

@@ -13,6 +13,7 @@ import { readAll, ruleList, rulesAround } from "../../../client/operations/lists
 import { clusterCommand } from "../../cluster-command.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import { integerParser, toFolderPrefix } from "../../options/common-options.ts";
+import { minutesWarnings } from "../../options/deleting-period.ts";
 import { durationParser } from "../../options/duration.ts";
 import { type SearchOptions, searchOption } from "../../options/search-option.ts";
 import { canPrompt, confirm } from "../../output/confirm.ts";
@@ -173,11 +174,8 @@ export function addRule(program: Command): void {
 async function set(session: Session, folder: string, options: SetOptions): Promise<void> {
   const { replicas, after = [], versions, uploads, remote, encryption, lock } = options;
   const times = { keepVersionsDays: parseOptionalDays(versions), endUploadsAfterDays: parseOptionalDays(uploads) };
-  // Some programs read 6m as six months. Here it is six minutes, and such a rule would delete everything almost at
-  // once.
-  const minutes = [...after, versions, uploads].flatMap((text) => /^\d+(?=m$)/.exec(text ?? "") ?? []);
   const { texts } = session.output;
-  const warnings = minutes.map((count) => texts.meansMinutes(Number(count)));
+  const warnings = minutesWarnings(texts, [...after, versions, uploads]);
   if (lock !== undefined) warnings.push(texts.lockStays);
   if (lock?.retention?.mode === "compliance") warnings.push(texts.complianceBindsAll);
   await change(

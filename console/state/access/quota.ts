@@ -1,5 +1,6 @@
 /** Converts a client's quota between bytes and the amount and unit of its form. */
 
+import { parseSize } from "../../../client/display/typed-size.ts";
 import type { ClientEntry } from "../../../client/index.ts";
 
 export const quotaUnits = { B: 1, KiB: 2 ** 10, MiB: 2 ** 20, GiB: 2 ** 30, TiB: 2 ** 40 } as const;
@@ -23,9 +24,7 @@ export function quotaFields(quotaBytes: number | null): QuotaFields {
 export function parseQuota({ amount, unit }: QuotaFields): number | null | undefined {
   const typed = amount.trim();
   if (typed === "") return null;
-  // Three decimals are refused, because `1,000` and `1.000` also mean a thousand.
-  if (!/^\d+(?:[.,]\d{1,2})?$/.test(typed)) return undefined;
-  const quotaBytes = Math.round(Number(typed.replace(",", ".")) * quotaUnits[unit]);
+  const quotaBytes = /\d$/.test(typed) ? (parseSize(`${typed} ${unit}`) ?? 0) : 0;
   return Number.isSafeInteger(quotaBytes) && quotaBytes > 0 ? quotaBytes : undefined;
 }
 

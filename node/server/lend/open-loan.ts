@@ -1,7 +1,7 @@
 /** Opens a directory for `deposito lend`: as for a server, and with the quota and the borrower's key stored in it. */
 
 import { randomBytes, randomUUID } from "node:crypto";
-import { parseSize } from "../../../client/display/format.ts";
+import { parseSize, sizeAdvice } from "../../../client/display/typed-size.ts";
 import { baseUrlOf } from "../../base/addresses.ts";
 import { choosePeerPort } from "../choose-manifest.ts";
 import { inspectDirectory } from "../directory/inspect-directory.ts";
@@ -64,11 +64,12 @@ export async function openLoan(settings: ServerSettings, flags: LendFlags): Prom
   });
 }
 
-function parseQuota(text: string): number {
+/** Parses the `--quota` of `deposito lend`. */
+export function parseQuota(text: string): number {
   const bytes = parseSize(text);
   // To the catalog, a quota of 0 means none.
   if (bytes === undefined || bytes < 1 || !Number.isSafeInteger(bytes))
-    throw refusal(`--quota is ${text}: write a size above 0, such as 100GiB`);
+    throw refusal(`--quota is ${text}: write ${sizeAdvice(text, "a size above 0, such as 100GiB")}`);
   return bytes;
 }
 

@@ -1,6 +1,6 @@
 /** Finds how much memory a server may use, and divides it among its nodes. `base/memory-budgets.ts` spends it. */
 
-import { parseSize } from "../../../client/display/format.ts";
+import { parseSize, sizeAdvice } from "../../../client/display/typed-size.ts";
 import { ampleBytes, type MemoryLimit, minNodeBytes } from "../../base/memory-budgets.ts";
 import { refusal } from "../refusal.ts";
 import type { Variables } from "./variables.ts";
@@ -22,7 +22,9 @@ export function readMemoryLimit(
   const text = variables[memoryLimitVariable];
   const setBytes = text ? parseSize(text) : Number.POSITIVE_INFINITY;
   if (setBytes === undefined || setBytes < mebibyte)
-    throw refusal(`${memoryLimitVariable} is ${text}: write a size such as 256MiB or 1GiB, or unset it`);
+    throw refusal(
+      `${memoryLimitVariable} is ${text}: write ${sizeAdvice(text ?? "", "a size such as 256MiB or 1GiB")}, or unset it`,
+    );
   // Without a limit, the system reports 0 or a number near 2 ** 64.
   const limitBytes = Math.min(setBytes, containerBytes || Number.POSITIVE_INFINITY);
   return Number.isSafeInteger(limitBytes) ? { sizeBytes: limitBytes, isChosen: Boolean(text) } : undefined;

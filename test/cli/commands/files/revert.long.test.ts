@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { timeText } from "../../../../client/display/format.ts";
 import { DepositoError } from "../../../../node/base/errors.ts";
 import { ManualClock } from "../../../support/manual-clock.ts";
 import { runCommand } from "../../../support/run-deposito.ts";
@@ -45,6 +46,20 @@ test("revert: --dry-run of a file names the version, and changes nothing", async
     );
   }
   assert.equal((await run(["revert", "a", "--dry-run", "--to", "99999"])).code, 3);
+});
+
+test("revert: --as-of a date keeps that day's changes, and today is refused", async () => {
+  const { client, clock, contents, run } = await startWithVersions();
+  const dayOf = (ms: number) => timeText(new Date(ms).toISOString()).slice(0, 10);
+  await client.put("d/a", "that day");
+  const day = dayOf(clock.wallMs());
+  clock.advance(2 * 86_400_000);
+  await client.put("d/a", "later");
+  await run(["revert", "d/a", "--as-of", day]);
+  assert.deepEqual(await contents(), { "d/a": "that day" });
+  const { code, stderr } = await run(["revert", "d/", "--as-of", dayOf(Date.now())]);
+  assert.equal(code, 2);
+  assert.match(stderr, /today has not ended.*--as-of \S+T00:00/s);
 });
 
 test("revert: --as-of of a file does not touch other files whose names start with its name", async () => {
