@@ -11,8 +11,9 @@ import { exitWithError } from "./node/exit-with-error.ts";
 import type { HealthcheckOptions } from "./node/healthcheck.ts";
 import { addImportCommand } from "./node/import-command.ts";
 import { declareLendCommand } from "./node/lend-command.ts";
-import { addRecoveryCommands, secretsOption } from "./node/recovery-commands.ts";
+import { addRecoveryCommands, runWithOutput, secretsOption } from "./node/recovery-commands.ts";
 import { declareServerCommand } from "./node/server-command.ts";
+import { jsonOption } from "./options/common-options.ts";
 import { refuseEmptyArguments } from "./options/empty-arguments.ts";
 import { withOptionRules } from "./options/option-rules.ts";
 
@@ -103,10 +104,13 @@ function addNodeCommands(program: Command): void {
           "Otherwise shows the settings that the nodes would use.",
       )
       .option("--node <id>", "show the settings of this node only")
-      .option(...secretsOption),
-    { "--node": "always", "--secrets": "always" },
-  ).action((config: string, options: Omit<CheckOptions, "config">) =>
-    runOrExit(async () => (await import("./node/commands.ts")).check({ ...options, config })),
+      .option(...secretsOption)
+      .option(...jsonOption),
+    { "--node": "always", "--secrets": "always", "--json": "always" },
+  ).action((config: string, options: Omit<CheckOptions, "config"> & { readonly json?: boolean }) =>
+    runWithOutput(options, async (output) =>
+      (await import("./node/commands.ts")).check({ ...options, config }, output),
+    ),
   );
   addRecoveryCommands(program);
   addImportCommand(program);

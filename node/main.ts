@@ -9,6 +9,7 @@ import { isNodeTooOld, reexecOnBundledNode } from "./process/reexec.ts";
 // All other modules are imported after this check, because an older Node cannot load them.
 if (isNodeTooOld()) await reexecOnBundledNode();
 else {
+  (await import("../cli/output/closed-pipes.ts")).tolerateClosedPipes();
   let args: readonly string[] = process.argv.slice(2);
   if (args[0]?.startsWith("-")) args = (await import("../cli/node/server-command.ts")).withServerFirst(args);
   const [command, ...rest] = args;

@@ -26,7 +26,7 @@ interface ExportFolderOptions {
   readonly isOneFile: boolean;
   /** The folders that must stay unchanged. */
   readonly sources: readonly string[];
-  readonly onFailure: (line: string) => void;
+  readonly onFailure: (line: string, file: Pick<ExportedFile, "name" | "clientId">) => void;
 }
 
 const chunkBytes = 1 << 20;
@@ -98,7 +98,7 @@ export class ExportFolder implements ExportTarget {
     this.counts.failed += 1;
     const [folder, client] = clientId === undefined ? ["", ""] : [`${clientId}/`, `--client ${clientId} `];
     const hint = isLocal ? `. To save it elsewhere, use ${client}--file ${shellQuote(name)} --to PATH` : "";
-    this.#options.onFailure(`${folder}${name}: ${(error as Error).message}${hint}`);
+    this.#options.onFailure(`${folder}${name}: ${(error as Error).message}${hint}`, { name, clientId });
   }
 
   #pathOf({ name, clientId = "" }: ExportedFile): string {

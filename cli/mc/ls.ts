@@ -1,6 +1,7 @@
 /** `mc ls`. */
 
 import { s3Codecs } from "../../node/server/server.ts";
+import { isStdoutClosed } from "../output/closed-pipes.ts";
 import { type Target, targetOf } from "./aliases.ts";
 import type { Call, McCommands } from "./command.ts";
 import { readXml } from "./requests.ts";
@@ -73,6 +74,7 @@ async function* objectsOf(call: Call, target: Target): AsyncGenerator<Entry> {
   const query = { "list-type": "2", "encoding-type": "url", prefix: target.key, delimiter };
   const decode = (name = "") => decodeURIComponent(name.replaceAll("+", " "));
   for await (const page of pagesOf(call, { ...target, key: "" }, query, "NextContinuationToken")) {
+    if (isStdoutClosed()) return;
     for (const object of childrenOf(page, "Contents"))
       yield {
         key: decode(textOf(object, "Key")),

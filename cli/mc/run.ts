@@ -75,8 +75,8 @@ export async function runMc(args: readonly string[]): Promise<void> {
   const firstUnknown = global.flags.find(({ name }) => name === undefined);
   const words = global.words.slice(0, firstUnknown?.wordsBefore).map((word) => shortWords.get(word) ?? word);
   let output = outputOf(global);
-  // A reader such as `grep -q` may stop early.
-  process.stdout.on("error", () => process.exit(1));
+  // As with MinIO's mc, lost output is a failure. The command still finishes its work.
+  process.stdout.on("error", () => (process.exitCode = 1));
   try {
     const commands = Object.entries(words[0] === "ready" ? readyCommands : await allCommands());
     const found = commands.find(([name]) => name.split(" ").every((word, index) => word === words[index]));

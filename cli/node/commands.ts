@@ -9,10 +9,13 @@ import { importer } from "../../node/importer.ts";
 import { exitCodes } from "../../node/process/exit-codes.ts";
 import type { LendFlags, ServerFlags } from "../../node/server/flags.ts";
 import * as node from "../../node/server/server.ts";
+import { CommandError } from "../errors/command-error.ts";
+import type { Output } from "../output/output.ts";
 import { sanitize } from "../output/terminal-text.ts";
 import { exitWithError } from "./exit-with-error.ts";
 import type { RemoteRestoreFlags } from "./remote-restore.ts";
 import { withMinioOptions } from "./server-command.ts";
+import { warn } from "./warn.ts";
 
 export interface BackupOptions {
   readonly out: string;
@@ -39,16 +42,16 @@ export function serve(selection: node.ServeOptions): Promise<void> {
   return node.serve(selection, terminal);
 }
 
-export async function check(options: node.CheckOptions): Promise<void> {
+export async function check(options: node.CheckOptions, output: Output): Promise<void> {
   const { plan, warnings, problems } = await node.checkConfig(options, process.env);
-  const notes = warnings.map((warning) => `note: ${warning}`);
-  if (problems.length === 0) return print([...plan, ...notes]);
-  const lines = [`deposito: ${options.config} is not valid:`, ...problems.map((problem) => `  ${problem}`), ...notes];
-  process.stderr.write(`${sanitize(lines, process.stderr)}\n`);
-  process.exit(exitCodes.failed.code);
+  const result = { file: options.config, isValid: problems.length === 0, problems, plan, notes: warnings };
+  if (result.isValid) return output.result(result, [...plan, ...noteLines(warnings)]);
+  output.summary(result);
+  const listed = problems.map((problem) => `  ${problem}`);
+  throw new CommandError("failed", [`${options.config} is not valid:`, ...listed, ...noteLines(warnings)]);
 }
 
-export async function backup(options: node.RecoveryTarget & BackupOptions): Promise<void> {
+export async function backup(options: node.RecoveryTarget & BackupOptions, output: Output): Promise<void> {
   const { loadCaCertificates } = await import("../profile/certificate-authority.ts");
   const texts = (await import("../texts/texts.ts")).textsFor(process.env);
   // With `--ca`, trusts only that file. `DEPOSITO_CA` may be meant for a proxy or another cluster, so the node's own
@@ -59,30 +62,65 @@ export async function backup(options: node.RecoveryTarget & BackupOptions): Prom
     return `${named}\n${loadCaCertificates(certificate, {}, texts)}`;
   };
   const { header, sizeBytes, isOlderCopy, keyNotes } = await node.backup({ ...options, trust });
-  print([`${options.out}: ${describeBackup(header)}; ${sizeBytes} bytes, read back and verified`]);
-  printNotes(keyNotes);
-  if (isOlderCopy)
-    printNotes([
-      "this directory is an older copy: restore from it only if it has more changes than all others. Keep its backup if clients have written to it since",
-    ]);
+  const older =
+    "this directory is an older copy: restore from it only if it has more changes than all others. Keep its backup if clients have written to it since";
+  const notes = [...keyNotes, ...(isOlderCopy ? [older] : [])];
+  output.result({ out: options.out, ...backupFields(header), sizeBytes, isOlderCopy, notes }, [
+    `${options.out}: ${describeBackup(header)}; ${sizeBytes} bytes, read back and verified`,
+    ...noteLines(notes),
+  ]);
 }
 
-export async function restore(options: node.RecoveryTarget & RestoreOptions): Promise<void> {
+export async function restore(options: node.RecoveryTarget & RestoreOptions, output: Output): Promise<void> {
   const { readRemoteSource, describeRemoteBackup } = await import("./remote-restore.ts");
-  const { directory, header, access, others, advice, keyNotes, remoteBackup } = await node.restore({
+  const restored = await node.restore({
     ...options,
-    warn,
-    from: "from" in options ? options.from : (variables, stop) => readRemoteSource(options, variables, stop),
+    warn: (line) => warn(output, { warning: "restore" }, line),
+    from: "from" in options ? options.from : (variables, stop) => readRemoteSource(options, variables, stop, output),
   });
+  const { directory, header, access, others, advice, keyNotes, remoteBackup } = restored;
   const same = "from" in options ? "from the same file" : "from the same backup with the same options and variables";
   const rest = `; restore ${others.join(", ")} ${same}, unless the restored cluster is already running`;
   const next =
     "directory" in options
       ? "; deposito server starts the new cluster"
       : `${others.length === 0 ? "" : rest}, then start every node`;
-  print([`${directory}: ${describeBackup(header)}${next}`]);
-  if (remoteBackup !== undefined && "fromRemote" in options) printNotes(describeRemoteBackup(remoteBackup, options));
-  printNotes([...describeAccess({ header, access }), ...advice, ...keyNotes]);
+  const notes = [
+    ...(remoteBackup !== undefined && "fromRemote" in options ? describeRemoteBackup(remoteBackup, options) : []),
+    ...describeAccess({ header, access }),
+    ...advice,
+    ...keyNotes,
+  ];
+  const isRehearsal = "fromRemote" in options && options.readOnly === true;
+  output.result({ ...restoreFields(restored), isRehearsal, notes }, [
+    `${directory}: ${describeBackup(header)}${next}`,
+    ...noteLines(notes),
+  ]);
+}
+
+/** What `--json` says of a restore. A backup file has no contents, so it cannot tell what is missing. */
+export function restoreFields({ directory, header, access, others, remoteBackup: point }: node.Restored): object {
+  return {
+    directory,
+    ...backupFields(header),
+    backupId: point?.id ?? null,
+    isPartial: point?.isPartial ?? null,
+    newerBackups: point?.newer.length ?? null,
+    missing: point ? { count: point.lost.count, bytes: point.lost.bytes, examples: point.lost.examples } : null,
+    neededRemotes: point?.neededRemotes ?? null,
+    otherNodes: others,
+    access: {
+      clients: access.clients,
+      keys: access.keys,
+      users: access.users,
+      publishedFolders: access.publishedFolders,
+    },
+  };
+}
+
+function backupFields({ clusterName, clusterId, madeAt, applied, changes, totals }: node.Restored["header"]): object {
+  const position = { term: applied.term, index: applied.index, changes: changes ?? null };
+  return { cluster: clusterName, clusterId, madeAt, ...position, files: totals.files, bytes: totals.bytes };
 }
 
 export interface SalvageOptions {
@@ -91,19 +129,30 @@ export interface SalvageOptions {
   readonly blobsTo?: string;
 }
 
-export async function salvage(options: node.RecoveryTarget & SalvageOptions): Promise<void> {
-  const onLoss = () => {
-    process.exitCode = exitCodes.unsafe.code;
-  };
-  const isInstalled = await node.salvage({ ...options, onLoss, report: (line) => print([line]) });
-  if (options.dryRun === true) print(["nothing was changed. To salvage, repeat the command without --dry-run"]);
-  if (options.out !== undefined) print([`${options.out} is a backup of the salvaged metadata, for deposito restore`]);
-  if (!isInstalled) return;
-  print(["the salvaged metadata is installed: check the disk, and start the server"]);
-  printNotes([
-    "as after a restore, blobs that no file names are set aside, folder rules pause for 7 days, webhooks are paused, " +
-      "and remotes are only read. Review deposito status",
-  ]);
+export async function salvage(options: node.RecoveryTarget & SalvageOptions, output: Output): Promise<void> {
+  const { dryRun: isDryRun = false, out } = options;
+  const found = { files: 0, hasLoss: false, isAccessClosed: false };
+  const findings = { lost: 0, doubtful: 0, returned: 0 };
+  const isInstalled = await node.salvage({
+    ...options,
+    onMended: (outcome) => {
+      Object.assign(found, outcome);
+      if (outcome.hasLoss) process.exitCode = exitCodes.unsafe.code;
+    },
+    report: (line, file) => {
+      if (file !== undefined) findings[file.finding] += 1;
+      output.report([line], file);
+    },
+  });
+  if (isDryRun) output.report(["nothing was changed. To salvage, repeat the command without --dry-run"]);
+  if (out !== undefined) output.report([`${out} is a backup of the salvaged metadata, for deposito restore`]);
+  if (isInstalled)
+    output.report([
+      "the salvaged metadata is installed: check the disk, and start the server",
+      "note: as after a restore, blobs that no file names are set aside, folder rules pause for 7 days, webhooks are paused, " +
+        "and remotes are only read. Review deposito status",
+    ]);
+  output.summary({ isDryRun, isInstalled, out: out ?? null, ...found, ...findings });
 }
 
 export function describeAccess({ header, access }: Pick<node.Restored, "header" | "access">): readonly string[] {
@@ -132,14 +181,10 @@ function describeBackup({ clusterName, applied, changes, totals, madeAt }: node.
 }
 
 /** An indented line continues the note before it. */
-export function printNotes(lines: readonly string[]): void {
-  print(lines.map((line) => (line.startsWith(" ") ? line : `note: ${line}`)));
+export function noteLines(notes: readonly string[]): readonly string[] {
+  return notes.map((line) => (line.startsWith(" ") ? line : `note: ${line}`));
 }
 
-export function warn(line: string): void {
-  process.stderr.write(`${sanitize(`warning: ${line}`, process.stderr)}\n`);
-}
-
-export function print(lines: readonly string[]): void {
+function print(lines: readonly string[]): void {
   if (lines.length > 0) process.stdout.write(`${sanitize(lines, process.stdout)}\n`);
 }

@@ -2,6 +2,7 @@
 
 import type { Command } from "commander";
 import type { ImportFlags } from "../../node/server/flags.ts";
+import { jsonOption } from "../options/common-options.ts";
 import { withOptionRules } from "../options/option-rules.ts";
 
 export function addImportCommand(program: Command): void {
@@ -19,10 +20,12 @@ export function addImportCommand(program: Command): void {
     .option("--config <file>", "as for deposito server")
     .option("--remove-minio", "delete MinIO's files after a full comparison")
     .option("--accept-data-loss", "also delete what only MinIO's files have")
-    .option("-f, --force", "skip the confirmation");
+    .option("-f, --force", "skip the confirmation")
+    .option(...jsonOption);
   const ofReport = { needs: ["--dry-run"], conflicts: ["--remove-minio"] } as const;
   withOptionRules(command, {
     "--dry-run": "always",
+    "--json": "always",
     "--verify": ofReport,
     "--import-skip": ofReport,
     "--config": ofReport,

@@ -12,20 +12,41 @@ import { canPrompt, confirm } from "../output/confirm.ts";
 import { inSession, type Session } from "../session.ts";
 import { withMinioOptions } from "./server-command.ts";
 
-export function importMinio(operands: readonly string[], flags: ImportFlags): Promise<void> {
+type Print = Parameters<typeof dryRun>[1]["print"];
+
+export function importMinio(
+  operands: readonly string[],
+  flags: ImportFlags & { readonly json?: boolean },
+): Promise<void> {
   const run = async (session: Session) => {
+    const { output } = session;
+    const problems: Record<string, number> = {};
+    const print: Print = (lines, problem) => {
+      if (problem !== undefined) problems[problem.kind] = (problems[problem.kind] ?? 0) + 1;
+      output.report(lines, problem);
+    };
     try {
-      const isDone = await (flags.removeMinio === true ? remove : report)(session, operands, flags);
+      const isDone = await (flags.removeMinio === true ? remove : report)(session, operands, flags, print);
+      output.summary(
+        flags.removeMinio === true
+          ? { canRemove: isDone, isRemoved: isDone && flags.dryRun !== true }
+          : { canStart: isDone, problems },
+      );
       if (!isDone) session.setExitReason("failed");
     } catch (error) {
       throw error instanceof DepositoError ? new CommandError("failed", error.message) : error;
     }
   };
   // Both are safe to kill at any point.
-  return inSession({}, run, { isInterruptible: false });
+  return inSession({ json: flags.json === true }, run, { isInterruptible: false });
 }
 
-async function report({ output }: Session, operands: readonly string[], flags: ImportFlags): Promise<boolean> {
+async function report(
+  { output }: Session,
+  operands: readonly string[],
+  flags: ImportFlags,
+  print: Print,
+): Promise<boolean> {
   if (flags.dryRun !== true)
     throw new CommandError(
       "usage",
@@ -37,11 +58,16 @@ async function report({ output }: Session, operands: readonly string[], flags: I
   for (const warning of await node.readAsServer(settings, importer)) output.warning({ warning }, warning);
   return await dryRun(settings, {
     verify: flags.verify === true,
-    print: (lines) => output.result(undefined, lines),
+    print,
   });
 }
 
-async function remove(session: Session, operands: readonly string[], flags: ImportFlags): Promise<boolean> {
+async function remove(
+  session: Session,
+  operands: readonly string[],
+  flags: ImportFlags,
+  print: Print,
+): Promise<boolean> {
   // Unlike elsewhere, MINIO_VOLUMES does not replace them: a variable must not choose what is deleted.
   if (operands.length === 0)
     throw new CommandError("usage", "name the server's directories, as in: deposito import /data --remove-minio");
@@ -53,7 +79,7 @@ async function remove(session: Session, operands: readonly string[], flags: Impo
   return await removeMinio(settings, {
     isDryRun,
     acceptsLoss: flags.acceptDataLoss === true,
-    print: (lines) => session.output.result(undefined, lines),
+    print,
     confirm: async (question) => flags.force === true || (await confirm(session, question)),
     connect: (server) => {
       if (rootKey === undefined)

@@ -3,13 +3,13 @@
 import { type Command, InvalidArgumentError } from "commander";
 import { exitCodes } from "../../node/process/exit-codes.ts";
 import type { RecoveryTarget } from "../../node/server/server.ts";
-import { addressingOption } from "../options/common-options.ts";
+import { addressingOption, jsonOption } from "../options/common-options.ts";
 import { type OptionRules, type OptionScope, withOptionRules } from "../options/option-rules.ts";
 import { parseInclusiveTime, parseTime } from "../options/time.ts";
 import type { BackupOptions, RestoreOptions, SalvageOptions } from "./commands.ts";
-import { exitWithError } from "./exit-with-error.ts";
 import type { ExportOptions } from "./export.ts";
 import type { TakeOverOptions } from "./take-over.ts";
+import type { withOutput } from "./with-output.ts";
 
 export const secretsOption = [
   "--secrets <file>",
@@ -28,6 +28,7 @@ const targetRules = {
   "--config": { only: configured },
   "--node": { only: configured },
   "--secrets": "always",
+  "--json": "always",
 } as const;
 const restoreRules: OptionRules = {
   ...targetRules,
@@ -48,6 +49,10 @@ const restoreRules: OptionRules = {
 };
 const directoryArgument = ["[dir]", "the directory of deposito server, instead of --config and --node"] as const;
 
+/** Loads the output's texts on demand, because a server needs none of them. */
+export const runWithOutput: typeof withOutput = async (options, action) =>
+  (await import("./with-output.ts")).withOutput(options, action);
+
 export function addRecoveryCommands(program: Command): void {
   addBackupCommand(program);
   addRestoreCommand(program);
@@ -67,7 +72,8 @@ function addBackupCommand(program: Command): void {
       .option(...secretsOption)
       .requiredOption("--out <file>", "the backup file to write")
       .option("--offline", "read the node's data directory directly; the node must be stopped", false)
-      .option("--ca <file>", "the CA certificate to verify the node with"),
+      .option("--ca <file>", "the CA certificate to verify the node with")
+      .option(...jsonOption),
     {
       ...targetRules,
       "--out": "always",
@@ -76,7 +82,9 @@ function addBackupCommand(program: Command): void {
     },
   ).action(async (directory: string | undefined, options: BackupOptions, command: Command) => {
     const target = targetOf(directory, command);
-    await (await import("./commands.ts")).backup({ ...options, ...target }).catch(exitWithError);
+    await runWithOutput(command.opts(), async (output) =>
+      (await import("./commands.ts")).backup({ ...options, ...target }, output),
+    );
   });
 }
 
@@ -123,7 +131,8 @@ function addRestoreCommand(program: Command): void {
         "--replace",
         "replace the metadata in the data directory; file data is kept, and newer metadata is saved",
         false,
-      ),
+      )
+      .option(...jsonOption),
     restoreRules,
   ).action(async (directory: string | undefined, options: RestoreOptions, command: Command) => {
     const target = targetOf(directory, command);
@@ -131,7 +140,9 @@ function addRestoreCommand(program: Command): void {
       command.error("error: name the backup with --from FILE or --from-remote URL/BUCKET[/PREFIX]", {
         exitCode: exitCodes.usage.code,
       });
-    await (await import("./commands.ts")).restore({ ...options, ...target }).catch(exitWithError);
+    await runWithOutput(command.opts(), async (output) =>
+      (await import("./commands.ts")).restore({ ...options, ...target }, output),
+    );
   });
 }
 
@@ -153,7 +164,8 @@ function addTakeOverCommand(program: Command): void {
     .option("--backup <id>", "take this backup instead, even a partial one")
     .option("--read-only", "rehearse: the old server goes on, and the new one never writes to the lent directory")
     .option("-f, --force", "accept the loss, or a missing encryption key, without a confirmation")
-    .option("--no-start", "only prepare dir, for a service or a container that runs deposito server");
+    .option("--no-start", "only prepare dir, for a service or a container that runs deposito server")
+    .option("--json", "print one JSON object per line, also for the server's addresses");
   withOptionRules(declared, {
     "--recovery-key-file": "always",
     "--lender": "always",
@@ -162,12 +174,17 @@ function addTakeOverCommand(program: Command): void {
     "--backup": "always",
     "--read-only": "always",
     "--force": "always",
+    "--json": "always",
     "--no-start": {
       only: { description: "a take-over without flags for the server", includes: (all) => all.length === 2 },
     },
-  }).action(async (lent: string, directory: string, flags: readonly string[], options: TakeOverOptions) => {
-    await (await import("./take-over.ts")).takeOver({ ...options, lent, directory, flags }).catch(exitWithError);
-  });
+  }).action(
+    async (lent: string, directory: string, flags: readonly string[], options: TakeOverOptions, command: Command) => {
+      await runWithOutput(command.opts(), async (output) =>
+        (await import("./take-over.ts")).takeOver({ ...options, lent, directory, flags }, output),
+      );
+    },
+  );
 }
 
 function parseLender(text: string): string {
@@ -188,11 +205,14 @@ function addSalvageCommand(program: Command): void {
       .option(...secretsOption)
       .option("--dry-run", "report what is lost or doubtful, and change nothing")
       .option("--blobs-to <folder>", "write the blobs that no file names into this folder")
-      .option("--out <file>", "write the salvaged metadata as a backup, instead of installing it"),
+      .option("--out <file>", "write the salvaged metadata as a backup, instead of installing it")
+      .option(...jsonOption),
     { ...targetRules, "--dry-run": { conflicts: ["--blobs-to", "--out"] }, "--blobs-to": "always", "--out": "always" },
   ).action(async (directory: string | undefined, options: SalvageOptions, command: Command) => {
     const target = targetOf(directory, command);
-    await (await import("./commands.ts")).salvage({ ...options, ...target }).catch(exitWithError);
+    await runWithOutput(command.opts(), async (output) =>
+      (await import("./commands.ts")).salvage({ ...options, ...target }, output),
+    );
   });
 }
 
@@ -207,10 +227,8 @@ function addExportCommand(program: Command): void {
     .option("--changed-since <time>", "only the files that were stored or changed since a time or an age", parseTime)
     .option("--client <id>", "only the files of the client with this id or label; default: a folder for each client")
     .option("--secrets <file>", "read variables such as DEPOSITO_ENCRYPTION_KEY from this file")
-    .option(
-      "--from-remote <address>",
-      "instead of dir: the newest recovery point on this remote, named as for restore",
-    );
+    .option("--from-remote <address>", "instead of dir: the newest recovery point on this remote, named as for restore")
+    .option(...jsonOption);
   const shared = ["--recovery-key-file", "--region", "--addressing", "--store-ca", "--backup", "--as-of"];
   for (const option of program.commands.find((each) => each.name() === "restore")?.options ?? [])
     if (shared.includes(option.long ?? "")) declared.addOption(option);
@@ -221,6 +239,7 @@ function addExportCommand(program: Command): void {
     "--file": { conflicts: ["--prefix"] },
     "--changed-since": "always",
     "--client": "always",
+    "--json": "always",
     "--secrets": "always",
     "--from-remote": { only: { ...configured, description: "an export without dir" } },
   }).action(async (directories: readonly string[], options: ExportOptions, command: Command) => {
@@ -228,7 +247,9 @@ function addExportCommand(program: Command): void {
       command.error("error: name the directories of a stopped server, or a backup with --from-remote ADDRESS", {
         exitCode: exitCodes.usage.code,
       });
-    await (await import("./export.ts")).runExport(directories, options).catch(exitWithError);
+    await runWithOutput(command.opts(), async (output) =>
+      (await import("./export.ts")).runExport(directories, options, output),
+    );
   });
 }
 

@@ -9,9 +9,10 @@ import type { RemoteBackup, RemoteSource } from "../../node/server/server.ts";
 import { noFolderKey } from "../../node/storage/system/folder-marker.ts";
 import { readRegion, readRemoteCredentials } from "../commands/cluster/remote-credentials.ts";
 import { CommandError } from "../errors/command-error.ts";
-import { sanitize } from "../output/terminal-text.ts";
+import type { Output } from "../output/output.ts";
 import { loadCaCertificates } from "../profile/certificate-authority.ts";
 import { textsFor } from "../texts/texts.ts";
+import { warn } from "./warn.ts";
 
 type RemoteAddress = RemoteSource["address"];
 
@@ -29,19 +30,22 @@ export interface RemoteRestoreFlags {
   readonly encryptionKeyLost?: boolean | undefined;
 }
 
-const warn = (text: string) => void process.stderr.write(`${sanitize(`warning: ${text}`, process.stderr)}\n`);
-
-export const remoteWarnings: Pick<RemoteSource, "onDamaged" | "onDamagedOwner" | "onThrottled"> = {
-  onDamaged: (id, { message }) => warn(`passing over backup ${id}: ${message}`),
-  onDamagedOwner: ({ message }) => warn(message),
-  onThrottled: ({ message }) => warn(`waiting for the remote, which is busy (${message})`),
-};
+export function remoteWarnings(output: Output): Pick<RemoteSource, "onDamaged" | "onDamagedOwner" | "onThrottled"> {
+  return {
+    onDamaged: (backupId, { message }) =>
+      warn(output, { warning: "damagedBackup", backupId }, `passing over backup ${backupId}: ${message}`),
+    onDamagedOwner: ({ message }) => warn(output, { warning: "damagedOwner" }, message),
+    onThrottled: ({ message }) =>
+      warn(output, { warning: "busyRemote" }, `waiting for the remote, which is busy (${message})`),
+  };
+}
 
 /** @throws {DepositoError} with advice; {CommandError} `usage` */
 export async function readRemoteSource(
   flags: RemoteRestoreFlags,
   variables: NodeJS.ProcessEnv,
   stop: AbortSignal,
+  output: Output,
 ): Promise<RemoteSource> {
   return {
     address: addressOf(flags, variables),
@@ -52,7 +56,7 @@ export async function readRemoteSource(
     isEncryptionKeyLost: flags.encryptionKeyLost,
     isOnDemand: flags.onDemand,
     ownership: flags.readOnly ? "leave" : flags.takeOver ? "take" : "take-if-idle",
-    ...remoteWarnings,
+    ...remoteWarnings(output),
   };
 }
 
@@ -81,7 +85,7 @@ export async function readRecoveryKey(file: string | undefined, variables: NodeJ
       "the recovery key is missing: pass --recovery-key-file, set DEPOSITO_RECOVERY_KEY, or run this in a terminal",
     );
   const { password } = await textsFor({}).prompts();
-  return await password({ message: "Recovery key", mask: true }, { signal });
+  return await password({ message: "Recovery key", mask: true }, { signal, output: process.stderr });
 }
 
 /** `newer` begins with the newest. */

@@ -6,10 +6,13 @@ import { ageText } from "../../client/display/format.ts";
 import { shellQuote } from "../../client/display/shell-quote.ts";
 import * as node from "../../node/server/server.ts";
 import { CommandError } from "../errors/command-error.ts";
+import { canPrompt } from "../output/confirm.ts";
+import type { Output } from "../output/output.ts";
 import { loadCaCertificates } from "../profile/certificate-authority.ts";
 import { textsFor } from "../texts/texts.ts";
-import { describeAccess, print, printNotes, warn } from "./commands.ts";
+import { describeAccess, noteLines, restoreFields } from "./commands.ts";
 import { describeLostFiles, readRecoveryKey, remoteWarnings } from "./remote-restore.ts";
+import { warn } from "./warn.ts";
 
 export interface TakeOverOptions {
   readonly recoveryKeyFile?: string;
@@ -33,21 +36,21 @@ type ChosenBackup = Parameters<NonNullable<node.RemoteSource["confirm"]>>[0];
 /** A file's time is set before its change is committed, so it can be a little earlier than a point that lacks it. */
 const commitMarginMs = 60_000;
 
-export async function takeOver(request: TakeOverRequest): Promise<void> {
+export async function takeOver(request: TakeOverRequest, output: Output): Promise<void> {
   const { lent, directory, flags, recoveryKeyFile, storeCa, lender, replace = false, readOnly = false } = request;
   // Read first, because the restore goes on as the owner of its directory.
   const source = await node.standbySource(lent, directory);
   const caCertificate = loadCaCertificates(storeCa, {}, textsFor({}));
   const address = { ...source.address, ...(lender !== undefined && { url: lender }), caCertificate };
   let shownId: string | undefined;
-  const { header, access, advice, keyNotes, remoteBackup } = await node.restore({
+  const restored = await node.restore({
     directory,
     secrets: undefined,
     replace,
-    warn,
+    warn: (line) => warn(output, { warning: "restore" }, line),
     from: async (variables, stop) => ({
       ...source,
-      ...remoteWarnings,
+      ...remoteWarnings(output),
       address,
       recoveryKey: await readRecoveryKey(recoveryKeyFile, variables, stop),
       backupId: request.backup,
@@ -55,31 +58,35 @@ export async function takeOver(request: TakeOverRequest): Promise<void> {
       // The lent directory does not become the backup of a rehearsal.
       isOnOwnMachine: !readOnly,
       confirm: async (backup, missingKey) => {
-        print([...describeLoss(backup, request), ...(await describeNewerFiles(backup, lent, address))]);
+        output.report([...describeLoss(backup, request), ...(await describeNewerFiles(backup, lent, address))]);
         shownId = backup.id;
-        if (readOnly) print(["This is a rehearsal: the old server goes on. Afterwards, delete the new directory."]);
-        return { hasWaited: !readOnly && (await confirmTakeOver(backup, missingKey, request, stop)) };
+        if (readOnly)
+          output.report(["This is a rehearsal: the old server goes on. Afterwards, delete the new directory."]);
+        return { hasWaited: !readOnly && (await confirmTakeOver(backup, missingKey, request, stop, output)) };
       },
     }),
   });
+  const { header, access, advice, keyNotes, remoteBackup } = restored;
   const room = `${directory} has no room for a second copy, so the files stay in ${lent}, and are read from there`;
   const paused = "folder rules and webhooks start paused, and deposito status says how to resume them";
   const later = `a later recovery point came while the question was open, so this server has the state of ${header.madeAt}`;
-  printNotes([
+  const notes = [
     ...(remoteBackup?.id === shownId ? [] : [later]),
     ...(remoteBackup !== undefined && isHandedOver(remoteBackup) ? [paused] : describeAccess({ header, access })),
     ...advice,
     ...keyNotes,
     ...(remoteBackup?.lacksRoom ? [room] : []),
-  ]);
+  ];
   const words = ["server", directory, ...flags];
-  print([
+  output.result({ ...restoreFields(restored), isRehearsal: readOnly, serverArguments: words, notes }, [
+    ...noteLines(notes),
     `Keep deposito lend running. ${readOnly ? "Start the rehearsal" : "From now on, start this server"} with: deposito ${words.map(shellQuote).join(" ")}`,
   ]);
   if (!request.start) return;
   await new Promise((resolve) => process.stdout.write("", resolve));
+  const started = output.isJson ? words.toSpliced(2, 0, "--json") : words;
   // A new program, so that this server is found and tuned like any other.
-  process.execve?.(process.execPath, [process.execPath, ...process.execArgv, process.argv[1] ?? "", ...words]);
+  process.execve?.(process.execPath, [process.execPath, ...process.execArgv, process.argv[1] ?? "", ...started]);
 }
 
 function isHandedOver({ standby, newer, isPartial }: node.RemoteBackup): boolean {
@@ -133,20 +140,25 @@ async function confirmTakeOver(
   missingKey: string | undefined,
   { force }: TakeOverOptions,
   signal: AbortSignal,
+  output: Output,
 ): Promise<boolean> {
   const { standby, lost, neededRemotes } = backup;
-  print([
+  output.report([
     "Share links to single files, temporary keys and sessions end. Links that an S3 program has signed with a permanent key stay valid.",
     standby === undefined
       ? "This was its backup or a mirror, but no standby: stop the old server yourself."
       : "Once the new server starts, the old one stops, and refuses to start again. To rehearse instead, add --read-only.",
   ]);
   if (missingKey !== undefined)
-    warn(`${missingKey}. Without it, the server serves neither S3 nor the files. Set DEPOSITO_ENCRYPTION_KEY`);
+    warn(
+      output,
+      { warning: "missingEncryptionKey" },
+      `${missingKey}. Without it, the server serves neither S3 nor the files. Set DEPOSITO_ENCRYPTION_KEY`,
+    );
   const isLossless = isHandedOver(backup) && lost.count + neededRemotes.length === 0;
   // A script may give the key only to the service that it starts afterwards.
-  if (force === true || (isLossless && (missingKey === undefined || !process.stdin.isTTY))) return false;
-  if (!process.stdin.isTTY) throw new CommandError("usage", "nothing was changed", "to accept that, add --force");
+  if (force === true || (isLossless && (missingKey === undefined || !canPrompt({ output })))) return false;
+  if (!canPrompt({ output })) throw new CommandError("usage", "nothing was changed", "to accept that, add --force");
   const { confirm } = await textsFor({}).prompts();
   const subject = missingKey === undefined ? "Take over" : "Take over without the encryption key";
   const message = standby === undefined ? `${subject}?` : `${subject}, and stop the old server?`;

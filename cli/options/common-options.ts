@@ -8,6 +8,8 @@ import { type OptionRules, withOptionRules } from "./option-rules.ts";
 /** The `--help` heading for the options that all cluster commands share. */
 const commonHeading = "Common options:";
 
+export const jsonOption = ["--json", "print one JSON object per line"] as const;
+
 /** Adds the options of every command that uses a cluster; see `CommonOptions`. `rules` are for the command's own options. */
 export function withCommonOptions(command: Command, rules: OptionRules = {}): Command {
   const options = [
@@ -17,7 +19,7 @@ export function withCommonOptions(command: Command, rules: OptionRules = {}): Co
     new Option("--retry-timeout <seconds>", "how long to keep retrying when no node responds (default: 15)").argParser(
       integerParser(0, 86_400),
     ),
-    new Option("--json", "print one JSON object per line"),
+    new Option(...jsonOption),
     new Option("-q, --quiet", "hide progress and notes"),
   ];
   for (const option of options) command.addOption(option.helpGroup(commonHeading));

@@ -3,7 +3,7 @@
 import type { Session } from "../session.ts";
 
 /** Whether the command is interactive, so that it can prompt the user. */
-export function canPrompt({ output }: Session): boolean {
+export function canPrompt({ output }: Pick<Session, "output">): boolean {
   return process.stdin.isTTY && !output.isJson;
 }
 

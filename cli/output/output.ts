@@ -1,13 +1,13 @@
 /**
- * Prints all output of a client command. Results go to standard output, as text or, with `--json`, as one JSON object
+ * Prints all output of a command. Results go to standard output, as text or, with `--json`, as one JSON object
  * per line. Notes, errors and progress go to standard error.
  */
 
 import { fstatSync, writeFileSync } from "node:fs";
 import type { styleText } from "node:util";
-import { exitCodes } from "../../node/process/exit-codes.ts";
 import type { Failure } from "../errors/failure.ts";
 import type { Texts } from "../texts/texts.ts";
+import { isStdoutClosed, tolerateClosedPipes } from "./closed-pipes.ts";
 import { type ProgressDisplay, ProgressLog, silentProgress } from "./progress.ts";
 import { type TableRow, tableLines } from "./table.ts";
 import { sanitize, styled } from "./terminal-text.ts";
@@ -25,7 +25,6 @@ export class Output {
   /** Whether a person reads the results, and no script. */
   readonly isTerminal: boolean = process.stdout.isTTY === true;
   #progress: ProgressDisplay | undefined;
-  #isStdoutClosed = false;
   /**
    * Results buffered until the next tick while progress is shown. Thousands arrive each second, and each write redraws
    * the bar.
@@ -36,19 +35,12 @@ export class Output {
     this.texts = options.texts;
     this.isJson = options.isJson;
     this.isQuiet = options.isQuiet;
-    // The reader may close the pipe (`deposito put photos | head`); the command continues anyway.
-    process.stdout.on("error", (error: NodeJS.ErrnoException) => {
-      this.#isStdoutClosed = true;
-      if (error.code === "EPIPE" || error.code === "EIO") return; // EIO: the terminal is closed
-      this.failure({ exitReason: "failed", message: error.message });
-      process.exit(exitCodes.failed.code);
-    });
-    process.stderr.on("error", () => undefined); // there is nowhere left to report it
+    tolerateClosedPipes((message) => this.failure({ exitReason: "failed", message }));
   }
 
   /** Whether standard output is closed, in which case a command that only prints can stop. */
   get isStdoutClosed(): boolean {
-    return this.#isStdoutClosed;
+    return isStdoutClosed();
   }
 
   /** Prints one result: `json` with `--json`, otherwise `text`. */
@@ -57,6 +49,20 @@ export class Output {
     if (this.#progress === undefined) return this.#print(process.stdout, lines);
     if (this.#pendingResults.length === 0) process.nextTick(() => this.#flushResults());
     this.#pendingResults.push(sanitize(lines, process.stdout));
+  }
+
+  /**
+   * Prints lines of the report that precedes the result of a command such as `salvage`. As text, they go to standard
+   * output. With `--json`, each goes to standard error as an object with `note` and the `facts` that the line states.
+   */
+  report(lines: readonly string[], facts?: object): void {
+    if (this.isJson) for (const note of lines) this.#print(process.stderr, JSON.stringify({ note, ...facts }));
+    else if (lines.length > 0) this.#print(process.stdout, lines);
+  }
+
+  /** Prints a result whose text is the report or the notes before it, and so only with `--json`. */
+  summary(json: object): void {
+    if (this.isJson) this.result(json, "");
   }
 
   /** Prints a note to standard error, except with `--json` or `--quiet`. */

@@ -17,7 +17,7 @@ import type { ServerSettings } from "../server/settings/server-settings.ts";
 import { refuseSeveralMachines } from "./one-machine.ts";
 import type { ProblemKind } from "./problems.ts";
 import { Progress } from "./progress.ts";
-import { parseSkips } from "./report.ts";
+import { type Print, parseSkips } from "./report.ts";
 
 export interface Job extends ServerConfig, Disposable {
   readonly settings: ServerSettings;
@@ -31,7 +31,7 @@ export interface Job extends ServerConfig, Disposable {
   readonly network: MachineNetwork;
   readonly skips: ReadonlySet<ProblemKind>;
   readonly progress: Progress;
-  readonly print: (lines: readonly string[]) => void;
+  readonly print: Print;
   readonly stop: AbortSignal;
 }
 

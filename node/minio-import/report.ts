@@ -18,13 +18,16 @@ function impliedBy(names: Iterable<string>): ReadonlySet<ProblemKind> {
   return new Set([...names].flatMap((name) => releasedKinds.get(name) ?? []));
 }
 
+/** `problem` is set if the line lists one. */
+export type Print = (lines: readonly string[], problem?: Problem) => void;
+
 export class Report {
   readonly #counts = new Map<ProblemKind, number>();
   readonly #skips: ReadonlySet<ProblemKind>;
-  readonly #print: (lines: readonly string[]) => void;
+  readonly #print: Print;
   readonly #maxListed: number;
 
-  constructor(skips: ReadonlySet<ProblemKind>, print: (lines: readonly string[]) => void, maxListed: number) {
+  constructor(skips: ReadonlySet<ProblemKind>, print: Print, maxListed: number) {
     this.#skips = skips;
     this.#print = print;
     this.#maxListed = maxListed;
@@ -33,7 +36,7 @@ export class Report {
   readonly add = ({ kind, subject, reason }: Problem): void => {
     const count = (this.#counts.get(kind) ?? 0) + 1;
     this.#counts.set(kind, count);
-    if (count <= this.#maxListed) this.#print([`  ${kind}: ${subject}: ${reason}`]);
+    if (count <= this.#maxListed) this.#print([`  ${kind}: ${subject}: ${reason}`], { kind, subject, reason });
   };
 
   /** Prints the totals. Returns why the start stops and how to go on, or undefined if nothing stops it. */

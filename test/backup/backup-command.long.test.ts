@@ -17,6 +17,8 @@ import { createServer, type RequestListener, type ServerResponse } from "node:ht
 import { dirname, join } from "node:path";
 import { describe, type TestContext, test } from "node:test";
 import { backup } from "../../cli/node/commands.ts";
+import { Output } from "../../cli/output/output.ts";
+import { english } from "../../cli/texts/english.ts";
 import { type ErrorCode, hasCode } from "../../node/base/errors.ts";
 import type { NodeId } from "../../node/base/ids.ts";
 import { silentLogger } from "../../node/base/telemetry/logger.ts";
@@ -252,7 +254,10 @@ describe("saving a backup from a directory", () => {
     await (await openNodeDirectory(self.dataDir, foundingOf("n1"), self.id)).close();
     const config = configOf(options);
     const write = t.mock.method(process.stdout, "write", () => true);
-    await backup({ config, node: self.id, out, offline: true });
+    await backup(
+      { config, node: self.id, out, offline: true },
+      new Output({ texts: english, isJson: false, isQuiet: false }),
+    );
     write.mock.restore();
     assert.match(String(write.mock.calls[0]?.arguments[0]), /up to term 1, entry 1;/);
   });

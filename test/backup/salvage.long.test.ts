@@ -16,6 +16,7 @@ import { readRemains } from "../../node/storage/system/leveldb-remains.ts";
 import { systemDisk } from "../../node/storage/system/system-disk.ts";
 import { TestCatalog } from "../catalog/support/fixture.ts";
 import { checkCatalog } from "../catalog/support/invariant-checker.ts";
+import { jsonLines } from "../cli/support/cli-user.ts";
 import { InProcessServer, root, rootVariables } from "../server/in-process-server.ts";
 import { useCheapKeyDerivation } from "../support/cheap-key-derivation.ts";
 import { runDeposito } from "../support/run-deposito.ts";
@@ -130,11 +131,13 @@ test("Salvage: a node of a configuration file names a command that works as it i
 
   const start = await runDeposito(["serve", ...target], {});
   assert.ok(start.stderr.includes(`deposito salvage ${target.map(shellQuote).join(" ")} --dry-run`), start.stderr);
-  const { code, stderr } = await runDeposito(["salvage", ...target], {});
+  const { code, stdout, stderr } = await runDeposito(["salvage", ...target, "--json"], {});
 
   assert.equal(code, 8, stderr);
+  assert.partialDeepStrictEqual(JSON.parse(stdout), { isInstalled: true, hasLoss: true, lost: 1 });
   await server.start({});
-  assert.equal((await unreadable(server)).length, 1);
+  const named = jsonLines(stderr).flatMap(({ finding, name }) => (finding === "lost" ? [name] : []));
+  assert.deepEqual(await unreadable(server), named);
 });
 
 test("Salvage: a copy of a running server names commands that keep its keys", async (t) => {

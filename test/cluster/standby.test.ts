@@ -141,7 +141,9 @@ test("Standby: a rehearsal harms nothing, and a planned move tells of gaps, link
   assert.match((await first.run(["status"])).stdout, /second +\w+, standby/);
 
   const rehearsal = join(second.folder, "rehearsal");
-  assert.equal((await prepare(rehearsal, withKey, "--read-only")).code, 0);
+  const rehearsed = await prepare(rehearsal, withKey, "--read-only", "--json");
+  assert.equal(rehearsed.code, 0, rehearsed.stderr);
+  assert.partialDeepStrictEqual(JSON.parse(rehearsed.stdout), { isRehearsal: true, files: 1, missing: { count: 0 } });
   await second.server.start([rehearsal], { variables: withKey });
   assert.equal(await textOf(second, "early"), "early");
   await second.server.stop("SIGKILL");

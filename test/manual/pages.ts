@@ -138,9 +138,8 @@ export const pages: Readonly<Record<string, Page>> = {
       // The first recovery key must open a backup that the restored server has made.
       "deposito node prune": `is_resumed() { [[ $(deposito status) != *rules-paused* ]]; }; eventually is_resumed
         echo woof | deposito put - --name photos/dog.jpg
-        deposito remote backup offsite --wait; stop 0; rm -r /data
-        deposito restore /data --from-remote https://s3.example.com/bucket --recovery-key-file key.txt --read-only
-        deposito server /data; holds photos/dog.jpg woof`,
+        deposito remote backup offsite --wait; stop 0; rm -r /data`,
+      "deposito restore": "deposito server /data; holds photos/dog.jpg woof",
     },
   },
   "docs/guide/07-grow.md": {

@@ -9,7 +9,9 @@ import { join } from "node:path";
 import { type Command, Option } from "commander";
 import { isWildcardAddress } from "../../../node/base/addresses.ts";
 import { CommandError } from "../../errors/command-error.ts";
+import { jsonOption } from "../../options/common-options.ts";
 import { withOptionRules } from "../../options/option-rules.ts";
+import { canPrompt } from "../../output/confirm.ts";
 import { inSession, type Session } from "../../session.ts";
 import type { GeneratedFile, Setup } from "../../setup/machine-files.ts";
 import { type ServiceManager, serviceManagers } from "../../setup/service-managers.ts";
@@ -19,6 +21,7 @@ interface InitOptions {
   readonly cluster: string;
   readonly start?: ServiceManager;
   readonly out: string;
+  readonly json?: boolean;
 }
 
 export function addInit(program: Command): void {
@@ -33,10 +36,11 @@ export function addInit(program: Command): void {
       )
       .option("--cluster <name>", "the cluster's display name", "deposito")
       .addOption(new Option("--start <how>", "the service manager that starts the nodes").choices(serviceManagers))
-      .option("--out <folder>", "the output folder", "deposito-cluster"),
-    { "--cluster": "always", "--start": "always", "--out": "always" },
+      .option("--out <folder>", "the output folder", "deposito-cluster")
+      .option(...jsonOption),
+    { "--cluster": "always", "--start": "always", "--out": "always", "--json": "always" },
   ).action((machines: string[], options: InitOptions) =>
-    inSession({}, async (session) => {
+    inSession({ json: options.json === true }, async (session) => {
       const { cluster, out } = options;
       const { texts } = session.output;
       const hosts = machines.length > 0 ? machines : await promptForMachines(session);
@@ -75,7 +79,7 @@ async function promptForServiceManager(session: Session): Promise<ServiceManager
 }
 
 async function loadPrompts({ output }: Session, hint: string) {
-  if (!process.stdin.isTTY) throw new CommandError("usage", output.texts.init.noTerminal, hint);
+  if (!canPrompt({ output })) throw new CommandError("usage", output.texts.init.noTerminal, hint);
   return await output.texts.prompts();
 }
 

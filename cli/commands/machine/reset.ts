@@ -4,6 +4,7 @@ import { existsSync, statSync } from "node:fs";
 import type { Command } from "commander";
 import { DepositoError } from "../../../node/base/errors.ts";
 import { CommandError } from "../../errors/command-error.ts";
+import { jsonOption } from "../../options/common-options.ts";
 import { withOptionRules } from "../../options/option-rules.ts";
 import { canPrompt, confirm } from "../../output/confirm.ts";
 import { inSession, type Session } from "../../session.ts";
@@ -11,6 +12,7 @@ import { inSession, type Session } from "../../session.ts";
 interface ResetOptions {
   readonly cluster?: string;
   readonly force?: boolean;
+  readonly json?: boolean;
 }
 
 export function addReset(program: Command): void {
@@ -22,10 +24,11 @@ export function addReset(program: Command): void {
         "an older copy, or after deposito node remove.",
     )
     .option("--cluster <name>", "empty only the directories that belong to this cluster")
-    .option("-f, --force", "skip the confirmation");
-  withOptionRules(command, { "--cluster": "always", "--force": "always" }).action(
+    .option("-f, --force", "skip the confirmation")
+    .option(...jsonOption);
+  withOptionRules(command, { "--cluster": "always", "--force": "always", "--json": "always" }).action(
     (directories: string[], options: ResetOptions) =>
-      inSession({}, (session) =>
+      inSession({ json: options.json === true }, (session) =>
         reset(session, directories, options).catch((error: unknown) => {
           throw error instanceof DepositoError ? new CommandError("failed", error.message) : error;
         }),
@@ -70,6 +73,9 @@ async function reset(
   for (const server of servers) {
     await resetDirectory(server);
     output.note(texts.wasReset(server.layout.root));
-    if (await findsMinioFiles(server.layout.root, undefined)) output.note(texts.hasMinioFiles);
+    const hasMinioFiles = await findsMinioFiles(server.layout.root, undefined);
+    if (hasMinioFiles) output.note(texts.hasMinioFiles);
+    const { cluster: name, nodeId } = server.manifest;
+    output.summary({ directory: server.layout.root, cluster: name, node: nodeId, hasMinioFiles });
   }
 }

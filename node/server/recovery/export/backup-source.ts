@@ -63,7 +63,9 @@ export async function withBackupSource(
       },
     );
     const { id, cover, catalog } = backup;
-    report.note(`this is ${isPartial(cover) ? "the partial " : ""}backup ${id} of ${new Date(cover.at).toISOString()}`);
+    const madeAt = new Date(cover.at).toISOString();
+    report.onBackup({ backupId: id, madeAt, isPartial: isPartial(cover) });
+    report.note(`this is ${isPartial(cover) ? "the partial " : ""}backup ${id} of ${madeAt}`);
     await use({
       catalog,
       placeOf: (file) => file.remote?.location?.objectId ?? "",

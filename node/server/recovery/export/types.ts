@@ -16,6 +16,8 @@ export interface ExportReport {
   note(line: string): void;
   /** A reason why files may be missing or outdated. */
   doubt(line: string): void;
+  /** Gets the backup that an export from a remote reads. */
+  onBackup(backup: { readonly backupId: string; readonly madeAt: string; readonly isPartial: boolean }): void;
 }
 
 export interface ExportSource {

@@ -60,7 +60,7 @@ export async function mendCatalog(
   source: Source,
   remains: CatalogRemains,
   log: LogRemains,
-): Promise<{ readonly catalog: CatalogReader; readonly hasLoss: boolean }> {
+): Promise<{ readonly catalog: CatalogReader; readonly hasLoss: boolean; readonly isAccessClosed: boolean }> {
   const { scratch, report } = source;
   const rebuilt = async (rows: CatalogReader): Promise<WritableCatalog> => {
     if (!hasFeature(readLevel(rows), "folderAndVersionRows") || rows.get(migrationKey) !== undefined)
@@ -88,16 +88,17 @@ export async function mendCatalog(
         ? "the rows are as the last salvage or restore installed them; whatever that lost is still lost"
         : "nothing is lost: the rows match the catalog's digest, and the log is complete",
     );
-    return { catalog, hasLoss: false };
+    return { catalog, hasLoss: false, isAccessClosed: false };
   }
-  if (isAccessDoubtful || mayLackChanges) {
+  const isAccessClosed = isAccessDoubtful || mayLackChanges;
+  if (isAccessClosed) {
     await closeAccess(catalog, readMeta(catalog).applied.index, random);
     for (const note of closedNotes) report(note);
   } else report("keys, users, policies and published folders are intact");
   // A stored response could tell a retry that a lost file is stored.
   for await (const { key } of rowsIn(catalog, tablesRange(table.command, table.responseJournal)))
     await catalog.write([{ key, value: undefined }]);
-  return { catalog: await rebuilt(catalog), hasLoss: true };
+  return { catalog: await rebuilt(catalog), hasLoss: true, isAccessClosed };
 }
 
 /** Returns whether the gaps may give somebody access. */
@@ -113,7 +114,13 @@ async function reportGaps({ report }: Source, remains: CatalogRemains): Promise<
   for await (const { type, file } of checkFiles(remains)) {
     const original = originalName(file.name);
     const name = `${original === undefined ? "" : "a version of "}${JSON.stringify(original ?? file.name)}`;
-    report(`${labels[type]}: ${name}, client ${file.clientId}, blob ${file.blob.blobId}`);
+    report(`${labels[type]}: ${name}, client ${file.clientId}, blob ${file.blob.blobId}`, {
+      finding: type,
+      name: original ?? file.name,
+      isCurrent: original === undefined,
+      clientId: file.clientId,
+      blobId: file.blob.blobId,
+    });
     counts[type] += 1;
   }
   if (counts.lost > 0)

@@ -35,9 +35,13 @@ export interface SalvageRequest {
   readonly out?: string;
   /** A folder for the blobs that no row names. */
   readonly blobsTo?: string;
-  readonly report: (line: string) => void;
-  /** Called if rows or changes may be lost. Files may then be lost too, even if the report can name none. */
-  readonly onLoss?: () => void;
+  readonly report: Source["report"];
+  /** `hasLoss`: rows or changes may be lost. Files may then be lost too, even if the report can name none. */
+  readonly onMended?: (outcome: {
+    readonly files: number;
+    readonly hasLoss: boolean;
+    readonly isAccessClosed: boolean;
+  }) => void;
 }
 
 export interface SalvageOptions extends StoppedNode, SalvageRequest {
@@ -67,9 +71,9 @@ export async function salvageNode(options: SalvageOptions): Promise<string | und
 async function salvageLocked(options: SalvageOptions, layout: Layout, scratch: Scratch): Promise<string | undefined> {
   const { self, clusterName, out, blobsTo, stop } = options;
   const reportPath = join(scratch.folder, "report.txt");
-  const report = (line: string) => {
+  const report: Source["report"] = (line, file) => {
     appendFileSync(reportPath, `${line}\n`);
-    options.report(line);
+    options.report(line, file);
   };
   const { state, isStateCurrent } = await readHardState(layout);
   if (!isStateCurrent) report(`damaged: ${layout.hardState}`);
@@ -85,9 +89,10 @@ async function salvageLocked(options: SalvageOptions, layout: Layout, scratch: S
     );
   await supplyIdentity(source, remains, { id: self.id, clusterName, lastIndex: log.last });
   if (out === undefined && !canStart) await refuseWithPeers(options, remains);
-  const { catalog, hasLoss } = await mendCatalog(source, remains, log);
-  if (hasLoss) options.onLoss?.();
-  report(`${counted(currentFileTotals(readMeta(catalog).totals).files, "file")} can be salvaged`);
+  const { catalog, ...outcome } = await mendCatalog(source, remains, log);
+  const { files } = currentFileTotals(readMeta(catalog).totals);
+  options.onMended?.({ files, ...outcome });
+  report(`${counted(files, "file")} can be salvaged`);
   if (options.dryRun === true) return undefined;
   if (blobsTo !== undefined)
     await writeUnnamedBlobs({ ...options, boots: state?.boots ?? 0 }, catalog, blobsTo, report);

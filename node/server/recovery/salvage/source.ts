@@ -14,7 +14,8 @@ export interface Source {
   /** False if a slot is damaged, so that `state` may not know the last acknowledged entry. */
   readonly isStateCurrent: boolean;
   readonly scratch: Scratch;
-  readonly report: (line: string) => void;
+  /** `file` is set if the line names one. */
+  readonly report: (line: string, file?: FileFinding) => void;
 }
 
 /** Whether a restore or a salvage has installed the catalog, and no start has founded a cluster on it. It has no log yet. */
@@ -44,4 +45,13 @@ async function intactSlots(path: string): Promise<readonly StoredHardState[]> {
     .flatMap((at) => decodeSlot(file.subarray(at, at + slotBytes)) ?? [])
     .sort((one, other) => other.sequence - one.sequence)
     .map(({ state }) => state);
+}
+
+/** A file or version that is lost, may have earlier settings, or may have been deleted. */
+interface FileFinding {
+  readonly finding: "lost" | "doubtful" | "returned";
+  readonly name: string;
+  readonly isCurrent: boolean;
+  readonly clientId: string;
+  readonly blobId: string;
 }
