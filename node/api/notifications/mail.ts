@@ -61,8 +61,9 @@ function isTlsFailure({ code, message = "" }: MailError): boolean {
   return code === "ETLS" || /SSL routines|before secure TLS connection/.test(message);
 }
 
-function failureOf({ message, response, responseCode, command }: MailError): string {
-  if (response === undefined) return `the mail was not sent: ${message}`;
+function failureOf({ message = "", response, responseCode, command }: MailError): string {
+  // Node's advice to use the system's authorities is wrong here: they are trusted already.
+  if (response === undefined) return `the mail was not sent: ${message.replace(/; if the root CA .*/, "")}`;
   return `the mail server answered ${command} with ${responseCode ?? "something other than SMTP"}`;
 }
 
