@@ -10,11 +10,12 @@ export function durationParser(maxDays: number): (text: string) => number {
     const [, count, unit] = /^(\d{1,6})([smhd])$/.exec(text) ?? [];
     const seconds = Number(count) * secondsPerUnit[unit as keyof typeof secondsPerUnit];
     if (seconds >= 1 && seconds <= maxDays * secondsPerUnit.d) return seconds;
-    const [, months] = /^(\d{1,4})M$/.exec(text) ?? [];
-    if (months !== undefined)
-      throw new InvalidArgumentError(
-        `M can mean minutes or months. Write ${months}m or ${30 * Number(months)}d; the maximum is ${maxDays}d.`,
-      );
-    throw new InvalidArgumentError(`Write it as 30m, 12h or 7d; the maximum is ${maxDays}d.`);
+    throw new InvalidArgumentError(`Write it as ${periodAdvice(text, "30m, 12h or 7d")}; the maximum is ${maxDays}d.`);
   };
+}
+
+/** What to write instead of `text`: both readings of a period such as `6M`, or else `examples`. */
+export function periodAdvice(text: string, examples: string): string {
+  const [, count] = /^(\d{1,4})M$/.exec(text) ?? [];
+  return count === undefined ? examples : `${count}m (minutes) or ${30 * Number(count)}d (months)`;
 }

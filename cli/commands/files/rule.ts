@@ -14,7 +14,7 @@ import { clusterCommand } from "../../cluster-command.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import { integerParser, toFolderPrefix } from "../../options/common-options.ts";
 import { minutesWarnings } from "../../options/deleting-period.ts";
-import { durationParser } from "../../options/duration.ts";
+import { durationParser, periodAdvice } from "../../options/duration.ts";
 import { type SearchOptions, searchOption } from "../../options/search-option.ts";
 import { canPrompt, confirm } from "../../output/confirm.ts";
 import { problemLines } from "../../output/problem-lines.ts";
@@ -297,7 +297,8 @@ function parseAfterRules(after: readonly string[]): Partial<RulesEdit> {
         "deposito rule set backups/ --after 30d replicas=2 --after 365d delete",
       );
     const rule = parseAfterRule(age, action);
-    if (rule === undefined) throw refuse("expected a time such as 30d, followed by replicas=<count> or delete");
+    if (rule === undefined)
+      throw refuse(`expected a time such as ${periodAdvice(age, "30d")}, followed by replicas=<count> or delete`);
     if (Object.keys(rule).some((kind) => kind in edit)) throw refuse("a folder can have only one rule of this kind");
     Object.assign(edit, rule);
   }
