@@ -39,6 +39,9 @@ export interface WriteOptions {
   readonly onPartialKept: (sizeBytes: number) => void;
 }
 
+/** Runs when the new bytes are complete, right before they take the place of `path`. It throws to keep that file. */
+type BeforeRename = (path: string, incoming: FsAttributes | undefined) => void;
+
 /**
  * Writes the files that one command retrieves. Two names may map to one local file, through a link or on a
  * case-insensitive file system. The second is refused, because it would overwrite the first.
@@ -50,6 +53,11 @@ export class DownloadWriter {
   readonly #partials = new Map<string, Promise<string[]>>();
   readonly #pendingMkdirs = new Map<string, Promise<unknown>>();
   readonly #fsync = new FolderFsync();
+  readonly #beforeRename: BeforeRename | undefined;
+
+  constructor(beforeRename?: BeforeRename) {
+    this.#beforeRename = beforeRename;
+  }
 
   /**
    * Claims the partial file that an interrupted command left for `path`; `existing` is the current stats of `path`. The
@@ -86,6 +94,7 @@ export class DownloadWriter {
       // Restore the permission bits that the umask cleared. Errors are ignored: some file systems have no permissions.
       if (existing !== undefined || sourceMode !== undefined) await chmod(part, mode).catch(() => undefined);
       if (attributes !== undefined && !isSmall) await applyFsAttributes(part, { ...attributes, mode: undefined });
+      this.#beforeRename?.(path, attributes);
       this.#commit(targetPath, part);
       await this.#fsync.sync(dirname(targetPath));
     } catch (error) {

@@ -3,6 +3,7 @@
  * with coarse timestamps, or by digest.
  */
 
+import { attributesOfCopy } from "../fs/fs-attributes.ts";
 import { hashFile } from "../fs/local-files.ts";
 import type { TreeFile } from "../fs/walk-folder.ts";
 import type { SyncPair } from "./list-files.ts";
@@ -47,6 +48,16 @@ export function isSourceOf(
   precisionMs: number,
 ): boolean {
   return recordedMs !== undefined && modifiedMs === Math.floor(recordedMs / precisionMs) * precisionMs;
+}
+
+/**
+ * How much later the local file was modified than the remote one; 0 if either is missing. A remote file without a time
+ * of its own, such as one from S3 or the console, has the time of its upload. There is no allowance for a coarse disk,
+ * because it would let an older file replace a newer one. The digests recognize a copy whose time was rounded.
+ */
+export function localLeadMs({ local, remote }: SyncPair): number {
+  const remoteMs = remote && attributesOfCopy(remote).modifiedMs;
+  return local?.modifiedMs === undefined || remoteMs === undefined ? 0 : local.modifiedMs - remoteMs;
 }
 
 /** Compares the digests. Reads the local file only if the sizes match. */

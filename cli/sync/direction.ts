@@ -8,9 +8,9 @@ import type { SyncPair } from "./list-files.ts";
 
 /**
  * What a sync did to a file. `recounted`: only its replica count changed. `same`: its bytes and replica count are
- * unchanged, though its time or permissions may have been updated.
+ * unchanged, though its time or permissions may have been updated. `newer`: `--update` left its other bytes alone.
  */
-export type SyncOutcome = "copied" | "recounted" | "same";
+export type SyncOutcome = "copied" | "recounted" | "same" | "newer";
 
 export type Removal = "removed" | "kept";
 
@@ -30,6 +30,10 @@ export interface Direction {
   sizeOf(pair: SyncPair): number;
   /** `precisionMs` is the timestamp precision of the local disk. */
   requiredWork(pair: SyncPair, precisionMs: number): RequiredWork;
+  /** Whether the listings show a later modification time at the destination than at the source. */
+  isNewerAtDestination(pair: SyncPair): boolean;
+  /** Whether a file with the same bytes on both sides needs more than its time and permissions. */
+  needsReplicas(pair: SyncPair): boolean;
   /** Makes the destination match the source. Transfers the file only if its bytes differ. */
   apply(pair: SyncPair, work: RequiredWork, transfer: TransferProgress): Promise<SyncOutcome>;
   /** Returns or throws what `apply` would, without changing anything. */

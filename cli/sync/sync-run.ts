@@ -4,14 +4,18 @@
  */
 
 import type { ReportedLinks } from "../download/download-target.ts";
+import type { TransferProgress } from "../output/progress.ts";
 import type { Session } from "../session.ts";
 import { AdaptiveConcurrency, concurrencyFor } from "../transfer/adaptive-concurrency.ts";
 import { inParallel } from "../transfer/in-parallel.ts";
+import { hasSameBytes } from "./compare-files.ts";
 import type { Direction, Removal, RequiredWork, SyncOutcome } from "./direction.ts";
 import type { SyncPair } from "./list-files.ts";
 
 interface RunOptions {
   readonly dryRun: boolean;
+  /** `--update` */
+  readonly keepsNewer: boolean;
   readonly parallel: number | undefined;
   readonly links: ReportedLinks;
 }
@@ -21,7 +25,7 @@ export class SyncRun {
   readonly #session: Session;
   readonly #direction: Direction;
   readonly #options: RunOptions;
-  readonly #counts = { copied: 0, recounted: 0, same: 0, removed: 0, kept: 0, failed: 0 };
+  readonly #counts = { copied: 0, recounted: 0, same: 0, newer: 0, removed: 0, kept: 0, failed: 0 };
 
   constructor(session: Session, direction: Direction, options: RunOptions) {
     this.#session = session;
@@ -44,7 +48,7 @@ export class SyncRun {
     const progress = await output.openProgress(pairs.length, dryRun || work !== "bytes" ? undefined : totalBytes);
     const syncFile = async (pair: SyncPair) => {
       const transfer = progress.start(direction.nameOf(pair));
-      await this.#count(pair, () => (dryRun ? this.#predict(pair, work) : direction.apply(pair, work, transfer)));
+      await this.#count(pair, () => this.#syncFile(pair, work, transfer));
       transfer.end();
     };
     // A dry run is sequential, so that its output has a stable order.
@@ -73,12 +77,33 @@ export class SyncRun {
   get summary(): string {
     const { syncSummary, syncPlanSummary, syncCounts } = this.#session.output.texts;
     const { copied, same, removed } = this.#counts;
-    const others = (["recounted", "failed"] as const)
+    const others = (["recounted", "newer", "failed"] as const)
       .filter((kind) => this.#counts[kind] > 0)
       .map((kind) => syncCounts[kind](this.#counts[kind]));
     if (this.#options.dryRun) return [syncPlanSummary(copied, removed, same), ...others].join(", ");
     const removals = removed > 0 ? [syncCounts.removed(removed)] : [];
     return [syncSummary(copied, same), ...removals, ...others].join(", ");
+  }
+
+  async #syncFile(pair: SyncPair, work: RequiredWork, transfer: TransferProgress): Promise<SyncOutcome> {
+    const { output, signal } = this.#session;
+    const { dryRun, keepsNewer } = this.#options;
+    const direction = this.#direction;
+    const texts = output.texts.syncNewer;
+    const name = direction.nameOf(pair);
+    const isNewer = work === "bytes" && direction.isNewerAtDestination(pair);
+    const isEdited = isNewer && !(await hasSameBytes(pair, signal));
+    if (keepsNewer && isEdited) {
+      if (dryRun) output.result({ name, would: "keep" }, `${texts.wouldKeep}  ${name}`);
+      else output.result({ name, outcome: "kept" }, `${texts.kept}  ${name}`);
+      return "newer";
+    }
+    // Setting the time back would let an edit from between the two times replace this file later.
+    if (keepsNewer && isNewer && !direction.needsReplicas(pair)) return "same";
+    const outcome = await (dryRun ? this.#predict(pair, work) : direction.apply(pair, work, transfer));
+    if (isEdited && outcome === "copied")
+      output.warning({ warning: "replacesNewer", name }, (dryRun ? texts.wouldReplace : texts.replaced)(name));
+    return outcome;
   }
 
   async #count(pair: SyncPair, action: () => Promise<SyncOutcome | Removal>): Promise<void> {

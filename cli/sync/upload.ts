@@ -1,22 +1,37 @@
 /** The upload direction of `deposito sync`: makes the files under a prefix in the cluster match a local folder. */
 
+import { statSync } from "node:fs";
 import { sizeText } from "../../client/display/sizes.ts";
-import { fromSourceMetadata } from "../fs/fs-attributes.ts";
+import type { DepositResult } from "../../client/index.ts";
+import { CommandError } from "../errors/command-error.ts";
+import { attributesFromStats, fromSourceMetadata, toSourceMetadata } from "../fs/fs-attributes.ts";
+import type { TransferProgress } from "../output/progress.ts";
 import type { Session } from "../session.ts";
 import { replicasText } from "../stored-files/replica-status.ts";
-import { unlessNotFound } from "../stored-files/resolve-name.ts";
+import { isPreconditionFailure, unlessNotFound } from "../stored-files/resolve-name.ts";
 import { depositFile } from "../upload/deposit-file.ts";
-import { depositByDigest, isUnreadable } from "../upload/deposit-unchanged.ts";
-import { hasSameBytes, isSourceOf } from "./compare-files.ts";
+import {
+  type DepositSettings,
+  depositByDigest,
+  depositIfUnchanged,
+  isUnreadable,
+} from "../upload/deposit-unchanged.ts";
+import type { FileWithRecord } from "../upload/remote-records.ts";
+import { hasSameBytes, isSourceOf, localLeadMs } from "./compare-files.ts";
 import type { Direction, SyncOutcome } from "./direction.ts";
 import type { FileSelection, RemoteFile } from "./list-files.ts";
 import { crossesSymlink } from "./symlinks.ts";
 import type { SyncRoots } from "./sync-roots.ts";
 
+interface UploadOptions extends Pick<FileSelection, "skipLinks"> {
+  readonly replicas?: number | undefined;
+  readonly keepsNewer?: boolean;
+}
+
 export function uploadDirection(
   session: Session,
   { folder, prefix }: SyncRoots,
-  { replicas, skipLinks }: Pick<FileSelection, "skipLinks"> & { readonly replicas?: number | undefined },
+  { replicas, skipLinks, keepsNewer = false }: UploadOptions,
 ): Direction {
   const { output } = session;
   const { texts } = output;
@@ -35,6 +50,8 @@ export function uploadDirection(
       // rules can change a default count.
       return replicas === undefined ? "nothing" : "update";
     },
+    isNewerAtDestination: (pair) => localLeadMs(pair) < 0,
+    needsReplicas: ({ remote }) => replicas !== undefined || isUnreadable(remote),
     apply: async ({ relativePath, local, remote }, work, transfer) => {
       if (local === undefined) return "same";
       const { path, sizeBytes } = local;
@@ -45,7 +62,8 @@ export function uploadDirection(
         fetchedAtMs: Number.NEGATIVE_INFINITY, // the listing may be stale by now
       };
       const updated = work === "update" && record ? await depositByDigest(session, record, { replicas }) : undefined;
-      const deposited = updated ?? (await depositFile(session, entry, { replicas }, transfer));
+      const deposit = keepsNewer ? depositOverListed : depositFile;
+      const deposited = updated ?? (await deposit(session, entry, { replicas }, transfer));
       const { outcome, name, size, sha256 } = deposited;
       const result = outcomeOf(remote, outcome !== "created" && sha256 === remote?.sha256, deposited.replicas);
       const line = `${texts.outcomes[outcome]}  ${name}  ${sizeText(size, texts.locale)}  ${replicasText(deposited, texts)}`;
@@ -65,6 +83,31 @@ export function uploadDirection(
       return "removed";
     },
   };
+}
+
+/** Like `depositFile`, but never replaces bytes that another program deposited after the listing. */
+async function depositOverListed(
+  session: Session,
+  entry: FileWithRecord,
+  settings: DepositSettings,
+  transfer: TransferProgress,
+): Promise<DepositResult> {
+  const { file, record } = entry;
+  // A deposit by digest replaces no bytes, so it needs no condition. With one, `depositFile` would send them all.
+  const source = toSourceMetadata(attributesFromStats(statSync(file.path)));
+  const unchanged = record && (await depositIfUnchanged(session, entry, { ...settings, ...source }));
+  if (unchanged !== undefined) return unchanged;
+  const condition = record === undefined ? { ifNoneMatch: "*" } : { ifMatch: record.etag };
+  try {
+    return await depositFile(session, entry, { ...settings, ...condition }, transfer);
+  } catch (error) {
+    if (!isPreconditionFailure(error)) throw error;
+    // A key that may only add files gets the same refusal.
+    const current = await unlessNotFound(session.client().stat(file.name, { signal: session.signal }));
+    if (current?.etag === record?.etag) throw error;
+    const { changed, changedHint } = session.output.texts.syncNewer;
+    throw new CommandError("conflict", changed(file.name), changedHint);
+  }
 }
 
 function outcomeOf(before: RemoteFile | undefined, isSameBytes: boolean, replicas: number | undefined): SyncOutcome {

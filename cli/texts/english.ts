@@ -72,12 +72,27 @@ export const english = {
   checkSummary: (same: number, different: number, missing: number, unsafe: number, notCompared: number) =>
     `${same} identical, ${different} different, ${missing} not deposited${unsafe === 0 ? "" : `, ${unsafe} identical but not safe`}${notCompared === 0 ? "" : `, ${notCompared} not compared`}`,
   failureSummary: (count: number) => (count === 1 ? "1 failure:" : `${count} failures:`),
-  would: { copy: "would copy", recount: "would change replicas", remove: "would remove" },
+  would: {
+    copy: "would copy",
+    recount: "would change replicas",
+    remove: "would remove",
+    move: "would move",
+    replace: "would replace",
+  },
   syncSummary: (copied: number, same: number) =>
     `${copied === 1 ? "1 file" : `${copied} files`} copied, ${same} unchanged`,
   syncPlanSummary: (copied: number, removed: number, same: number) =>
     `would copy ${copied} and remove ${counted(removed, "file")}; ${same} unchanged`,
+  syncNewer: {
+    kept: "kept newer",
+    wouldKeep: "would keep newer",
+    replaced: (name: string) => `${name} was newer than the file that replaced it; --update keeps newer files`,
+    wouldReplace: (name: string) => `${name} is newer than the file that would replace it; --update keeps newer files`,
+    changed: (name: string) => `${name} changed during the sync, so --update left it alone`,
+    changedHint: "repeat the command to compare it again",
+  },
   syncCounts: {
+    newer: (count: number) => `${count} newer at the destination`,
     removed: (count: number) => `${count} removed`,
     recounted: (count: number) => `${count} with a changed replica count`,
     failed: (count: number) => `${count} failed`,

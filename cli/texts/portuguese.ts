@@ -73,12 +73,27 @@ export const portuguese: Texts = {
   checkSummary: (same, different, missing, unsafe, notCompared) =>
     `${same} iguais, ${different} diferentes, ${missing} não depositados${unsafe === 0 ? "" : `, ${unsafe} iguais, mas não seguros`}${notCompared === 0 ? "" : `, ${notCompared} não comparados`}`,
   failureSummary: (count) => (count === 1 ? "1 falha:" : `${count} falhas:`),
-  would: { copy: "copiaria", recount: "mudaria as réplicas", remove: "removeria" },
+  would: {
+    copy: "copiaria",
+    recount: "mudaria as réplicas",
+    remove: "removeria",
+    move: "moveria",
+    replace: "substituiria",
+  },
   syncSummary: (copied, same) =>
     `${copied === 1 ? "1 arquivo copiado" : `${copied} arquivos copiados`}, ${same} sem mudança`,
   syncPlanSummary: (copied, removed, same) =>
     `copiaria ${copied} e removeria ${counted(removed, "arquivo")}; ${same} sem mudança`,
+  syncNewer: {
+    kept: "mais recente, mantido",
+    wouldKeep: "manteria o mais recente",
+    replaced: (name) => `${name} era mais recente que o arquivo que o substituiu; --update mantém os mais recentes`,
+    wouldReplace: (name) => `${name} é mais recente que o arquivo que o substituiria; --update mantém os mais recentes`,
+    changed: (name) => `${name} mudou durante a sincronização, então --update não o substituiu`,
+    changedHint: "repita o comando para compará-lo de novo",
+  },
   syncCounts: {
+    newer: (count) => `${count} ${count === 1 ? "mais recente" : "mais recentes"} no destino`,
     removed: (count) => `${count} ${count === 1 ? "removido" : "removidos"}`,
     recounted: (count) => `${count} com número de réplicas alterado`,
     failed: (count) => `${count} com falha`,

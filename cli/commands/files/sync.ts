@@ -27,6 +27,7 @@ import { limitRate, type RateOptions } from "../../transfer/rate-limit.ts";
 
 interface SyncOptions extends CommonOptions, RateOptions, Pick<FileSelection, "copyLinks" | "skipLinks"> {
   readonly exclude: readonly string[];
+  readonly update?: boolean;
   readonly delete?: boolean;
   readonly maxDelete?: number;
   readonly dryRun?: boolean;
@@ -56,10 +57,12 @@ export function addSync(program: Command): void {
           "  deposito sync ./photos photos/     upload\n" +
           "  deposito sync photos/ ./photos     download\n" +
           "  deposito sync / ./all              download all files\n" +
+          "A sync goes one way: it also replaces a newer file, and names it, unless you pass --update.\n" +
           "Files with the same size and time count as unchanged. Files are deleted only with --delete, and never if any file " +
           "could not be read or copied, or if the source folder is empty (for example, because its disk is not mounted).",
       )
       .option("-n, --dry-run", "only show what would be done")
+      .option("-u, --update", "leave files alone that are newer at the destination; does not limit --delete")
       .option("--delete", "delete destination files that are not in the source")
       .option(
         "--max-delete <count>",
@@ -81,6 +84,7 @@ export function addSync(program: Command): void {
       .option("--parallel <count>", "the number of concurrent transfers (default: adaptive)", integerParser(1, 64)),
     {
       "--dry-run": "always",
+      "--update": "always",
       "--delete": "always",
       "--max-delete": { needs: ["--delete"] },
       "--exclude": "always",
@@ -97,12 +101,12 @@ export function addSync(program: Command): void {
 
 async function sync(session: Session, from: string, to: string, options: SyncOptions): Promise<void> {
   const roots = parseSyncRoots(from, to, options);
-  const { copyLinks, skipLinks, dryRun = false } = options;
+  const { copyLinks, skipLinks, dryRun = false, update: keepsNewer = false, replicas } = options;
   const isExcluded = await compileExcludes(options.exclude, patternRoot(roots));
   const selection: FileSelection = { isExcluded, copyLinks, skipLinks, dryRun };
   const direction = roots.isUpload
-    ? uploadDirection(session, roots, options)
-    : downloadDirection(session, roots, selection);
+    ? uploadDirection(session, roots, { replicas, skipLinks, keepsNewer })
+    : downloadDirection(session, roots, { ...selection, keepsNewer });
   const links = new ReportedLinks();
   const locals = await listLocalFiles(session, roots, selection, links);
   const { files: remotes, mark } = await listRemoteFiles(session, roots, selection);
@@ -129,7 +133,7 @@ async function sync(session: Session, from: string, to: string, options: SyncOpt
   // Downloads that are blocked by a file to be deleted run last, because deletions wait for all other transfers.
   const deferred = roots.isUpload || dryRun ? new Set<SyncPair>() : blockedUntilRemoval(compared, removed, wanted);
   const others = compared.filter((pair) => !deferred.has(pair));
-  const run = new SyncRun(session, direction, { dryRun, parallel: options.parallel, links });
+  const run = new SyncRun(session, direction, { dryRun, keepsNewer, parallel: options.parallel, links });
   run.skip(needs.get("nothing")?.length ?? 0);
   await run.apply(updated, "update");
   await run.apply(others, "bytes");
