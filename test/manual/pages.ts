@@ -25,6 +25,7 @@ const alias = (name: string) =>
   `mc alias set ${name} http://127.0.0.1:9000 "$DEPOSITO_ROOT_USER" "$DEPOSITO_ROOT_PASSWORD"`;
 const remote = "DEPOSITO_BUCKETS=bucket start 1 server /mnt/remote";
 const rclone = "test/cluster/rclone-backup.test.ts";
+const rcloneFolders = "test/cluster/rclone-folders.test.ts";
 const kubernetes = "it needs Kubernetes; test/helm/ installs and changes the chart";
 const rcloneSection = (name: string, server: number) =>
   `export RCLONE_CONFIG_${name}_{TYPE=s3,PROVIDER=Other,ENV_AUTH=true,ENDPOINT=http://127.0.0.1:$(port ${server} 0)}`;
@@ -182,7 +183,15 @@ export const pages: Readonly<Record<string, Page>> = {
     },
   },
   "docs/how-to/rclone.md": {
-    runBy: { "#!/bin/sh": rclone, "rclone copy": rclone, "deposito ls": rclone },
+    runBy: {
+      "#!/bin/sh": rclone,
+      "rclone copy": rclone,
+      "deposito ls": rclone,
+      "mkdir -p notes": rcloneFolders,
+      "rclone bisync": rcloneFolders,
+      "mkdir -p mounted": rcloneFolders,
+      "rclone check": rcloneFolders,
+    },
   },
   "docs/how-to/standby.md": {
     placeholders: {
