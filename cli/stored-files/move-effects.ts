@@ -1,10 +1,12 @@
 /** Warns of what changes for a file that gets another name: who can read it, and when a rule deletes it. */
 
 import { isUnknownRoute } from "../../client/batch/results.ts";
+import { bucketMoveWarnings } from "../../client/display/bucket-move.ts";
 import { describeFilteredRule, filteredRuleLabels, filteredRulesIn } from "../../client/display/filtered-rules.ts";
 import { ruleFor } from "../../client/display/folder-rules.ts";
 import { becomesListed, publicChangeOf } from "../../client/display/public-parts.ts";
 import type { FolderRulesJson, PublicFolderJson } from "../../client/index.ts";
+import { readMovedBucket, readRightHolders } from "../../client/operations/bucket-move.ts";
 import { publicationsAround, rulesAround } from "../../client/operations/lists.ts";
 import type { Session } from "../session.ts";
 import { isForbidden } from "./resolve-name.ts";
@@ -28,6 +30,16 @@ export async function unlessHidden<Setting>(settings: Promise<readonly Setting[]
     if (isForbidden(error) || isUnknownRoute(error)) return [];
     throw error;
   }
+}
+
+/** If `from` is a bucket, names what stays with its name. It asks nothing, because scripts move buckets too. */
+export async function warnOfBucketMove(session: Session, from: string, to: string): Promise<void> {
+  const { output, signal } = session;
+  const bucket = await readMovedBucket(session.client(), from, { signal });
+  if (bucket === undefined) return;
+  const holders = await readRightHolders(session.client(), { signal });
+  for (const { message, ...fields } of bucketMoveWarnings(bucket, to, holders, output.texts.locale))
+    output.warning({ ...fields, to }, message);
 }
 
 export function warnOfPublicChange(

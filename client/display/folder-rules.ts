@@ -132,3 +132,16 @@ export function removalOf(
   const fields = kinds.filter((kind) => kind !== "remote" || hasRemote);
   return { folder, ...Object.fromEntries(fields.map((field) => [field, null])) };
 }
+
+/** Adds the rules that the moved folders bring along. */
+export function withArrivingRules(
+  rules: readonly FolderRulesJson[],
+  arriving: readonly (readonly [from: string, to: string])[],
+): readonly FolderRulesJson[] {
+  const brought = arriving.flatMap(([from, to]) =>
+    rules
+      .filter(({ folder }) => folder.startsWith(from))
+      .map((rule) => ({ ...rule, folder: to + rule.folder.slice(from.length) })),
+  );
+  return [...rules, ...brought];
+}

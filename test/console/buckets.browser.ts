@@ -342,3 +342,27 @@ test("Console: a folder without access is neither dragged nor renamed before its
   await dialog.getByRole("button", { name: "Rename", exact: true }).click();
   await page.getByRole("link", { name: "adults/" }).waitFor();
 });
+
+test("Console: a bucket is not renamed before the dialog has named its users and its quota", async (t) => {
+  const { browser, api, credentials, client } = await startSingleNode(t);
+  await client.createBucket("files");
+  await client.editBucket("files", { quotaBytes: 2 ** 30 });
+  await client.put("files/report", "text");
+  const rights = [{ prefix: "files/", actions: presetActions.write }];
+  await client.addUser({ name: "editor", password: "a long password", rights });
+  const user = await ConsoleUser.open(browser, api, {}, "/console#/files/");
+  await user.signInAsClient(credentials);
+  const { page } = user;
+  const dialog = page.getByRole("dialog");
+  const pressed = Promise.withResolvers<void>();
+  await page.route(/v1\/policies/, (route) => pressed.promise.then(() => route.continue()));
+  await page.getByLabel("Select files/").check();
+  await page.keyboard.press("F2");
+  await dialog.getByLabel("New name").fill("archive");
+  await dialog.getByRole("button", { name: "Rename", exact: true }).click();
+  pressed.resolve();
+  for (const warning of ["do not reach archive/: editor.", "stays with files/, and does not limit", "old bucket files"])
+    await dialog.getByText(warning).waitFor();
+  await dialog.getByRole("button", { name: "Rename", exact: true }).click();
+  await page.getByRole("link", { name: "archive/" }).waitFor();
+});

@@ -70,7 +70,7 @@ function MoveDialog({ entries, initial, onClose }: MoveProps) {
   const [trash, setTrash] = useState<TrashChoice>();
   const names = newNames(entries, destination);
   const created = useNewTopFolders(promotedFolders(names));
-  const move = usePlannedMove(names);
+  const move = usePlannedMove(entries, names);
   const { selection, actions } = text.value;
   const { files, size } = totalsOf(entries);
   return (

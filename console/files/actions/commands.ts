@@ -5,6 +5,7 @@
 
 import { effect, signal } from "@preact/signals";
 import { suggestBucketName } from "../../../client/base/bucket-names.ts";
+import { isBucketFolder } from "../../../client/operations/bucket-move.ts";
 import type { IconName } from "../../components/icon.tsx";
 import { may, mayLink } from "../../state/access/own-key.ts";
 import { isBatchRunning, promotedFolders } from "../../state/files/batch.ts";
@@ -175,7 +176,8 @@ const commands: readonly Command[] = [
 export async function dropEntries(entries: readonly Entry[], destination: string): Promise<void> {
   const names = newNames(entries, destination);
   await readSettings([...names].flat());
-  if (warningsOf(names).length + promotedFolders(names).length === 0) {
+  const movesBucket = [...names.keys()].some(isBucketFolder);
+  if (!movesBucket && warningsOf(names).length + promotedFolders(names).length === 0) {
     const { reasons, leavesDenial, leavesLinks } = await planRulesMove(names);
     if (reasons.length === 0 && !leavesDenial && !leavesLinks) return await moveEntries(entries, destination);
   }

@@ -9,7 +9,7 @@ import { Choice, Field } from "../../components/form-fields.tsx";
 import { may } from "../../state/access/own-key.ts";
 import { runBatch } from "../../state/files/batch.ts";
 import type { Entry } from "../../state/files/entries.ts";
-import { planRulesMove } from "../../state/files/move.ts";
+import { planRulesMove, readMovedBuckets } from "../../state/files/move.ts";
 import { baseNameOf, isBaseName, isTopFolder, parentOf } from "../../state/files/names.ts";
 import { keepsSome } from "../../state/files/restorable-days.ts";
 import { folderExists } from "../../state/files/top-folders.ts";
@@ -19,7 +19,7 @@ import { rules } from "../../state/rules/rules.ts";
 import { client } from "../../state/session.ts";
 import { text } from "../../text/text.ts";
 import { BucketNameNote } from "./bucket-name-note.tsx";
-import { MoveWarnings, usePlannedMove } from "./move-warnings.tsx";
+import { MoveWarnings, usePlannedMove, warningsOfBuckets } from "./move-warnings.tsx";
 import { TrashBox } from "./trash-box.tsx";
 
 interface RenameProps {
@@ -47,7 +47,7 @@ export function RenameDialog({ entry, suggestion, onClose }: RenameProps) {
         : undefined;
   const newName = `${parentOf(entry.name)}${name}${entry.type === "folder" ? "/" : ""}`;
   const names = new Map(isBaseName(name) && name !== baseName ? [[entry.name, newName]] : []);
-  const move = usePlannedMove(names);
+  const move = usePlannedMove([entry], names);
   const leavesTrash = isMerging && move.plan?.arriving.length === 0 && keepsSome([entry], rules.value?.folders ?? []);
   const rename = async () => {
     const api = client.peek();
@@ -55,6 +55,8 @@ export function RenameDialog({ entry, suggestion, onClose }: RenameProps) {
     if (entry.type === "folder" && !isMerging && (await folderExists(api, newName))) return setTakenName(name);
     // Enter can be faster than the warning. The dialog then stays open to show it.
     if (move.isPending && (await planRulesMove(names)).leavesDenial) return;
+    const unseen = move.isPending && move.movedBuckets === undefined ? await readMovedBuckets([entry.name]) : undefined;
+    if (warningsOfBuckets(names, unseen).some(({ warning }) => warning !== "bucketStays")) return;
     if (leavesTrash && may("configure", newName)) await turnOnTrash(api, [newName], trash);
     void runBatch([entry], { type: "move", names }, totalsOf([entry]).files);
     onClose();

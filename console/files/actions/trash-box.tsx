@@ -1,6 +1,6 @@
 /** The box that decides whether new top-level folders, or the destination of a merge, get a trash. */
 
-import { ruleFor } from "../../../client/display/folder-rules.ts";
+import { ruleFor, withArrivingRules } from "../../../client/display/folder-rules.ts";
 import { escapeUnprintable } from "../../../client/display/invisible-characters.ts";
 import { rulesAround, topsOf } from "../../../client/operations/lists.ts";
 import { useQuery } from "../../components/async-hooks.ts";
@@ -8,7 +8,6 @@ import { Choice } from "../../components/form-fields.tsx";
 import { list, period } from "../../format.ts";
 import { may } from "../../state/access/own-key.ts";
 import type { Rename } from "../../state/files/batch.ts";
-import { withArrivingRules } from "../../state/files/move.ts";
 import { isBaseName, topFoldersOf } from "../../state/files/names.ts";
 import { newTopFolders } from "../../state/files/top-folders.ts";
 import { defaultTrashDays, getsTrash, type TrashChoice, trashDaysFor } from "../../state/files/trash-period.ts";

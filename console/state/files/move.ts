@@ -1,6 +1,13 @@
 /** Moves entries of the list into another folder, for the folder picker and for drag and drop. */
 
-import type { FolderRulesJson, RulesStayReason } from "../../../client/index.ts";
+import type { RulesStayReason } from "../../../client/index.ts";
+import {
+  isBucketFolder,
+  type MovedBucket,
+  type RightHolders,
+  readMovedBucket,
+  readRightHolders,
+} from "../../../client/operations/bucket-move.ts";
 import { linksLeftBy } from "../../../client/operations/lists.ts";
 import { hasFolderLinks } from "../access/own-key.ts";
 import { client } from "../session.ts";
@@ -79,17 +86,26 @@ export async function planRulesMove(names: ReadonlyMap<string, string>, signal?:
   return { arriving, reasons: [...reasons], leavesDenial, leavesLinks };
 }
 
-/** Adds the rules that the moved folders bring along. */
-export function withArrivingRules(
-  rules: readonly FolderRulesJson[],
-  arriving: readonly Rename[],
-): readonly FolderRulesJson[] {
-  const brought = arriving.flatMap(([from, to]) =>
-    rules
-      .filter(({ folder }) => folder.startsWith(from))
-      .map((rule) => ({ ...rule, folder: to + rule.folder.slice(from.length) })),
-  );
-  return [...rules, ...brought];
+/** The buckets among the moved entries, and who has rights. Neither depends on the new names. */
+export interface MovedBuckets {
+  readonly buckets: readonly MovedBucket[];
+  readonly holders: RightHolders;
+}
+
+/** Undefined if none of the names is a bucket. */
+export async function readMovedBuckets(
+  names: readonly string[],
+  signal?: AbortSignal,
+): Promise<MovedBuckets | undefined> {
+  const api = client.peek();
+  if (api === undefined || !names.some(isBucketFolder)) return undefined;
+  const holders = await readRightHolders(api, { signal });
+  const buckets: MovedBucket[] = [];
+  for (const name of names) {
+    const bucket = await readMovedBucket(api, name, { signal });
+    if (bucket !== undefined) buckets.push(bucket);
+  }
+  return { buckets, holders };
 }
 
 /** Search results can list a folder beside its own contents. Those move with the folder. */

@@ -5,6 +5,9 @@ import { DepositoError } from "../../../../node/base/errors.ts";
 import { runCommand } from "../../../support/run-deposito.ts";
 import { jsonLines, setLegalHold, startCliUser } from "../../support/cli-user.ts";
 
+const oldBucketWarning = (name: string) =>
+  `warning: The old bucket ${name} can remain, empty. Programs that use it will find none of the files, and may go on writing there: give them the new name.\n`;
+
 test("Command line: mv of a file to a folder's name moves it into the folder, unless a file has that name", async () => {
   const { client, run } = await startCliUser();
   for (const name of ["cat.jpg", "dog.jpg", "photos/1"]) await client.put(name, name);
@@ -22,7 +25,11 @@ test("Command line: mv renames files and folders, keeps their content, and repla
   const names = async () => (await Array.fromAsync(files.list())).map(({ name }) => name);
   for (const name of ["a", "b", "old/1", "old/deep/2"]) await files.put(name, `bytes of ${name}`);
   assert.deepEqual(await run("a", "new name"), [0, "moved  a → new name\n", ""]);
-  assert.deepEqual(await run("old/", "kept/"), [0, "moved  old/1 → kept/1\nmoved  old/deep/2 → kept/deep/2\n", ""]);
+  assert.deepEqual(await run("old/", "kept/"), [
+    0,
+    "moved  old/1 → kept/1\nmoved  old/deep/2 → kept/deep/2\n",
+    oldBucketWarning("old"),
+  ]);
   for (const name of ["new name", "b"]) assert.equal((await run(name, "kept/"))[0], 0);
   assert.deepEqual(await names(), ["kept/1", "kept/b", "kept/deep/2", "kept/new name"]);
   assert.equal(await (await files.get("kept/new name")).text(), "bytes of a");
@@ -140,7 +147,7 @@ test("Command line: mv gives the new name a folder's rules before its files, and
   api.service.changeBatch = changeBatch;
   assert.partialDeepStrictEqual(await run(["mv", "old/", "new/"]), {
     code: 0,
-    stderr: "the rules of old/ moved to new/\n",
+    stderr: `${oldBucketWarning("old")}the rules of old/ moved to new/\n`,
   });
   assert.deepEqual(await ruled(), ["new/"]);
 
@@ -152,7 +159,10 @@ test("Command line: mv gives the new name a folder's rules before its files, and
   await client.put("full/b", "b");
   const { code, stderr } = await run(["mv", "newer/", "full/"]);
   assert.deepEqual([code, await ruled()], [0, ["newer/"]]);
-  assert.match(stderr, /^warning: the rules of newer\/ stay behind, because full\/ already has files/);
+  assert.match(
+    stderr,
+    /^warning: The old bucket newer .*\nwarning: the rules of newer\/ stay behind, because full\/ already has files/,
+  );
 });
 
 test("Command line: after mv of a folder, history, cat and revert reach a file's earlier versions", async () => {
@@ -183,7 +193,7 @@ test("Command line: mv and revert warn when files lose the rule that kept them f
   await client.rules.set({ folder: "old/", deleteAfterDays: 0 });
   for (const name of ["a", "b"]) await client.put(`old/${name}`, name);
   const moved = await run(["mv", "old/", "new/"]);
-  assert.equal(moved.stderr, "the rules of old/ moved to new/\n");
+  assert.equal(moved.stderr, `${oldBucketWarning("old")}the rules of old/ moved to new/\n`);
   const [, move] = await Array.fromAsync(client.versions.entries("new/a", { followMoves: true }));
   const before = new Date(Date.parse((move as { at: string }).at) - 1).toISOString();
   assert.match((await run(["revert", "/", "--as-of", before, "--dry-run"])).stderr, /rules of new\/ do not follow/);
