@@ -30,10 +30,10 @@ export async function sendMail(url: URL, { title, text, isTest }: Message, timeo
   const secure = url.protocol === "smtps:" || url.port === "465";
   const hasLogin = url.username !== "";
   const isStrict = secure || (hasLogin && !isLoopback(host));
-  const send = async (ignoreTLS: boolean): Promise<MailResult> => {
+  const send = async (address: string, ignoreTLS: boolean): Promise<MailResult> => {
     const { createTransport } = await import("nodemailer");
     const transport = createTransport({
-      host,
+      host: address,
       port: Number(url.port) || (secure ? 465 : 587),
       secure,
       ignoreTLS,
@@ -52,9 +52,23 @@ export async function sendMail(url: URL, { title, text, isTest }: Message, timeo
     const failure = `the mail server refused ${sent.rejected.length} of the recipients`;
     return { failure, text: sent.rejectedErrors?.[0]?.response };
   };
-  return await send(false)
-    .catch((error: MailError) => (!isStrict && isTlsFailure(error) ? send(true) : Promise.reject(error)))
-    .catch((error: MailError) => ({ failure: failureOf(error) + adviceFor(error, url), text: error.response }));
+  const sendTo = (address: string): Promise<MailResult> =>
+    send(address, false).catch((error: MailError) =>
+      !isStrict && isTlsFailure(error) ? send(address, true) : Promise.reject(error),
+    );
+  const sending = host === "localhost" && !isStrict ? onLoopback(sendTo) : sendTo(host);
+  return await sending.catch((error: MailError) => ({
+    failure: failureOf(error) + adviceFor(error, url),
+    text: error.response,
+  }));
+}
+
+/** Nodemailer asks the name server even for `localhost`, whose answer could send the password to another machine. */
+async function onLoopback(sendTo: (address: string) => Promise<MailResult>): Promise<MailResult> {
+  return await sendTo("127.0.0.1").catch((first: MailError) => {
+    if (!first.message?.includes("ECONNREFUSED")) throw first;
+    return sendTo("::1").catch((second: MailError) => Promise.reject(second.response === undefined ? first : second));
+  });
 }
 
 function isTlsFailure({ code, message = "" }: MailError): boolean {

@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
+import { Resolver } from "node:dns";
 import { createServer } from "node:net";
+import os from "node:os";
 import { after, test } from "node:test";
 import { promisify } from "node:util";
 import { SMTPServer, type SMTPServerOptions } from "smtp-server";
@@ -56,6 +58,21 @@ test("Mail: a password goes to another machine only with a trusted certificate, 
     assert.match((await send(start + end)) ?? "", reason);
     assert.deepEqual(seen, []);
   }
+});
+
+test("Mail: a name server cannot send the password for localhost to another machine", async (t) => {
+  const { seen, end } = await startRelay();
+  const answer = (_: string, done: (error: null, addresses: string[]) => void) => done(null, ["127.0.0.1"]);
+  const queries = (["resolve4", "resolve6"] as const).map((name) => t.mock.method(Resolver.prototype, name, answer));
+  t.mock.method(os, "networkInterfaces", () => ({}));
+  assert.equal(await send(`smtp://nas:hidden@localhost${end}`), undefined);
+  assert.deepEqual(
+    [seen, queries.map(({ mock }) => mock.callCount())],
+    [
+      ["login", "tls"],
+      [0, 0],
+    ],
+  );
 });
 
 test("Mail: a relay whose STARTTLS is broken gets plain text", async () => {
