@@ -43,8 +43,9 @@ export async function runExport(patterns: readonly string[], options: ExportOpti
     doubts += 1;
     warn(cleared(), { warning: "doubt" }, line);
   };
-  let point: object = { backupId: null, madeAt: null, isPartial: null };
+  let point: object = { backupId: null, madeAt: null, isPartial: null, newerBackups: null };
   let hasEnded = false;
+  const wanted = file ?? options.prefix;
   try {
     await exportFiles({
       from:
@@ -61,14 +62,13 @@ export async function runExport(patterns: readonly string[], options: ExportOpti
   } finally {
     if (counts.selected > 0)
       cleared().report([`${to}: ${savedText()}${counts.present > 0 ? `; ${counts.present} already there` : ""}`]);
-    const isComplete = hasEnded && counts.failed + doubts === 0;
+    const isComplete = hasEnded && counts.failed + doubts === 0 && (counts.selected > 0 || wanted === undefined);
     if (hasEnded || counts.selected > 0) output.summary({ to, ...point, ...counts, doubts, isComplete });
     // An error exits at once, which would cut off the names that a slow pipe has not taken yet.
     await new Promise((resolve) => process.stderr.write(clearLine, resolve));
   }
   if (counts.failed > 0) throw new CommandError("failed", `${counted(counts.failed, "file")} could not be saved`);
   if (doubts > 0) throw new CommandError("failed", "the export may be incomplete or outdated: see the warnings above");
-  const wanted = file ?? options.prefix;
   if (counts.selected > 0) return;
   if (wanted === undefined) return output.report(["there are no files"]);
   const hint = fromRemote && "if it was deleted, give --as-of a time at which it existed, such as 7d";

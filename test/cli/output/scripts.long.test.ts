@@ -48,7 +48,9 @@ test("Scripts: the commands on a node's data print JSON, and finish without a re
     const { backupId, madeAt } = jsonLines(restored.stdout)[0]!;
     assert.ok(typeof backupId === "string" && Date.parse(String(madeAt)) > 0);
     const exporting = "deposito export --from-remote $REMOTE --to plain --json";
-    assertResult(await run(exporting), 0, { backupId, saved: 2, isComplete: true });
+    assertResult(await run(exporting), 0, { backupId, newerBackups: 0, saved: 2, isComplete: true });
+    const absent = await run(`${exporting} --prefix absent/`);
+    assert.deepEqual([absent.code === 0, jsonLines(absent.stdout)[0]?.["isComplete"]], [false, false]);
     writeFileSync(join(folder, "plain/files/a"), "other");
     const told = assertResult(await run(exporting), 1, { present: 1, failed: 1, isComplete: false });
     const [warning, error] = told.filter((line) => !("note" in line));

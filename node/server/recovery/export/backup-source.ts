@@ -42,6 +42,7 @@ export async function withBackupSource(
   const store = await openSourceStore(remote);
   const onDamaged = (id: string, { message }: DepositoError) =>
     report[remote.backupId === undefined ? "doubt" : "note"](`passing over backup ${id}: ${message}`);
+  let newerBackups = 0;
   try {
     const backup = await chooseBackup(
       {
@@ -57,6 +58,7 @@ export async function withBackupSource(
       ({ keys, candidates, replacedKey }, chosen) => {
         if (replacedKey !== undefined) report.note(replacedKey);
         const newer = candidates.slice(0, candidates.indexOf(chosen));
+        newerBackups = newer.length;
         const partial = newer.find(({ cover }) => isPartial(cover) && cover.at <= (remote.asOfMs ?? cover.at));
         if (partial) report.note(`a partial backup may have newer files: export it too, with --backup ${partial.id}`);
         return fetchRows(context, { store, keys, id: chosen.id });
@@ -64,7 +66,7 @@ export async function withBackupSource(
     );
     const { id, cover, catalog } = backup;
     const madeAt = new Date(cover.at).toISOString();
-    report.onBackup({ backupId: id, madeAt, isPartial: isPartial(cover) });
+    report.onBackup({ backupId: id, madeAt, isPartial: isPartial(cover), newerBackups });
     report.note(`this is ${isPartial(cover) ? "the partial " : ""}backup ${id} of ${madeAt}`);
     await use({
       catalog,

@@ -17,7 +17,12 @@ export interface ExportReport {
   /** A reason why files may be missing or outdated. */
   doubt(line: string): void;
   /** Gets the backup that an export from a remote reads. */
-  onBackup(backup: { readonly backupId: string; readonly madeAt: string; readonly isPartial: boolean }): void;
+  onBackup(backup: {
+    readonly backupId: string;
+    readonly madeAt: string;
+    readonly isPartial: boolean;
+    readonly newerBackups: number;
+  }): void;
 }
 
 export interface ExportSource {
