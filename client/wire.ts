@@ -323,7 +323,7 @@ export const pageLimit = pageSize.default(100).meta({ type: "integer", minimum: 
 
 export const lastUsedAt = time.nullable().meta({
   description:
-    "The time of the last use, rounded down to the minute (by 0.9.0 and earlier, to the hour) and reported with a delay of up to a minute; null if never used",
+    "The time of the last use, rounded down to the minute (by 0.9.0 and earlier, to the hour); null if never used. Up to an hour of uses is missing if the node that served them has crashed or does not answer",
 });
 
 /** A client as operators see it. */

@@ -233,6 +233,7 @@ async function runOnDirectory(context: NodeContext, directory: DataDirectory, ex
     logger.info({ cluster: cluster.replicated.clusterName, boots: directory.boots }, "serving");
     context.onServing?.();
     await Promise.race([waitForAbort(stop), exited]);
+    if (stop.aborted) await built.service.flushUses();
   } catch (error) {
     if (!isDamage(error)) throw error;
     late.isCatalogDamaged = true;

@@ -5,7 +5,7 @@ import { text } from "../text/text.ts";
 
 const recentMs = 120_000;
 
-/** Nodes record only the minute of a use, and up to a minute later, so a count of seconds would be wrong. */
+/** Nodes record only the minute of a use, so a count of seconds would be wrong. */
 export function lastUseText(lastUsedAt: string | null): string {
   const { unused, usedRecently } = text.value.access;
   if (lastUsedAt === null) return unused;

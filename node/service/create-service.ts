@@ -30,6 +30,7 @@ import { editClient, listClients } from "./access/client-admin.ts";
 import { folderLinkOperations } from "./access/folder-links.ts";
 import { groupOperations } from "./access/groups.ts";
 import { GuessLimit } from "./access/guess-limit.ts";
+import { KeyUseRecorder } from "./access/key-use-recorder.ts";
 import { policyOperations } from "./access/policies.ts";
 import { startResealing } from "./access/reseal-secrets.ts";
 import { Signers } from "./access/signers.ts";
@@ -140,6 +141,7 @@ export function createService(node: NotifierOptions): RunningService {
   });
   const authOptions = { replication, clock, barrier, signers, chosenSecrets, guesses, openid: options.openid };
   const closing = new AbortController();
+  const uses = new KeyUseRecorder({ ...options, closing: closing.signal });
   const events = new ClusterEvents({ ...options, status });
   const listening = { ...options, barrier, ticks: new TickLimiter(clock) };
   const depositOptions = { ...coordinator, batcher: new DepositBatcher(coordinator) };
@@ -195,7 +197,7 @@ export function createService(node: NotifierOptions): RunningService {
       return await replaceSecret({ ...options, signers }, { clientId: grant.clientId, grant }, context);
     },
     resetSecret: (clientId, context) => replaceSecret({ ...options, signers }, { clientId }, context),
-    ...keyOperations({ ...options, signers, chosenSecrets, ticks, throttle: urgentThrottle, closing: closing.signal }),
+    ...keyOperations({ ...options, signers, chosenSecrets, ticks, throttle: urgentThrottle }, uses),
     users: userOperations({ ...options, signers, chosenSecrets, guesses, ticks }),
     folderLinks: folderLinkOperations({ ...options, signers, chosenSecrets, ticks }),
     groups: groupOperations({ ...options, ticks }),
@@ -228,7 +230,7 @@ export function createService(node: NotifierOptions): RunningService {
     refreshFacts: (clientId) => fetched.refresh(clientId),
     refreshLocalFacts: () => fetched.refreshLocal(),
     monitoring: monitoring(options, signers),
-    requests: new ClusterRequests(node),
+    requests: new ClusterRequests(node, uses),
     forecastStop: async () => {
       await riskCounter.waitUntilExact();
       return await forecastStop(options, status(), riskCounter);

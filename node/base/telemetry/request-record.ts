@@ -56,7 +56,14 @@ export type RequestLogQuery = { readonly scope?: RequestScope } & (
   | { readonly type: "failures"; readonly filter: RecordFilter }
   | { readonly type: "live"; readonly filter: RecordFilter; readonly after?: LivePosition | undefined }
   | { readonly type: "activity"; readonly nowMs: number }
+  | { readonly type: "uses" }
 );
+
+/** A use of a key or a client that the catalog does not have yet. */
+export interface PendingUse {
+  readonly keyId: string;
+  readonly at: number;
+}
 
 export interface LivePage {
   readonly requests: readonly RequestRecord[];
@@ -70,4 +77,5 @@ export interface RequestLogResponse {
   readonly live?: LivePage | undefined;
   /** One entry for each minute, oldest first. */
   readonly activity?: readonly RequestTotals[] | undefined;
+  readonly uses?: readonly PendingUse[] | undefined;
 }

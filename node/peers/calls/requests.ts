@@ -1,4 +1,4 @@
-/** Both sides of the peer call `requests`, which reads a node's recent failures, live requests or activity. */
+/** Both sides of the peer call `requests`, which reads a node's failures, live requests, activity or uses of keys. */
 
 import { z } from "zod";
 import type { RequestLogQuery, RequestLogResponse } from "../../base/telemetry/request-record.ts";
@@ -22,6 +22,7 @@ const querySchema = z.discriminatedUnion("type", [
   z.object({ type: z.literal("failures"), scope, filter }),
   z.object({ type: z.literal("live"), scope, filter, after: position.optional() }),
   z.object({ type: z.literal("activity"), scope, nowMs: z.number() }),
+  z.object({ type: z.literal("uses"), scope }),
 ]);
 
 const text = z.string().nullable();
@@ -48,6 +49,7 @@ const responseSchema = z
     failures: z.array(record.extend({ count, firstAt: z.string() })),
     live: z.object({ requests: z.array(record), missed: count, position }),
     activity: z.array(z.object({ requests: count, errors: count, receivedBytes: count, sentBytes: count })),
+    uses: z.array(z.object({ keyId: z.string(), at: count })),
   })
   .partial();
 

@@ -41,7 +41,7 @@ import { proposeSetting, type SettingContext } from "../request/propose-once.ts"
 import type { RequestContext } from "../types.ts";
 import { clientOfId, newSecret, type RegisterClientContext, whyInactive } from "./authentication.ts";
 import { clientNotFound } from "./client-admin.ts";
-import { KeyUseRecorder } from "./key-use-recorder.ts";
+import type { KeyUseRecorder } from "./key-use-recorder.ts";
 import { hasReached, limitOf } from "./limits.ts";
 import { AccessLists, type ListingOptions } from "./lists.ts";
 import {
@@ -130,11 +130,9 @@ type Options = ServiceOptions &
   KeySecretOptions & {
     readonly throttle: Throttle;
     readonly ticks: TickLimiter;
-    readonly closing: AbortSignal;
   };
 
-export function keyOperations(options: Options) {
-  const uses = new KeyUseRecorder(options);
+export function keyOperations(options: Options, uses: KeyUseRecorder) {
   return {
     /** @throws {DepositoError} `client-not-found` */
     client: (clientId: ClientId) => getClient(options, clientId),
@@ -157,8 +155,11 @@ export function keyOperations(options: Options) {
     /** When a user was last used, counting the uses that only this node knows yet. */
     lastUseOf(name: string): AccessKey["usedAt"] {
       const user = readKeyByPublicId(options.replication.catalog, name);
-      return user && uses.withPendingUse(user).usedAt;
+      return user && uses.lastUseOf(user.keyId, user.usedAt);
     },
+    lastUseOfClient: ({ clientId, usedAt }: Pick<Grant["client"], "clientId" | "usedAt">) =>
+      uses.lastUseOf(clientId, usedAt),
+    flushUses: (): Promise<void> => uses.flushBeforeStop(),
     /**
      * Creates a key. A user gets a service account, which `can` and the folders limit further. The secret is returned
      * only to the caller. Pass `credentials` derived from the request to make retries create the same key.
@@ -208,7 +209,8 @@ async function* listKeys(
   for await (const key of selectedKeys(options, grant, selection)) {
     if (key.link !== undefined || !isFound(publicIdOf(key), key.label)) continue;
     await options.ticks.acquire();
-    const described = uses.withPendingUse(describeKey(options, grant, key));
+    const usedAt = uses.lastUseOf(key.keyId, key.usedAt);
+    const described = describeKey(options, grant, usedAt === key.usedAt ? key : { ...key, usedAt });
     if (selection.limit === undefined && bytes <= maxPageBytes) bytes += bytesOf(described);
     yield bytes > maxPageBytes
       ? { ...described, effectiveRights: undefined, exceptions: undefined, denied: undefined }

@@ -12,6 +12,7 @@ import type {
   RequestScope,
   RequestTotals,
 } from "../../base/telemetry/request-record.ts";
+import type { KeyUseRecorder } from "../access/key-use-recorder.ts";
 import { askPeer } from "../cluster/ask-peer.ts";
 import type { ServiceOptions } from "../options.ts";
 import type { Grant } from "../request/grant.ts";
@@ -26,9 +27,11 @@ export class ClusterRequests {
   /** This node's log, to which its APIs write. */
   readonly local: RequestLog;
   readonly #options: Options;
+  readonly #uses: KeyUseRecorder;
 
-  constructor(options: Options) {
-    this.local = new RequestLog(options.clock);
+  constructor(options: Options, uses: KeyUseRecorder) {
+    this.local = new RequestLog(options.clock, (scope) => uses.pendingUses(scope));
+    this.#uses = uses;
     this.#options = options;
   }
 
@@ -92,6 +95,15 @@ export class ClusterRequests {
       };
     });
     return { minutes, silentNodes };
+  }
+
+  /**
+   * Call it before showing when the keys of a client were last used, or without a scope the clients. The uses of a
+   * silent node are missing until it writes them.
+   */
+  async gatherUses(scope: RequestScope): Promise<void> {
+    const { responses } = await this.#askAll(() => ({ type: "uses", scope }));
+    for (const { node, uses = [] } of responses) if (node !== this.#options.self) this.#uses.adopt(uses);
   }
 
   async #askAll(

@@ -4,6 +4,7 @@ import type { Clock } from "../../base/clock.ts";
 import type {
   LivePage,
   LivePosition,
+  PendingUse,
   RecordFilter,
   RequestLogQuery,
   RequestLogResponse,
@@ -21,8 +22,10 @@ export class RequestLog {
   readonly #activity = new Activity();
   readonly #failures = new RecentFailures();
   readonly #live: LiveBuffers;
+  readonly #pendingUses: (scope: RequestScope) => readonly PendingUse[];
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, pendingUses: (scope: RequestScope) => readonly PendingUse[] = () => []) {
+    this.#pendingUses = pendingUses;
     this.#clock = clock;
     this.#startedAtMs = Math.floor(clock.wallMs());
     this.#live = new LiveBuffers(clock, (scope) => this.#activity.total(scope));
@@ -54,6 +57,8 @@ export class RequestLog {
         return { failures: this.#failures.list(query.scope, query.filter) };
       case "live":
         return { live: this.#poll(query.scope, query.filter, query.after) };
+      case "uses":
+        return { uses: this.#pendingUses(query.scope) };
       case "activity": {
         // The requests of a node with a wrong clock must still appear in the minutes of the node that asks.
         const skewMinutes = Math.round((this.#clock.wallMs() - query.nowMs) / minuteMs);

@@ -8,32 +8,54 @@ import { readClient } from "../../../node/catalog/tables/read-rows.ts";
 import { InProcessCluster } from "../../support/in-process-cluster.ts";
 
 const minuteMs = 60_000;
+const hourMs = 60 * minuteMs;
 
-test("Keys: the last use is recorded to the minute, with at most one command per minute and node", async () => {
+/** A key that node 1 has seen at the start of an hour, and again in each of the next ten minutes. */
+async function pollingKey() {
   const cluster = await InProcessCluster.start({ nodes: 2 });
-  const { service, replication } = cluster.node(0);
+  const { clock } = cluster;
+  const { service, replication } = cluster.node(1);
   const settings = { label: undefined, can: "read", folder: "", endsAt: undefined } as const;
   const { key, secret } = await service.addKey(cluster.grant, settings);
-  const proposedUses = () =>
-    cluster.nodes.flatMap((node) => node.replication.proposed.filter(({ type }) => type === "note-uses"));
-  const usedAt = () => [
+  clock.advance(hourMs - (clock.wallMs() % hourMs));
+  const firstMs = clock.wallMs();
+  const stored = () => [
     readAccessKey(replication.catalog, key.keyId)?.usedAt,
     readClient(replication.catalog, cluster.client)?.usedAt,
   ];
-  assert.deepEqual(usedAt(), [undefined, undefined]);
-  for (let round = 1; round <= 3; round += 1) {
-    const minute = Math.floor(cluster.clock.wallMs() / minuteMs) * minuteMs;
-    for (let requests = 0; requests < 20; requests += 1)
-      for (const node of cluster.nodes)
-        node.service.recordUse(await node.service.authenticate({ clientId: key.keyId, secret }));
-    cluster.clock.advance(minuteMs);
-    await cluster.until(async () => usedAt()[0] === minute, "the use is recorded");
-    assert.deepEqual(usedAt(), [minute, minute]);
-    assert.ok(proposedUses().length <= round * cluster.nodes.length);
+  for (let minute = 0; minute <= 10; minute += 1) {
+    service.recordUse(await service.authenticate({ clientId: key.keyId, secret }));
+    clock.advance(minuteMs);
+    await cluster.until(async () => stored()[0] !== undefined, "the first use is recorded");
   }
-  const proposed = proposedUses().length;
-  cluster.clock.advance(10 * minuteMs);
-  assert.equal(proposedUses().length, proposed, "an idle key costs nothing");
+  const commands = () =>
+    cluster.nodes.flatMap((node) => node.replication.proposed.filter(({ type }) => type === "note-uses")).length;
+  return { cluster, key, stored, commands, firstMs, lastMs: firstMs + 10 * minuteMs };
+}
+
+test("Keys: a key in use is written once an hour, and its last minute when the hour has ended", async () => {
+  const { cluster, stored, commands, firstMs, lastMs } = await pollingKey();
+  assert.deepEqual([stored(), commands()], [[firstMs, firstMs], 1]);
+  cluster.clock.advance(hourMs);
+  await cluster.until(async () => stored()[0] === lastMs, "the last use is recorded");
+  cluster.clock.advance(2 * hourMs);
+  assert.deepEqual([stored(), commands()], [[lastMs, lastMs], 2]);
+});
+
+test("Keys: any node lists the minute of a use that another has not written yet", async () => {
+  const { cluster, key, commands, lastMs } = await pollingKey();
+  const { service } = cluster.node(0);
+  await service.requests.gatherUses(undefined);
+  assert.equal(service.lastUseOfClient(await service.client(cluster.client)), lastMs);
+  await service.requests.gatherUses(cluster.client);
+  const listed = (await service.keys(cluster.grant)).find(({ keyId }) => keyId === key.keyId);
+  assert.deepEqual([listed?.usedAt, commands()], [lastMs, 1]);
+});
+
+test("Keys: a node that is about to stop writes the uses that wait", async () => {
+  const { cluster, stored, lastMs } = await pollingKey();
+  await cluster.node(1).service.flushUses();
+  assert.deepEqual(stored(), [lastMs, lastMs]);
 });
 
 test("Keys: uses are recorded only once the cluster's level supports the command", async () => {

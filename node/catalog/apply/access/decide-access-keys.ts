@@ -116,8 +116,8 @@ export function decideRemoveKey(draft: Draft, command: CommandOf<"remove-key">):
 }
 
 /**
- * Advances the last-use time of keys and clients. Coordinators report only a few uses, so each key costs at most one
- * row write per minute.
+ * Advances the last-use time of keys and clients. Coordinators report only a few uses, so a key in use costs about one
+ * row write per hour.
  */
 export function decideNoteUses(draft: Draft, { uses }: CommandOf<"note-uses">): Outcome {
   for (const { keyId, at: usedAt } of uses) {

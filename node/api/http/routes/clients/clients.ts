@@ -51,7 +51,7 @@ export function clientsRoutes({ service, config }: ApiOptions): readonly Route[]
   const entryJson = (client: ClientRecord): ClientEntry => ({
     ...accountJson(client),
     ...(client.clientId === service.rootClientId() && { root: true }),
-    lastUsedAt: lastUseJson(client),
+    lastUsedAt: lastUseJson({ ...client, usedAt: service.lastUseOfClient(client) }),
     disabled: client.isDisabled ?? false,
   });
   return [
@@ -61,6 +61,7 @@ export function clientsRoutes({ service, config }: ApiOptions): readonly Route[]
       .largeJson("One page of clients", clientPage, async ({ query }) => {
         const { after: text, limit } = query;
         const after = text === undefined ? undefined : parseClientId(text);
+        await service.requests.gatherUses(undefined);
         const { clients, next } = await service.clients({ after, limit });
         return { clients: clients.map(entryJson), next: next ?? null };
       }),
@@ -68,7 +69,10 @@ export function clientsRoutes({ service, config }: ApiOptions): readonly Route[]
       .describe("Get a client's account, its last use and whether it is disabled")
       .problems("client-not-found")
       .parameter(clientParameter)
-      .json(200, "The client", clientEntry, async ({ clientId }) => entryJson(await service.client(clientId))),
+      .json(200, "The client", clientEntry, async ({ clientId }) => {
+        await service.requests.gatherUses(clientId);
+        return entryJson(await service.client(clientId));
+      }),
     operatorRoute("removeClient", "delete", `${prefix}{id}`)
       .describe(
         "Remove a client and all its files. Each request deletes some of the files: repeat it until `removed` is true. Locked files are not deleted; a `forbidden` error reports them",

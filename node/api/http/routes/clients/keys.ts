@@ -40,7 +40,8 @@ export function keyRoutes({ service, config, clock }: ApiOptions): readonly Rout
       )
       .problems("key-not-found")
       .query(keysQuery)
-      .longJson("The keys, without their secrets", clientKeys, ({ grant, query }) => {
+      .longJson("The keys, without their secrets", clientKeys, async ({ grant, query }) => {
+        await service.requests.gatherUses(grant.clientId);
         const { items, next } = service.keysPage(grant, query);
         return { keys: jsonArray(items, listedKeyJson), next };
       }),

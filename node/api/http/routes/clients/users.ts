@@ -32,6 +32,7 @@ export function userRoutes({ service, config }: ApiOptions): readonly Route[] {
   const withLastUse = (described: User): UserJson =>
     userJson({ ...described, usedAt: service.lastUseOf(described.name) });
   const withLastingKeys = async (grant: Grant, described: User): Promise<UserJson> => {
+    await service.requests.gatherUses(grant.clientId);
     const lastingKeys = await service.users.lastingKeys(grant, described.name);
     return { ...withLastUse(described), ...(lastingKeys.length > 0 && { lastingKeys }) };
   };
@@ -39,7 +40,8 @@ export function userRoutes({ service, config }: ApiOptions): readonly Route[] {
     clientRoute("listUsers", "get", path, [])
       .describe("List the client's users by name. A user sees only itself, and a restricted key sees nobody")
       .query(usersQuery)
-      .longJson("One page of users", userList, ({ grant, query }) => {
+      .longJson("One page of users", userList, async ({ grant, query }) => {
+        await service.requests.gatherUses(grant.clientId);
         const { items, next } = service.users.page(grant, query);
         return { users: jsonArray(items, withLastUse), next };
       }),

@@ -76,7 +76,8 @@ export function folderLinkRoutes({ service, config }: ApiOptions): readonly Rout
     clientRoute("listFolderLinks", "get", path, [])
       .describe("List the links to folders that have not expired, oldest first. A user sees its own")
       .query(folderLinksQuery)
-      .longJson("The links, without their secrets", folderLinkList, ({ grant, query }) => {
+      .longJson("The links, without their secrets", folderLinkList, async ({ grant, query }) => {
+        await service.requests.gatherUses(grant.clientId);
         const { items, next } = service.folderLinks.page(grant, query);
         return { links: jsonArray(items, linkJson), next };
       }),

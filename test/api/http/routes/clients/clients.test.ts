@@ -66,7 +66,8 @@ describe("clients", async () => {
     assertProblem(await http.delete(path).set(auth), "forbidden");
     assertProblem(await http.get(path).set(auth), "forbidden");
     const { files, lastUsedAt, disabled } = clientEntry.strict().parse((await http.get(path).set(operator)).body);
-    assert.deepEqual([files, lastUsedAt, disabled], [1, null, false]);
+    assert.deepEqual([files, disabled], [1, false]);
+    assert.notEqual(lastUsedAt, null, "the upload counts as a use at once");
     // Each command takes longer than the time budget of one request.
     cluster.node(0).replication.intercept = (command, propose) => {
       if (command.type !== "edit-client") clock.advance(60_000);
