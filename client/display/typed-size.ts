@@ -28,6 +28,17 @@ export function twoReadings(text: string): readonly [string, string] | undefined
   return [`${whole}${fraction}${unit}`, `${decimal}${unit}`];
 }
 
+/**
+ * For a size in a unit, a compose file or a nightly job, where a refusal would stop a service. Releases up to 0.9.0 took
+ * `1.500GB` there as one and a half. Returns the text in a form with that one meaning, and warns if it had another.
+ */
+export function keepDecimalPoint(setting: string, text: string, warn: (warning: string) => void): string {
+  const [thousands, decimal] = twoReadings(text) ?? [];
+  if (decimal === undefined || !/\..*[KMGTP]/i.test(text)) return text;
+  warn(`${setting} is ${text.trim()}, which is read as ${decimal}, not as ${thousands}: write the one that you mean`);
+  return decimal;
+}
+
 /** What to write instead of `text`, such as `1500MB or 1.5MB`, or else `examples`. */
 export function sizeAdvice(text: string, examples: string): string {
   const readings = twoReadings(text);

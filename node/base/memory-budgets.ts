@@ -17,6 +17,8 @@ export interface MemoryLimit {
   readonly sizeBytes: number;
   /** Whether the operator has given the node a limit. Otherwise the node has only found its container's. */
   readonly isChosen: boolean;
+  /** For the log, if the setting has a second reading. */
+  readonly warning?: string;
 }
 
 export type MemoryBudgets = Readonly<ReturnType<typeof budgetsFor>>;

@@ -59,7 +59,7 @@ export function checkConfig(options: CheckOptions, environment: NodeJS.ProcessEn
   attempt(() => createLogger({}, environment["DEPOSITO_LOG_LEVEL"]));
   const fromFile = attempt(() => fileSecrets(secrets, onRepeat)) ?? {};
   const variables = { ...fromFile, ...environment };
-  attempt(() => readMemoryLimit(variables));
+  const memoryWarning = attempt(() => readMemoryLimit(variables))?.warning;
   const read = attempt(() => readConfig(path, variables, readEncryptionSettings(variables), onRepeat));
   const rootKey = describeRootKey(variables, onRepeat);
   if (read !== undefined && "problems" in read) problems.push(...read.problems);
@@ -83,6 +83,7 @@ export function checkConfig(options: CheckOptions, environment: NodeJS.ProcessEn
     plan: [...describeCluster(config), ...certificate, ...sources, ...rootKey.plan, ...nodes.flatMap(describeNode)],
     warnings: [
       ...repeats,
+      ...(memoryWarning === undefined ? [] : [memoryWarning]),
       ...findWarnings(config),
       ...rootKey.warnings,
       ...Array.from(files).flatMap(warnIfReadableByOthers),

@@ -55,8 +55,8 @@ export function setUpNodeProcess(
   flushCompileCache();
   process.umask(privateUmask);
   limitMemory(memoryLimit);
-  const warning = lowMemoryWarning(memoryLimit);
-  if (warning !== undefined) logger.warn(warning);
+  for (const warning of [memoryLimit?.warning, lowMemoryWarning(memoryLimit)])
+    if (warning !== undefined) logger.warn(warning);
   const die = (error: unknown) => {
     logger.fatal({ err: error }, "exiting immediately, so that no further write is acknowledged");
     fail(error); // also prints to standard error, because the log may be on the failed disk

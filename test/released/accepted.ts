@@ -371,7 +371,7 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
     from: ["0.9.0"],
     reason:
       "A revert to a date with day and month swapped, or to the start of a day, replaced and deleted newer files.",
-    changelog: "A date or a size with two readings",
+    changelog: "a date or a size with two readings",
     matches: [],
   },
 ];

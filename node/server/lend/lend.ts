@@ -30,7 +30,8 @@ export async function lend(directory: string, flags: LendFlags, terminal: Termin
   const logger = serverLogger(settings);
   await runNodeProcess(logger, terminal, settings.memoryLimit, async (control) => {
     releaseMemoryWhenIdle(systemEnvironment.clock);
-    await runLoan(await openLoan(settings, flags), { ...control, logger, environment: systemEnvironment }, flags);
+    const server = await openLoan(settings, flags, (warning) => logger.warn(warning));
+    await runLoan(server, { ...control, logger, environment: systemEnvironment }, flags);
   });
 }
 

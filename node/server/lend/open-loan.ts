@@ -1,7 +1,7 @@
 /** Opens a directory for `deposito lend`: as for a server, and with the quota and the borrower's key stored in it. */
 
 import { randomBytes, randomUUID } from "node:crypto";
-import { parseSize, sizeAdvice } from "../../../client/display/typed-size.ts";
+import { keepDecimalPoint, parseSize, sizeAdvice } from "../../../client/display/typed-size.ts";
 import { baseUrlOf } from "../../base/addresses.ts";
 import { choosePeerPort } from "../choose-manifest.ts";
 import { inspectDirectory } from "../directory/inspect-directory.ts";
@@ -36,10 +36,14 @@ export function readLendSettings(directory: string, flags: LendFlags, environmen
 }
 
 /** @throws {DepositoError} `config-invalid`, `data-directory-in-use` */
-export async function openLoan(settings: ServerSettings, flags: LendFlags): Promise<OpenServer> {
+export async function openLoan(
+  settings: ServerSettings,
+  flags: LendFlags,
+  warn: (warning: string) => void = () => undefined,
+): Promise<OpenServer> {
   const inspection = await inspectDirectory(settings.directories[0] as string, settings, "lend");
   const manifest = inspection.stored?.manifest;
-  const quotaBytes = flags.quota === undefined ? manifest?.lent?.quotaBytes : parseQuota(flags.quota);
+  const quotaBytes = flags.quota === undefined ? manifest?.lent?.quotaBytes : parseQuota(flags.quota, warn);
   if (quotaBytes === undefined)
     throw refusal(
       `${inspection.layout.root} is not lent: is its disk mounted? If this is the first start, say how much space to lend, as in: --quota 100GiB`,
@@ -65,8 +69,8 @@ export async function openLoan(settings: ServerSettings, flags: LendFlags): Prom
 }
 
 /** Parses the `--quota` of `deposito lend`. */
-export function parseQuota(text: string): number {
-  const bytes = parseSize(text);
+export function parseQuota(text: string, warn: (warning: string) => void): number {
+  const bytes = parseSize(keepDecimalPoint("--quota", text, warn));
   // To the catalog, a quota of 0 means none.
   if (bytes === undefined || bytes < 1 || !Number.isSafeInteger(bytes))
     throw refusal(`--quota is ${text}: write ${sizeAdvice(text, "a size above 0, such as 100GiB")}`);

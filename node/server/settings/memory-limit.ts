@@ -1,6 +1,6 @@
 /** Finds how much memory a server may use, and divides it among its nodes. `base/memory-budgets.ts` spends it. */
 
-import { parseSize, sizeAdvice } from "../../../client/display/typed-size.ts";
+import { keepDecimalPoint, parseSize, sizeAdvice } from "../../../client/display/typed-size.ts";
 import { ampleBytes, type MemoryLimit, minNodeBytes } from "../../base/memory-budgets.ts";
 import { refusal } from "../refusal.ts";
 import type { Variables } from "./variables.ts";
@@ -20,14 +20,21 @@ export function readMemoryLimit(
   containerBytes = process.constrainedMemory(),
 ): MemoryLimit | undefined {
   const text = variables[memoryLimitVariable];
-  const setBytes = text ? parseSize(text) : Number.POSITIVE_INFINITY;
+  const doubt: { warning?: string } = {};
+  const setBytes = text
+    ? parseSize(
+        keepDecimalPoint(memoryLimitVariable, text, (warning) => {
+          doubt.warning = warning;
+        }),
+      )
+    : Number.POSITIVE_INFINITY;
   if (setBytes === undefined || setBytes < mebibyte)
     throw refusal(
       `${memoryLimitVariable} is ${text}: write ${sizeAdvice(text ?? "", "a size such as 256MiB or 1GiB")}, or unset it`,
     );
   // Without a limit, the system reports 0 or a number near 2 ** 64.
   const limitBytes = Math.min(setBytes, containerBytes || Number.POSITIVE_INFINITY);
-  return Number.isSafeInteger(limitBytes) ? { sizeBytes: limitBytes, isChosen: Boolean(text) } : undefined;
+  return Number.isSafeInteger(limitBytes) ? { sizeBytes: limitBytes, isChosen: Boolean(text), ...doubt } : undefined;
 }
 
 /** The limit of each of the nodes that one supervisor starts. */

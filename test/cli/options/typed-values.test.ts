@@ -210,13 +210,29 @@ test("Typed values: no option misreads a period", () => {
   for (const found of ofKind("count")) check(found.name, counts, parserOf(found));
 });
 
-test("Typed values: no option or variable misreads a size", () => {
-  for (const found of ofKind("size")) {
+test("Typed values: no option or variable misreads a size", (t) => {
+  const warnings: string[] = [];
+  const warn = (warning: string) => warnings.push(warning) > 0;
+  t.mock.method(process.stderr, "write", warn);
+  const unattended: Record<string, (text: string) => unknown> = {
     // The server reads the quota of `lend`, which the menu passes too.
-    const read = found.name === "lend --quota" ? parseQuota : parserOf(found);
-    check(found.name, sizes, read);
+    "lend --quota": (text) => parseQuota(text, warn),
+    DEPOSITO_MEMORY_LIMIT: (text) => {
+      const limit = readMemoryLimit({ DEPOSITO_MEMORY_LIMIT: text }, 0);
+      if (limit?.warning !== undefined) warn(limit.warning);
+      return limit?.sizeBytes;
+    },
+  };
+  for (const found of ofKind("size"))
+    if (/^(?:get|put|sync) --limit-rate$/.test(found.name)) unattended[found.name] = parserOf(found);
+    else if (!(found.name in unattended)) check(found.name, sizes, parserOf(found));
+  // What starts without a person keeps the reading of 0.9.0.
+  const released = { ...all(2 ** 20, "1.000MB", "1.000 MB"), "1.125GiB": 1.125 * 2 ** 30 };
+  for (const [name, read] of Object.entries(unattended)) {
+    check(name, { ...sizes, ...released }, read);
+    assert.equal(warnings.length, 3, name);
+    assert.match(warnings.splice(0)[0] ?? "", /1\.000MB, which is read as 1MB, not as 1000MB/, name);
   }
-  check("DEPOSITO_MEMORY_LIMIT", sizes, (text) => readMemoryLimit({ DEPOSITO_MEMORY_LIMIT: text }, 0)?.sizeBytes);
 });
 
 test("Typed values: each period either warns about minutes, or deletes no more for being short", () => {
