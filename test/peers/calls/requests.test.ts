@@ -8,7 +8,7 @@ import { pair } from "../support/pair.ts";
 
 test("requests: a peer reads a full log as the node itself does", async () => {
   const clock = new ManualClock();
-  const log = new RequestLog(clock);
+  const log = new RequestLog(clock, (scope) => [{ keyId: `key of ${scope}`, at: 60_000 }]);
   const after = log.read({ type: "live", filter: {} }).live?.position;
   for (let index = 0; index < 5000; index++) {
     log.count("shop", true, 2 ** 33, 1);
@@ -21,6 +21,7 @@ test("requests: a peer reads a full log as the node itself does", async () => {
     { type: "live", filter: { errors: true }, after },
     { type: "live", filter: {}, after: undefined },
     { type: "activity", scope: "shop", nowMs: clock.wallMs() },
+    { type: "uses", scope: "shop" },
   ];
   const { signal } = new AbortController();
   for (const query of queries)
