@@ -33,9 +33,13 @@ export async function reportHistory(
     const isMarked = backup.hasDamage === true && backup.damagedObjects?.includes(objectId) !== false;
     for (const { blobId, offset } of await history.entriesIn(backup, object)) {
       if (!damaged.has(offset)) continue;
+      const isNews = !isMarked && !live.has(blobId) && !newlyCosted.has(backup.id);
+      // A backup made between a loss and the next upload has counted the file as missing. A second report of that loss
+      // would put the later points in doubt.
+      if (isNews && (await history.isLostIn(backup, object, blobId))) continue;
       if (losses.get(blobId)?.push(backup) === undefined) losses.set(blobId, [backup]);
       costed.add(backup.id);
-      if (!isMarked && !live.has(blobId)) newlyCosted.add(backup.id);
+      if (isNews) newlyCosted.add(backup.id);
     }
   }
   const intactIn = backups

@@ -12,11 +12,12 @@ import type { BlobId } from "../../base/ids.ts";
 import { memoryBudgets } from "../../base/memory-budgets.ts";
 import type { ObjectEntry, RemoteId, RemoteObject, RemoteRecord } from "../../catalog/model/remote-types.ts";
 import type { BlobRow } from "../../catalog/model/types.ts";
+import { isDamagedOnRemote } from "../../catalog/placement/remote-replica.ts";
 import { type FinishedBackup, isFinished, isRun, mayRefer, stateOf } from "../../catalog/remotes/backups.ts";
 import { entryOfRow, readRemotes } from "../../catalog/remotes/read-remotes.ts";
 import { type KeyRange, table } from "../../catalog/tables/key-space.ts";
-import { blobKey, keyAfter } from "../../catalog/tables/keys.ts";
-import { type Row, readBlob } from "../../catalog/tables/read-rows.ts";
+import { blobKey, fileKey, keyAfter } from "../../catalog/tables/keys.ts";
+import { fileOfRow, type Row, readBlob } from "../../catalog/tables/read-rows.ts";
 import { entryRange } from "../../catalog/tables/remote-keys.ts";
 import { isBackupDamage, readTwice } from "../../remote/backups/backup-object.ts";
 import { openRemoteBackup } from "../../remote/backups/open-backup.ts";
@@ -139,9 +140,20 @@ export class HistoryReader {
 
   /** The blob's row in one backup, which names its file. @throws like `allEntries` */
   async blobIn(backup: PlacedBackup, blobId: BlobId): Promise<BlobRow | undefined> {
-    const from = blobKey(blobId);
-    const rows = await this.#read(backup, ({ rowsIn }) => rowsIn({ from, before: keyAfter(from) }));
-    return readBlob({ get: () => rows?.[0]?.value }, blobId);
+    const row = await this.#rowIn(backup, blobKey(blobId));
+    return readBlob({ get: () => row?.value }, blobId);
+  }
+
+  /** Whether the backup itself lists the blob's replica in this object as lost. @throws like `allEntries` */
+  async isLostIn(backup: PlacedBackup, { objectId }: RemoteObject, blobId: BlobId): Promise<boolean> {
+    const blob = await this.blobIn(backup, blobId);
+    const row = blob && (await this.#rowIn(backup, fileKey(blob.clientId, blob.name)));
+    const remote = row && fileOfRow(row).remote;
+    return remote?.location?.objectId === objectId && isDamagedOnRemote(remote);
+  }
+
+  async #rowIn(backup: PlacedBackup, from: Row["key"]): Promise<Row | undefined> {
+    return (await this.#read(backup, ({ rowsIn }) => rowsIn({ from, before: keyAfter(from) })))?.[0];
   }
 
   async #read<Result>(backup: PlacedBackup, read: (rows: BackupRows) => Promise<Result>): Promise<Result | undefined> {

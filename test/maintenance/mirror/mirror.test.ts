@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { DepositoError } from "../../../node/base/errors.ts";
-import { readRemotes } from "../../../node/catalog/remotes/read-remotes.ts";
+import type { ObjectId } from "../../../node/catalog/model/remote-types.ts";
+import { isPartial, isPoint } from "../../../node/catalog/remotes/backups.ts";
+import { readObject, readRemotes } from "../../../node/catalog/remotes/read-remotes.ts";
 import { restoreCatalog } from "../../simulator/points/restore-point.ts";
 import { signal } from "../remote/support/remote-cluster.ts";
 import { largeBytes, startWithBackup } from "./support.ts";
@@ -270,6 +272,38 @@ test("Promotion: without the backup, no point is made until an inventory has fou
   await settle(remotes.mirrors.promote("cloud", { acceptLoss: true }));
 
   await assert.rejects(settle(remotes.backUp("cloud", signal)), { code: "node-busy" });
+});
+
+test("Promotion: a backup that waits for what the mirror lacked does not make the next point look damaged", async (t) => {
+  const { remotes, settle, store, save, backup, cluster, replication, verify, assertRestores } = await start(t);
+  store("cloud").faults.set("down", 1);
+  await save({ unmirrored: 10 });
+  store("usb").faults.set("down", 1);
+  store("cloud").faults.clear();
+  let takesFiles = false;
+  store("cloud").beforeCall = ({ method, key }) => {
+    const objectId = /^data\/(.+)/.exec(key)?.[1] as ObjectId | undefined;
+    const object = objectId && readObject(replication.catalog, backup().id, objectId);
+    // Without deletions, the partial backup outlives its successor, as it does for a moment anyway.
+    const isHeld =
+      method === "put"
+        ? object?.state === "uploading" && !takesFiles
+        : method === "delete" && key.startsWith("backups/");
+    if (isHeld) throw new DepositoError("remote-unreachable", "the line is slow");
+  };
+  await settle(remotes.mirrors.promote("cloud", { acceptLoss: true }));
+  await cluster.until(() => backup().uncheckedSince === undefined, "the inventory has ended");
+  const { damagedAt } = backup();
+  const partial = await settle(remotes.backUp("cloud", signal));
+  assert.ok(isPartial(partial));
+  const point = () => backup().backups.find((each) => isPoint(each) && each.index > partial.index);
+
+  takesFiles = true;
+  await cluster.until(() => point() !== undefined, "a point has the file");
+  const { lostFiles } = await verify("cloud");
+
+  assert.deepEqual([backup().damagedAt, point()?.hasDamage, lostFiles], [damagedAt, undefined, 0]);
+  await assertRestores("cloud", [point()?.id ?? ""]);
 });
 
 test("Mirror: a check of the backup does not wait for a dead mirror again at each damaged object", async (t) => {
