@@ -117,6 +117,12 @@ function noteCheck(
   for (const objectId of new Set(found.map((blob) => blob.objectId))) noteHealed(draft, index, remote.id, objectId);
 }
 
+/** The remote may lack objects. A point from before the inventory could count their files as saved. */
+function inDoubt(draft: Draft, index: LogIndex, { id }: RemoteRecord): Partial<RemoteRecord> {
+  const waits = hasFeature(draft.cluster.level, "mirrors") && readRemoteTotals(draft, id).presentFiles > 0;
+  return { doubtedAt: index, ...(waits && { uncheckedSince: index }) };
+}
+
 function markRemote(
   draft: Draft,
   index: LogIndex,
@@ -128,12 +134,13 @@ function markRemote(
     ...remote,
     mark,
     markedAt: index,
-    ...(cause === "loss" && { doubtedAt: index }),
+    ...(cause === "loss" && inDoubt(draft, index, remote)),
     ...(cause === "take-over" && { contestedAt: undefined }),
   });
   // The previous owner may have written backups to every remote.
   if (cause === "take-over")
-    for (const each of readRemotes(draft)) putRemote(draft, each.id, { ...each, doubtedAt: index, heldUpTo: index });
+    for (const each of readRemotes(draft))
+      putRemote(draft, each.id, { ...each, ...inDoubt(draft, index, each), heldUpTo: index });
   return { type: "done" };
 }
 
@@ -221,7 +228,7 @@ function setRemote(draft: Draft, index: LogIndex, before: RemoteRecord, change: 
   const isInDoubt = !isSamePlace(before, patched) && hasFeature(draft.cluster.level, "backupContents");
   const changed: RemoteRecord = {
     ...patched,
-    ...(isInDoubt && { doubtedAt: index }),
+    ...(isInDoubt && inDoubt(draft, index, before)),
     ...(standby !== undefined && { standby: standby === "none" ? undefined : standby }),
     ...(before.isOnOwnMachine && before.url !== patched.url && { isOnOwnMachine: undefined }),
     caCertificate: (caCertificate ?? before.caCertificate) || undefined,

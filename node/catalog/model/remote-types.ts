@@ -181,7 +181,7 @@ export interface RemoteEvidence {
    * address. It calls for an inventory.
    */
   readonly doubtedAt?: LogIndex | undefined;
-  /** The log entry that promoted a mirror which may lack objects. No backup begins until an inventory has found them. */
+  /** From level 10 on, the log entry since which the remote may lack files. No backup begins before an inventory. */
   readonly uncheckedSince?: LogIndex | undefined;
   /** The last log entry that reported a replica lost, from level 8 on. Earlier backups may refer to that replica. */
   readonly damagedAt?: LogIndex | undefined;

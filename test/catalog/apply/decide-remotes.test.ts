@@ -253,6 +253,30 @@ test("Remotes: a mark replaces only the one that its proposer saw, and only a lo
   assert.deepEqual(evidence(), ["second", catalog.meta.applied.index]);
 });
 
+for (const level of [9, 10])
+  test(`Remotes: at level ${level}, one that may lack files takes ${level === 9 ? "a" : "no"} backup before an inventory`, () => {
+    const doubts = (remoteId: RemoteId): readonly Command[] => [
+      markRemote(remoteId, "mark", { cause: "loss" }),
+      markRemote(remoteId, "mark", { cause: "take-over" }),
+      { type: "set-remote", remoteId, bucket: "copy" },
+    ];
+    for (const at of [0, 1, 2]) {
+      const catalog = new TestCatalog({ ...founding(nodes(3)), level });
+      const remoteId = withRemote(catalog);
+      setRules(catalog, "", { remote: remoteId });
+      applyAll(catalog, deposit("x", 1, [n1, n2]));
+      upload(catalog, remoteId, 1, 1);
+      const note = { type: "note-backup", remoteId } as const;
+      const begins = () => catalog.apply({ ...note, begin: { id: id(9), at: 1 } }).type !== "refused";
+
+      applyAll(catalog, ...doubts(remoteId).slice(at, at + 1));
+
+      assert.equal(begins(), level === 9);
+      if (level === 10) applyAll(catalog, { ...note, inventoriedSince: catalog.meta.applied.index });
+      assert.ok(begins());
+    }
+  });
+
 test("Remotes: a take-over holds deletions on every remote, until a later listing finds no unknown backup", () => {
   const catalog = new TestCatalog();
   const [far, near] = [withRemote(catalog), withRemote(catalog, "near")];

@@ -9,6 +9,7 @@ import { DigestAccumulator, digestHex } from "../../../node/catalog/tables/diges
 import { keyText } from "../../../node/catalog/tables/keys.ts";
 import { readMeta } from "../../../node/catalog/tables/meta.ts";
 import { readStoreSettings } from "../../../node/catalog/tables/store-settings.ts";
+import { openOwned } from "../../../node/maintenance/remote-ownership.ts";
 import { writeBackupObject } from "../../../node/remote/backups/backup-object.ts";
 import type { RestorePlan } from "../../../node/remote/backups/plan-restore.ts";
 import { newestKey, newKeyring, rotateKeyring } from "../../../node/remote/format/keyring.ts";
@@ -199,6 +200,7 @@ test("Restore plan: a file whose replica on the remote was damaged counts as los
   const { cluster, options, record, backUp, plan } = await clusterWithRemote(t);
   await cluster.node(0).service.rules.set(cluster.grant, "", { remote: record().id });
   await cluster.deposit(0, "file", Buffer.from("bytes"));
+  await openOwned(options, record().id, signal);
   const { blobId } = (await cluster.record(0, "file")).blob;
   const object = { remoteId: record().id, objectId: systemRandom.uuid() as ObjectId, at: 0 };
   await options.replication.propose({ type: "begin-object", ...object, keyNumber: 1 });
@@ -305,6 +307,7 @@ test("Restore plan: a time chooses the point before it, and names a nearer parti
   const { cluster, options, record, backUp, plan } = await clusterWithRemote(t);
   await cluster.node(0).service.rules.set(cluster.grant, "", { remote: record().id });
   await cluster.deposit(0, "saved", Buffer.from("bytes"));
+  await openOwned(options, record().id, signal);
   const entries = [{ blobId: (await cluster.record(0, "saved")).blob.blobId, offset: 0 }];
   const object = { remoteId: record().id, objectId: systemRandom.uuid() as ObjectId, at: 0 };
   await options.replication.propose({ type: "begin-object", ...object, keyNumber: 1 });
