@@ -97,6 +97,12 @@ export function backupNeedsAttention({ state, reason, sharesDisk }: BackupStatus
   return state === "none" || state === "partial" || reason !== undefined || sharesDisk === true;
 }
 
+/** Why the last backup on the remote `name` does not count, if a newer one can change that. */
+export function doubtAbout(name: string, { backup }: ClusterStatusJson): "pending" | "damaged" | undefined {
+  const reason = backup?.remote?.toLowerCase() === name.toLowerCase() ? backup.reason : undefined;
+  return reason === "pending" || reason === "damaged" ? reason : undefined;
+}
+
 /** The history on the cluster's backup, or else on the remote to restore from. Undefined while no backup counts. */
 export function backupHistory({ backup, remotes = [] }: ClusterStatusJson) {
   if (backup === undefined || backup.state === "none") return undefined;

@@ -3,6 +3,8 @@
 import { sleep } from "../base/abortable.ts";
 import { featureLevels } from "../base/feature-levels.ts";
 import type { Abortable, Connection } from "../connection/connection.ts";
+import { doubtAbout } from "../display/backup-status.ts";
+import { DepositoProblem } from "../errors.ts";
 import type { RemoteStatusJson } from "../wire/remote-status.ts";
 import type {
   AddedRemote,
@@ -24,6 +26,8 @@ import type { ClusterStatusJson } from "../wire.ts";
 const path = "/v1/cluster/remotes";
 const pathOf = (name: string, suffix = "") => `${path}/${encodeURIComponent(name)}${suffix}`;
 const pollMs = 500;
+/** A remote that goes on losing data must not keep the caller waiting. */
+const maxPoints = 3;
 const maxNamedFiles = 100;
 const remote = { name: "string", state: "string" } as const;
 
@@ -158,12 +162,22 @@ export class Remotes {
   /**
    * Backs up, and waits for a recovery point with every change from before the call. If the remote fails meanwhile or
    * the point stalls, the result's `kind` is `partial`. Below cluster level 9, it waits for the uploads and then backs
-   * up. `cluster().backup` then says what a restore brings back. The cluster does the same if nobody waits.
+   * up. If a loss on the remote puts the point in doubt meanwhile, it backs up again, at most twice. `cluster().backup`
+   * then says what a restore brings back. The cluster does the same if nobody waits.
    */
   async completeBackup(name: string, options: WaitOptions = {}): Promise<RemoteBackup> {
     const { signal } = options;
+    for (let points = 1; ; points++) {
+      const made = await this.#nextPoint(name, options);
+      if (made.kind === "partial" || points === maxPoints) return made;
+      if (doubtAbout(name, await this.#status({ signal })) === undefined) return made;
+    }
+  }
+
+  async #nextPoint(name: string, options: WaitOptions): Promise<RemoteBackup> {
+    const { signal } = options;
     await this.#untilReady(name, options);
-    const made = await this.backUp(name, { signal });
+    const made = await this.#backUpWhenFree(name, options);
     if (made.kind !== "partial") return made;
     for (;;) {
       await sleep(pollMs, signal);
@@ -173,6 +187,18 @@ export class Remotes {
         return { ...made, id: point.id, at: point.at, index: point.index, kind: point.kind };
       if (status === undefined || status.pointStalled) return made;
     }
+  }
+
+  /** A remote that may lack objects takes no backup until it has been listed, which can outlast a request's retries. */
+  async #backUpWhenFree(name: string, options: WaitOptions): Promise<RemoteBackup> {
+    const { signal } = options;
+    for (; ; await sleep(pollMs, signal))
+      try {
+        return await this.backUp(name, { signal });
+      } catch (error) {
+        const isBusy = error instanceof DepositoProblem && error.slug === "node-busy";
+        if (!isBusy || followUploads(await this.#status({ signal }), name, options) === undefined) throw error;
+      }
   }
 
   /** Waits until all files have been given their remote and, if no point will wait for them, are uploaded. */

@@ -1,7 +1,8 @@
 /** Backs up for the console's buttons, and fails unless the current files were saved. */
 
+import { doubtAbout } from "../../client/display/backup-status.ts";
 import type { OperatorClient, Remotes } from "../../client/index.ts";
-import { refreshCluster } from "../state/cluster.ts";
+import { cluster, refreshCluster } from "../state/cluster.ts";
 import { text } from "../text/text.ts";
 
 class PartialBackup extends Error {}
@@ -13,6 +14,8 @@ export async function completeBackup(
   const { name, kind } = await api.remotes.completeBackup(...request);
   await refreshCluster();
   if (kind === "partial") throw new PartialBackup(text.value.backupStatus.noPoint(name));
+  const doubt = cluster.value && doubtAbout(name, cluster.value);
+  if (doubt !== undefined) throw new PartialBackup(text.value.backupStatus.reasons[doubt](name));
 }
 
 /** The `message` for `ErrorMessage`, which would call this failure unexpected. */

@@ -1,6 +1,7 @@
 /** `deposito remote hand-over`: the old server's half of a planned move to its standby. */
 
 import type { Command } from "commander";
+import { doubtAbout } from "../../../client/display/backup-status.ts";
 import { timeWithSeconds } from "../../../client/display/format.ts";
 import { clusterCommand } from "../../cluster-command.ts";
 import { CommandError } from "../../errors/command-error.ts";
@@ -37,7 +38,12 @@ async function handOver(session: Session, name: string, options: HandOverOptions
   const savePoint = async (hint: string) => {
     const point = await completeBackup(session, name);
     if (point.kind !== "point") throw new CommandError("unavailable", backupStatus.noPoint(name), hint);
-    const { backup } = await operator.cluster({ signal });
+    const status = await operator.cluster({ signal });
+    // The status then counts no files, not even missing ones.
+    const doubt = doubtAbout(name, status);
+    if (doubt !== undefined && !acceptDataLoss)
+      throw new CommandError("unavailable", backupStatus.reasons[doubt](name), hint);
+    const { backup } = status;
     const { excluded = 0, unavailable = 0, versions = 0, waiting = 0 } = backup?.missing ?? {};
     // Beside a complete point, the waiting files are those of a later backup. Otherwise the point has left them out.
     const lacking = excluded + unavailable + versions + (backup?.state === "complete" ? 0 : waiting);
