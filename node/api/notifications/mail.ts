@@ -9,6 +9,7 @@
  * The last row may send in plain text, so a check there would only refuse the relays that encrypt.
  */
 
+import { isIP } from "node:net";
 import { unescape as percentDecode } from "node:querystring";
 import { isLoopback } from "../../base/addresses.ts";
 import { createTrustContext } from "../../base/outbound/authorities.ts";
@@ -29,7 +30,9 @@ export async function sendMail(url: URL, { title, text, isTest }: Message, timeo
   const host = url.hostname.replace(/^\[|\]$/g, "");
   const secure = url.protocol === "smtps:" || url.port === "465";
   const hasLogin = url.username !== "";
-  const isStrict = secure || (hasLogin && !isLoopback(host));
+  // Nodemailer asks the name server for any other form, such as 127.1 or 127.0.0.999.
+  const isLocal = host === "localhost" || (isIP(host) !== 0 && isLoopback(host));
+  const isStrict = secure || (hasLogin && !isLocal);
   const send = async (address: string, ignoreTLS: boolean): Promise<MailResult> => {
     const { createTransport } = await import("nodemailer");
     const transport = createTransport({

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { Resolver } from "node:dns";
+import dns, { Resolver } from "node:dns";
 import { createServer } from "node:net";
 import os from "node:os";
 import { after, test } from "node:test";
@@ -73,6 +73,18 @@ test("Mail: a name server cannot send the password for localhost to another mach
       [0, 0],
     ],
   );
+});
+
+test("Mail: a name that only looks like a loopback address gets no password without a trusted certificate", async (t) => {
+  const { seen, end } = await startRelay();
+  const answer = (_: string, done: (error: null, addresses: string[]) => void) => done(null, ["127.0.0.1"]);
+  for (const name of ["resolve4", "resolve6"] as const) t.mock.method(Resolver.prototype, name, answer);
+  t.mock.method(dns, "lookup", () => assert.fail("asked the system's resolver"));
+  // Nodemailer asks the name server only on a machine with a network.
+  t.mock.method(os, "networkInterfaces", () => ({ eth0: [{ family: "IPv4", internal: false }] }));
+  for (const host of ["127.0.0.999", "127.1"])
+    assert.match((await send(`smtp://nas:hidden@${host}${end}`)) ?? "sent", /certificate/, host);
+  assert.deepEqual(seen, []);
 });
 
 test("Mail: a relay whose STARTTLS is broken gets plain text", async () => {
