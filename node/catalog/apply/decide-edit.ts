@@ -9,10 +9,11 @@ import { rulesOfClient } from "../folders/read-folders.ts";
 import { dueRuleAction } from "../folders/rule-actions.ts";
 import { withAttributes } from "../model/attributes.ts";
 import { type FileMetadata, mergeMetadata, pickReplicaCount, type StoredMetadata } from "../model/file-metadata.ts";
+import { hasFeature } from "../model/level.ts";
 import { expiryTime } from "../model/locks.ts";
 import { originalName } from "../model/names.ts";
 import { refuseByRecord, refuseOutdatedCommand } from "../model/preconditions.ts";
-import { originOf, updateRecord } from "../model/record-updates.ts";
+import { modifiedAtOf, originOf, updateRecord } from "../model/record-updates.ts";
 import { sizeOf } from "../model/seal.ts";
 import {
   refuseChangedFile,
@@ -199,12 +200,22 @@ function relocate(draft: Draft, target: WriteTarget, source: FileRecord, change:
 
 function metadataAfterMove(draft: Draft, target: WriteTarget, source: FileRecord, change: Relocation): StoredMetadata {
   const isPublic = staysPublic(draft, source, target.name);
+  const sourceModifiedAt = source.attributes?.sourceModifiedAt ?? timeBeforeMove(draft, source);
   // Only an unlocked version can move, so any retention on it has expired.
-  const attributes = withAttributes(source.attributes, { isPublic, retention: undefined });
+  const attributes = withAttributes(source.attributes, { isPublic, retention: undefined, sourceModifiedAt });
   return mergeMetadata(
     { ...countAfterMove(draft, target, source, change), contentType: source.contentType, attributes },
     change,
   );
+}
+
+/**
+ * Caches need a new `Last-Modified` under the new name. A sync must not take that for an edit, or the moved file would
+ * replace a copy that was edited since its upload.
+ */
+function timeBeforeMove({ cluster }: Draft, source: FileRecord): string | undefined {
+  const isKept = source.ended === undefined && hasFeature(cluster.level, "datedMoves");
+  return isKept ? new Date(modifiedAtOf(source)).toISOString() : undefined;
 }
 
 function countAfterMove(draft: Draft, target: WriteTarget, source: FileRecord, { defaultReplicas }: Relocation) {

@@ -247,6 +247,8 @@ export const featureLevels = {
   folderLinks: 10,
   /** Versions, delete markers and moves record who made them (`apply/access/resolve-author.ts`). */
   authors: 10,
+  /** A move stores the time of a file that has no `sourceModifiedAt` as that attribute (`apply/decide-edit.ts`). */
+  datedMoves: 10,
 } as const satisfies Readonly<Record<string, number>>;
 
 export type Feature = keyof typeof featureLevels;

@@ -183,9 +183,17 @@ test("Edit: a moved file keeps its bytes and replicas, gets a new version and ti
     updatedAt: 9000,
     namedAt: 9000,
     movedFrom,
+    attributes: { sourceModifiedAt: new Date(record.updatedAt).toISOString() },
   });
   assert.notEqual(version, record.version);
   assert.equal(catalog.file(), undefined);
   checkCatalog(catalog);
   assert.equal(refusal(catalog.apply(edit({ newName: "third" as FileName }))), "file-not-found");
+});
+
+test("Edit: at level 9, a move stores no modification time", () => {
+  const catalog = new TestCatalog({ ...founding(nodes(3)), level: 9 });
+  catalog.deposited(deposit("x", 1, [n1, n2]));
+  assert.equal(catalog.apply(edit({ newName: "other" as FileName })).type, "edited");
+  assert.equal(catalog.file("other")?.attributes, undefined);
 });

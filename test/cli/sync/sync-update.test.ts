@@ -111,3 +111,20 @@ for (const [from, to] of [
       assert.equal(size, "an edit".length);
     }
   });
+
+test("Sync: --update keeps an edit after the folder of a file without its own time is moved", async (t) => {
+  const { folder, sync, client } = await startInFolder(t);
+  const here = join(folder, "here");
+  const { updatedAt } = await client.put("docs/a", "old");
+  await client.put("docs/dated", "old", dated(longAgo));
+  await sync("docs/", "./here");
+  write(here, { a: "edited" }, new Date(Date.parse(updatedAt) + 1));
+  await client.move("docs/a", "drafts/a");
+  const moved = await client.move("drafts/a", "papers/a");
+  await client.move("docs/dated", "papers/dated");
+
+  assert.deepEqual((await sync("papers/", "./here", "--update")).lines, ["kept newer  here/a"]);
+  assert.deepEqual(contentOf(here), { a: "edited", dated: "old" });
+  assert.deepEqual([moved.sourceModifiedAt, moved.modifiedAt], [updatedAt, undefined]);
+  assert.equal((await client.put("papers/a", "new")).sourceModifiedAt, undefined);
+});
