@@ -24,7 +24,7 @@ import {
   refuseOvertakenBackup,
   refuseTooManyBackups,
 } from "../model/stored-refusals.ts";
-import type { Outcome, WallMs } from "../model/types.ts";
+import type { Outcome, Refusal, WallMs } from "../model/types.ts";
 import { forgetBackupContents, putBackupContents } from "../remotes/backup-contents.ts";
 import { isRun, isUnreadable, mayRefer, overtakenBackups, runKeyNumber } from "../remotes/backups.ts";
 import { withDamage } from "../remotes/damage-marks.ts";
@@ -35,6 +35,10 @@ import type { Draft } from "../tables/draft.ts";
 import { mirrorsAfter, noteHealed } from "./decide-mirrors.ts";
 
 type Note = CommandOf<"note-backup">;
+
+export function refuseUncheckedRemote(name: string): Refusal {
+  return refuse("node-busy", `the server is still finding out which files ${name} lacks: try again later`);
+}
 
 export function decideNoteBackup(draft: Draft, index: LogIndex, remote: RemoteRecord, note: Note): Outcome {
   const { begin, plan, finish, run, late, expire = [], contents, lostObject, checked } = note;
@@ -48,8 +52,7 @@ export function decideNoteBackup(draft: Draft, index: LogIndex, remote: RemoteRe
   const backups = kept.map((backup) => changedBackup(backup, { index, agedMs }, note));
   if (begin !== undefined && !backups.some(({ id }) => id === begin.id)) {
     if (remote.state !== "active") return refuseInactiveRemote(remote.name);
-    if (remote.uncheckedSince !== undefined)
-      return refuse("node-busy", `the server is still finding out which files ${remote.name} lacks: try again later`);
+    if (remote.uncheckedSince !== undefined) return refuseUncheckedRemote(remote.name);
     if (backups.length >= maxRemoteBackups) return refuseTooManyBackups(maxRemoteBackups);
     const reused = plan?.reused.map((objectId) => ({ remoteId: remote.id, objectId })) ?? [];
     if (!areStored(draft, reused)) return refuseExpiredBackup();

@@ -8,6 +8,8 @@
  */
 
 import { asExpectedError, DepositoError } from "../../base/errors.ts";
+import { refuseUncheckedRemote } from "../../catalog/apply/decide-backups.ts";
+import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import { hasFeature } from "../../catalog/model/level.ts";
 import {
   maxRemoteBackups,
@@ -53,8 +55,8 @@ export interface MadeBackup {
 /**
  * Resolves once the backup has been read back. It contains every change that was acknowledged before the call. Only the
  * leader may set `awaitsUploads`.
- * @throws {DepositoError} `node-busy` if the remote is being removed, or a later backup overtook this one; the errors of
- * `RemoteStore`, `openProbed` and `propose`.
+ * @throws {DepositoError} `node-busy` if the remote is being removed or awaits an inventory, or a later backup overtook
+ * this one; the errors of `RemoteStore`, `openProbed` and `propose`.
  */
 export function backUp(
   options: BackupOptions,
@@ -71,6 +73,8 @@ export function backUp(
         "node-busy",
         "the remote is being removed and takes no backups: cancel the removal first",
       );
+    // The catalog would refuse too. But each attempt would cost a mark, and its probe would hide a failing inventory.
+    if (record.uncheckedSince !== undefined) throw refusalError(refuseUncheckedRemote(record.name));
     const remote = await openProbed(options, remoteId, signal);
     const expireSuperseded = () =>
       expireBackups(options, remoteId, (current) => supersededBackups(current, clock.wallMs()), signal).catch(

@@ -61,8 +61,9 @@ async function tryDefaultBackup(context: RemoteContext): Promise<void> {
 }
 
 async function takeInventory(context: RemoteContext): Promise<void> {
-  const { store } = await context.open();
+  // Read first, so that a listing of the former address cannot answer for the new one.
   const since = logIndex(context.options.replication.applied);
+  const { store } = await context.open();
   await retryUnreadable(context);
   const listed = await listBackupObjects(store, context.signal);
   for (const backup of context.record().backups.filter(isFinished)) {
@@ -80,12 +81,13 @@ async function takeInventory(context: RemoteContext): Promise<void> {
     unknown.objects += page.unknown.length;
     unknown.bytes += page.unknown.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
   }
+  // Backups wait for this, and need nothing of the rest.
+  if (context.record().uncheckedSince !== undefined)
+    await context.propose({ type: "note-backup", remoteId: context.id, inventoriedSince: since });
   unknown.objects += (await unknownUploads(context, store)).length;
   if (unknown.objects + backups > 0)
     context.logger.warn(unknown, "the remote has objects that this cluster does not know; see deposito remote prune");
   await noteUnknown(context, since, unknown);
-  if (context.record().uncheckedSince !== undefined)
-    await context.propose({ type: "note-backup", remoteId: context.id, inventoriedSince: since });
 }
 
 type Note = Extract<Parameters<RemoteContext["propose"]>[0], { readonly type: "note-unknown" }>;

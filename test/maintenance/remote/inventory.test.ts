@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
-import { test } from "node:test";
+import { type TestContext, test } from "node:test";
 import { DepositoError } from "../../../node/base/errors.ts";
 import type { ObjectId } from "../../../node/catalog/model/remote-types.ts";
 import { encodeRemotes } from "../../../node/catalog/remotes/write-remotes.ts";
 import { isRemotesKey } from "../../../node/catalog/tables/remote-keys.ts";
-import { MemoryRemote } from "../../remote/support/memory-remote.ts";
+import { MemoryRemote, type RemoteCall } from "../../remote/support/memory-remote.ts";
 import { offsite, type RemoteCluster, signal, startWithRemote } from "./support/remote-cluster.ts";
 
 const bytes = Buffer.from("bytes");
@@ -246,4 +246,38 @@ test("Marks: they advance with the catalog, and two remotes do not keep an idle 
   assert.equal(far.replication.applied, applied);
   await far.put("elsewhere", 100);
   await far.cluster.until(() => far.record()?.mark?.previous === mark?.name, "the mark advances");
+});
+
+/** A remote with a file, which is taken over while the calls that `fails` picks get no answer. */
+async function takenOver(t: TestContext, fails: (call: RemoteCall) => boolean): Promise<RemoteCluster> {
+  const far = await startWithRemote(t, { nodes: 1, settings: { backupEveryMs: 10_000 } });
+  await far.put("far/file", 100);
+  await far.untilUploaded();
+  far.store.beforeCall = (call) => {
+    if (fails(call)) throw new DepositoError("remote-unreachable", "the remote answered 500");
+  };
+  await far.cluster.advanceUntilSettled(far.service.remotes.set("offsite", { takeOver: true }));
+  return far;
+}
+
+test("Inventory: backups that wait for it write nothing to the log, and send no request that hides its failure", async (t) => {
+  const far = await takenOver(t, ({ method, key }) => method === "list" && key === "data/");
+  await far.pass(15_000);
+  const { applied } = far.replication;
+
+  await far.pass(10_000);
+  await assert.rejects(far.cluster.advanceUntilSettled(far.service.remotes.backUp("offsite", signal)), {
+    code: "node-busy",
+  });
+
+  assert.equal(far.replication.applied, applied);
+  assert.equal(far.store.calls.at(-1)?.key, "data/");
+});
+
+test("Inventory: backups do not wait for the listing of unfinished uploads", async (t) => {
+  const far = await takenOver(t, ({ method }) => method === "listUploads");
+
+  await far.pass(5000);
+
+  await far.cluster.advanceUntilSettled(far.service.remotes.backUp("offsite", signal));
 });
