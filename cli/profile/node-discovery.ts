@@ -6,7 +6,6 @@
 import { isOnThisMachine } from "../../client/base/this-machine.ts";
 import { hasNodeHeaders } from "../../client/connection/response-checks.ts";
 import { type ClusterNodeJson, DepositoClient } from "../../client/index.ts";
-import { addressTimeoutMs } from "../../node/base/outbound/address-timeout.ts";
 import { apiUrl } from "./api-url.ts";
 import type { Profile, Profiles } from "./profiles.ts";
 import type { UnreachableNodes } from "./unreachable-nodes.ts";
@@ -17,7 +16,8 @@ interface KnownClient {
   readonly secret: string;
 }
 
-const probeTimeoutMs = addressTimeoutMs + 1000;
+/** Long enough for a host whose first address is dead (`node/base/outbound/address-timeout.ts`). */
+const probeTimeoutMs = 3000;
 /** A short retry policy for an address that the user just typed, which is probably wrong if it does not respond. */
 export const shortRetry = { timeoutMs: 2000 };
 

@@ -23,7 +23,7 @@ interface MailResult {
   readonly text?: string | undefined;
 }
 
-type MailError = Partial<Record<"message" | "code" | "command" | "response", string> & { responseCode: number }>;
+type MailError = Error & Partial<Record<"code" | "command" | "response", string> & { responseCode: number }>;
 
 /** Never rejects. */
 export async function sendMail(url: URL, { title, text, isTest }: Message, timeoutMs: number): Promise<MailResult> {
@@ -69,22 +69,22 @@ export async function sendMail(url: URL, { title, text, isTest }: Message, timeo
 /** Nodemailer asks the name server even for `localhost`, whose answer could send the password to another machine. */
 async function onLoopback(sendTo: (address: string) => Promise<MailResult>): Promise<MailResult> {
   return await sendTo("127.0.0.1").catch((first: MailError) => {
-    if (!first.message?.includes("ECONNREFUSED")) throw first;
+    if (!first.message.includes("ECONNREFUSED")) throw first;
     return sendTo("::1").catch((second: MailError) => Promise.reject(second.response === undefined ? first : second));
   });
 }
 
-function isTlsFailure({ code, message = "" }: MailError): boolean {
+function isTlsFailure({ code, message }: MailError): boolean {
   return code === "ETLS" || /SSL routines|before secure TLS connection/.test(message);
 }
 
-function failureOf({ message = "", response, responseCode, command }: MailError): string {
+function failureOf({ message, response, responseCode, command }: MailError): string {
   // Node's advice to use the system's authorities is wrong here: they are trusted already.
   if (response === undefined) return `the mail was not sent: ${message.replace(/; if the root CA .*/, "")}`;
   return `the mail server answered ${command} with ${responseCode ?? "something other than SMTP"}`;
 }
 
-function adviceFor({ code, command, message = "", response, responseCode = 0 }: MailError, url: URL): string {
+function adviceFor({ code, command, message, response, responseCode = 0 }: MailError, url: URL): string {
   const hasLogin = url.username !== "";
   // Microsoft 365 has codes of its own for an account that may not send with a password.
   if (code === "EAUTH" && /\b5\.7\.(139|30)\b/.test(response ?? ""))

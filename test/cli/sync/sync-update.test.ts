@@ -95,10 +95,11 @@ for (const [from, to] of [
     let edit: Promise<void> | undefined;
     const proxy = createServer((incoming, outgoing) => {
       const { method, url: path, headers } = incoming;
-      const forwarded = request({ host: "127.0.0.1", port: api.port, method, path, headers }, async (answer) => {
-        if (path?.startsWith("/v1/records?"))
-          await (edit ??= putDestination("an edit", new Date(), "edited", "created"));
-        answer.pipe(outgoing.writeHead(answer.statusCode ?? 500, answer.headers));
+      const forwarded = request({ host: "127.0.0.1", port: api.port, method, path, headers }, (answer) => {
+        if (path?.startsWith("/v1/records?")) edit ??= putDestination("an edit", new Date(), "edited", "created");
+        void Promise.resolve(edit).then(() =>
+          answer.pipe(outgoing.writeHead(answer.statusCode ?? 500, answer.headers)),
+        );
       });
       incoming.pipe(forwarded);
     });

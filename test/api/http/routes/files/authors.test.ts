@@ -113,7 +113,7 @@ test("Authors: a temporary key counts as its user, and a multipart upload names 
   const { text } = await send(temporary, { api: "s3", method: "POST", path: "/team/parts?uploads" });
   const upload = `team/parts?uploadId=${/<UploadId>(.+)<\/UploadId>/.exec(text)?.[1]}`;
   const { headers } = await put(temporary, `${upload}&partNumber=1`);
-  const part = `<Part><PartNumber>1</PartNumber><ETag>${headers.etag}</ETag></Part>`;
+  const part = `<Part><PartNumber>1</PartNumber><ETag>${String(headers.etag)}</ETag></Part>`;
   const body = `<CompleteMultipartUpload>${part}</CompleteMultipartUpload>`;
   await send(owner, { api: "s3", method: "POST", path: `/${upload}`, body });
   assert.equal(await authorOf("team/parts"), "the client's secret");
