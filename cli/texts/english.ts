@@ -57,7 +57,7 @@ export const english = {
     `watching the folder ${folder} through ${endpoint}; press Ctrl-C to stop`,
   changesMissed: (endpoint: string) => `the connection to ${endpoint} ended: changes are missed until it is back`,
   quotaUsed: (used: string, quota: string) => `${used} of the ${quota} quota used`,
-  usedByS3Versions: (size: string) => `${size} by noncurrent S3 versions`,
+  usedByS3Versions: (size: string) => `${size} by S3 versions`,
   nameTakenHint: "choose another name, or ask the owner about the existing file",
   overQuotaHint:
     "deposito rm --forever deletes files with their versions; an operator can raise the quota with deposito client set --quota",
@@ -224,7 +224,7 @@ export const english = {
   lockedUntil: (time: string) => `locked until ${time}`,
   locked: "locked",
   legalHold: "under legal hold",
-  keptAsLockedVersion: (lock: string) => `kept as a noncurrent version, ${lock}`,
+  keptAsLockedVersion: (lock: string) => `kept as an earlier version, ${lock}`,
   lockedNotRemoved: (what: string, lock: string) => `${what} was not removed: it is ${lock}`,
   versionOf: (name: string, version: number) => `version ${version} of ${name}`,
   replicasAfterAge: (replicas: number, age: string) => `${replicas} after ${age}`,
@@ -347,8 +347,8 @@ export const english = {
     unchanged: (count: number) => (count === 1 ? "1 file is unchanged" : `${count} files are unchanged`),
     lost: (count: number) =>
       count === 1
-        ? "1 file was not reverted: its old version is no longer kept or readable, or its current version would be lost"
-        : `${count} files were not reverted: their old versions are no longer kept or readable, or their current versions would be lost`,
+        ? "1 file was not reverted: its earlier version is no longer kept or readable, or its current version would be lost"
+        : `${count} files were not reverted: their earlier versions are no longer kept or readable, or their current versions would be lost`,
     busy: (count: number) =>
       count === 1
         ? "1 file was not reverted, because it changed during the revert"
@@ -401,7 +401,7 @@ export const english = {
     files: (count: number) => (count === 1 ? "1 file" : `${count} files`),
     replicas: (present: number, wanted: number) => `${present} of ${wanted} replicas present`,
     andVersions: (count: number, size: string) =>
-      `and ${count === 1 ? "1 noncurrent version" : `${count} noncurrent versions`} (${size})`,
+      `and ${count === 1 ? "1 earlier version" : `${count} earlier versions`} (${size})`,
     unfinishedUploads: (count: number, size: string) =>
       `${count === 1 ? "1 unfinished multipart upload" : `${count} unfinished multipart uploads`} (${size})`,
     abortsIdleUploads: (age: string) =>

@@ -2,36 +2,36 @@
 
 export const englishLeftBehind = {
   found: (folder: string, example: string) =>
-    `whoever may read ${folder} can also read old versions of files that were moved or deleted, alone or with their bucket, such as ${example}.`,
+    `whoever may read ${folder} can also read earlier versions of files that were moved or deleted, alone or with their bucket, such as ${example}.`,
   unchecked: (folder: string) =>
-    `whoever may read ${folder} can also read its old versions. Not all could be checked for files that were moved or deleted.`,
+    `whoever may read ${folder} can also read its earlier versions. Not all could be checked for files that were moved or deleted.`,
   advice: (command: string) =>
     `If those must stay private, delete them for good. This also empties the folder's trash: ${command}`,
   purgeCount: (folder: string, count: number) =>
-    `this permanently deletes ${count} old ${count === 1 ? "version" : "versions"} in ${folder}`,
+    `this permanently deletes ${count} earlier ${count === 1 ? "version" : "versions"} in ${folder}`,
   abortCount: (folder: string, count: number, size: string) =>
     `this aborts ${count} unfinished ${count === 1 ? "upload" : "uploads"} (${size}) in ${folder}. A program that is still uploading may have to start again`,
   aborted: (folder: string, count: number) => `unfinished uploads aborted in ${folder}: ${count}`,
   newerUploads: (count: number) => `uploads that stay, because they began or got a part after the count: ${count}`,
   newerUploadsHint: "Stop the program that is uploading, and repeat the command.",
   confirm: "Continue?",
-  purged: (folder: string, count: number) => `old versions deleted in ${folder}: ${count}`,
+  purged: (folder: string, count: number) => `earlier versions deleted in ${folder}: ${count}`,
 };
 
 export const portugueseLeftBehind: typeof englishLeftBehind = {
   found: (folder, example) =>
-    `quem pode ler ${folder} também pode ler versões antigas de arquivos que foram movidos ou excluídos, sozinhos ou com seu bucket, como ${example}.`,
+    `quem pode ler ${folder} também pode ler versões anteriores de arquivos que foram movidos ou excluídos, sozinhos ou com seu bucket, como ${example}.`,
   unchecked: (folder) =>
-    `quem pode ler ${folder} também pode ler suas versões antigas. Não foi possível procurar arquivos movidos ou excluídos em todas.`,
+    `quem pode ler ${folder} também pode ler suas versões anteriores. Não foi possível procurar arquivos movidos ou excluídos em todas.`,
   advice: (command) =>
     `Se elas devem continuar privadas, exclua-as de vez. Isso também esvazia a lixeira da pasta: ${command}`,
   purgeCount: (folder, count) =>
-    `isto exclui permanentemente ${count} ${count === 1 ? "versão antiga" : "versões antigas"} em ${folder}`,
+    `isto exclui permanentemente ${count} ${count === 1 ? "versão anterior" : "versões anteriores"} em ${folder}`,
   abortCount: (folder, count, size) =>
     `isto cancela ${count} ${count === 1 ? "upload incompleto" : "uploads incompletos"} (${size}) em ${folder}. Um programa que ainda esteja enviando pode ter de recomeçar`,
   aborted: (folder, count) => `uploads incompletos cancelados em ${folder}: ${count}`,
   newerUploads: (count) => `uploads mantidos, porque começaram ou receberam uma parte após a contagem: ${count}`,
   newerUploadsHint: "Pare o programa que está enviando e repita o comando.",
   confirm: "Continuar?",
-  purged: (folder, count) => `versões antigas excluídas em ${folder}: ${count}`,
+  purged: (folder, count) => `versões anteriores excluídas em ${folder}: ${count}`,
 };

@@ -53,7 +53,7 @@ export const portuguese: Texts = {
   watching: (folder, endpoint) => `acompanhando a pasta ${folder} por ${endpoint}; pressione Ctrl-C para parar`,
   changesMissed: (endpoint) => `a conexão com ${endpoint} terminou: as alterações não aparecem até que ela volte`,
   quotaUsed: (used, quota) => `${used} da cota de ${quota} em uso`,
-  usedByS3Versions: (size) => `${size} por versões não atuais do S3`,
+  usedByS3Versions: (size) => `${size} por versões do S3`,
   nameTakenHint: "escolha outro nome, ou pergunte ao dono sobre o arquivo existente",
   overQuotaHint:
     "deposito rm --forever exclui arquivos e suas versões; um operador pode aumentar a cota com deposito client set --quota",
@@ -227,7 +227,7 @@ export const portuguese: Texts = {
   lockedUntil: (time) => `bloqueada até ${time}`,
   locked: "bloqueada",
   legalHold: "sob retenção legal",
-  keptAsLockedVersion: (lock) => `mantido como versão não atual, ${lock}`,
+  keptAsLockedVersion: (lock) => `mantido como versão anterior, ${lock}`,
   lockedNotRemoved: (what, lock) => `não foi possível remover ${what}: a versão está ${lock}`,
   versionOf: (name, version) => `a versão ${version} de ${name}`,
   replicasAfterAge: (replicas, age) => `${replicas} após ${age}`,
@@ -348,8 +348,8 @@ export const portuguese: Texts = {
     unchanged: (count) => (count === 1 ? "1 arquivo sem mudança" : `${count} arquivos sem mudança`),
     lost: (count) =>
       count === 1
-        ? "1 arquivo não foi restaurado: a versão antiga não existe mais ou está ilegível, ou a versão atual seria perdida"
-        : `${count} arquivos não foram restaurados: as versões antigas não existem mais ou estão ilegíveis, ou as versões atuais seriam perdidas`,
+        ? "1 arquivo não foi restaurado: a versão anterior não existe mais ou está ilegível, ou a versão atual seria perdida"
+        : `${count} arquivos não foram restaurados: as versões anteriores não existem mais ou estão ilegíveis, ou as versões atuais seriam perdidas`,
     busy: (count) =>
       count === 1
         ? "1 arquivo não foi restaurado, porque foi alterado durante a restauração"
@@ -402,7 +402,7 @@ export const portuguese: Texts = {
       `o quórum ${count === 0 ? "não tem máquina" : count === 1 ? "tem 1 máquina" : `tem ${count} máquinas`} de reserva`,
     files: (count) => (count === 1 ? "1 arquivo" : `${count} arquivos`),
     replicas: (present, wanted) => `${present} de ${wanted} réplicas presentes`,
-    andVersions: (count, size) => `e ${count === 1 ? "1 versão não atual" : `${count} versões não atuais`} (${size})`,
+    andVersions: (count, size) => `e ${count === 1 ? "1 versão anterior" : `${count} versões anteriores`} (${size})`,
     unfinishedUploads: (count, size) =>
       `${count === 1 ? "1 upload em partes incompleto" : `${count} uploads em partes incompletos`} (${size})`,
     abortsIdleUploads: (age) =>

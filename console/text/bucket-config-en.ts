@@ -37,25 +37,25 @@ export const bucketConfigEn = {
   },
   versioning: {
     title: "S3 versioning",
-    help: "Lets S3 programs list and read earlier versions.",
+    help: "Keeps deleted and replaced files as S3 versions, which S3 programs can list and read.",
     states: { off: "off", enabled: "enabled", suspended: "suspended" },
     enable: "Enable",
     suspend: "Suspend",
     cautions: {
       enabled:
         "This enables S3 versioning, which can be suspended but not turned off. Its versions count towards the quota, and stay when the disk is full. Those already in the trash stay until their trash period ends.",
-      suspended: "Existing versions stay. S3 programs will see no earlier versions of new files.",
+      suspended: "Existing S3 versions stay. New files get no S3 versions.",
     },
   },
   lifecycle: {
     title: "Other lifecycle rules",
     count: (rules: number) => counted(rules, "rule"),
-    help: "Fill in at least one thing for the rule to do, and leave the rest empty. The current file does not count as an earlier version. Rules run about once an hour, so extra versions can stay until then.",
+    help: "Fill in at least one thing for the rule to do, and leave the rest empty. The current file is not counted among its S3 versions. Rules run about once an hour, so extra versions can stay until then.",
     more: "More filters and actions",
     disabled: "Disabled",
     fields: {
-      keepsNewest: "Earlier versions to keep of each file",
-      deleteVersionsAfterDays: "Delete earlier versions after (days)",
+      keepsNewest: "S3 versions to keep of each file",
+      deleteVersionsAfterDays: "Delete S3 versions after (days)",
       deleteAfterDays: "Delete current files after (days)",
       prefix: "Only names starting with (as in logs/)",
       largerThanBytes: "Only larger than (bytes)",
@@ -76,9 +76,9 @@ export const bucketConfigEn = {
     does: {
       expire: (period: string) => `delete after ${period}`,
       expireOn: (day: string) => `delete from ${day} on`,
-      keep: (versions: number) => `keep ${counted(versions, "earlier version")}`,
+      keep: (versions: number) => `keep ${counted(versions, "S3 version")}`,
       expireOthers: (period: string) => `delete the others after ${period}`,
-      expireVersions: (period: string) => `delete earlier versions after ${period}`,
+      expireVersions: (period: string) => `delete S3 versions after ${period}`,
       markers: "remove delete markers that hide no version",
       uploads: (period: string) => `discard unfinished uploads after ${period}`,
       transition: (target: string, period: string) => `move to ${target} after ${period}`,

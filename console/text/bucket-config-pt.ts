@@ -38,25 +38,25 @@ export const bucketConfigPt: BucketConfigText = {
   },
   versioning: {
     title: "Versionamento do S3",
-    help: "Permite que programas S3 listem e leiam as versões anteriores.",
+    help: "Mantém os arquivos excluídos e substituídos como versões do S3, que programas S3 podem listar e ler.",
     states: { off: "desativado", enabled: "ativado", suspended: "suspenso" },
     enable: "Ativar",
     suspend: "Suspender",
     cautions: {
       enabled:
         "Ativa o versionamento do S3, que pode ser suspenso, mas não desativado. Suas versões contam para a cota, e ficam mesmo com o disco cheio. As que já estão na lixeira ficam até o fim do prazo da lixeira.",
-      suspended: "As versões existentes ficam. Programas S3 não verão versões anteriores de arquivos novos.",
+      suspended: "As versões do S3 existentes ficam. Arquivos novos não terão versões do S3.",
     },
   },
   lifecycle: {
     title: "Outras regras de ciclo de vida",
     count: (rules) => counted(rules, "regra", "regras"),
-    help: "Preencha ao menos uma ação para a regra, e deixe o resto vazio. O arquivo atual não conta como versão anterior. As regras são aplicadas cerca de uma vez por hora, e versões a mais podem ficar até lá.",
+    help: "Preencha ao menos uma ação para a regra, e deixe o resto vazio. O arquivo atual não conta entre suas versões do S3. As regras são aplicadas cerca de uma vez por hora, e versões a mais podem ficar até lá.",
     more: "Mais filtros e ações",
     disabled: "Desativada",
     fields: {
-      keepsNewest: "Versões anteriores a manter de cada arquivo",
-      deleteVersionsAfterDays: "Excluir versões anteriores após (dias)",
+      keepsNewest: "Versões do S3 a manter de cada arquivo",
+      deleteVersionsAfterDays: "Excluir versões do S3 após (dias)",
       deleteAfterDays: "Excluir arquivos atuais após (dias)",
       prefix: "Só nomes que começam com (como logs/)",
       largerThanBytes: "Só maiores que (bytes)",
@@ -77,9 +77,9 @@ export const bucketConfigPt: BucketConfigText = {
     does: {
       expire: (period) => `excluir após ${period}`,
       expireOn: (day) => `excluir a partir de ${day}`,
-      keep: (versions) => `manter ${counted(versions, "versão anterior", "versões anteriores")}`,
+      keep: (versions) => `manter ${counted(versions, "versão do S3", "versões do S3")}`,
       expireOthers: (period) => `excluir as outras após ${period}`,
-      expireVersions: (period) => `excluir versões anteriores após ${period}`,
+      expireVersions: (period) => `excluir versões do S3 após ${period}`,
       markers: "remover marcadores de exclusão que não ocultam nenhuma versão",
       uploads: (period) => `descartar envios inacabados após ${period}`,
       transition: (target, period) => `mover para ${target} após ${period}`,

@@ -77,7 +77,7 @@ export const historyEn = {
         `Recovery points that this server does not know, and cannot search: ${count(points)}. “deposito remote points” lists them, and “deposito export” saves their files.`,
     },
     source: "Source",
-    history: "Trash and earlier versions",
+    history: "Trash and S3 versions",
     point: (time: string) => `Backup of ${time}`,
     noPreview: "To open a file from the backup, restore it first.",
     notInPoint: "This backup has no files in this folder. Choose another time under Source.",

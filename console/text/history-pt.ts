@@ -80,7 +80,7 @@ export const historyPt: HistoryText = {
         `Pontos de recuperação que este servidor não conhece, e nos quais não pode buscar: ${count(points)}. “deposito remote points” os lista, e “deposito export” salva os arquivos deles.`,
     },
     source: "Origem",
-    history: "Lixeira e versões anteriores",
+    history: "Lixeira e versões do S3",
     point: (time) => `Backup de ${time}`,
     noPreview: "Para abrir um arquivo do backup, restaure-o primeiro.",
     notInPoint: "Este backup não tem arquivos nesta pasta. Escolha outro momento em Origem.",

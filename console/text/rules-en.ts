@@ -178,7 +178,7 @@ export const rulesEn = {
     "no-encryption": "From now on, new files are stored unencrypted. Existing files do not change.",
     "one-replica": "A file with 1 replica is lost if its disk fails.",
     "lock-stays":
-      "The lock can never be turned off, only stopped for new files. It also turns on S3 versioning for good: earlier versions count towards your quota, and are kept for 100 years unless you limit them afterwards.",
+      "The lock can never be turned off, only stopped for new files. It also turns on S3 versioning for good: S3 versions count towards your quota, and are kept for 100 years unless you limit them afterwards.",
     governance: "A locked file cannot be moved or erased. A key that may write can end its lock early, through S3.",
     compliance: "Until its lock ends, nobody can move or erase a locked file: neither you nor any administrator.",
   },

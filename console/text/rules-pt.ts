@@ -176,7 +176,7 @@ export const rulesPt: RulesText = {
       "A partir de agora, os arquivos novos são gravados sem criptografia. Os arquivos existentes não mudam.",
     "one-replica": "Um arquivo com 1 réplica é perdido se o disco dele falhar.",
     "lock-stays":
-      "O bloqueio nunca pode ser desativado, só interrompido para arquivos novos. Ele também ativa o versionamento do S3 para sempre: as versões anteriores contam na sua cota e são mantidas por 100 anos, a menos que você as limite depois.",
+      "O bloqueio nunca pode ser desativado, só interrompido para arquivos novos. Ele também ativa o versionamento do S3 para sempre: as versões do S3 contam na sua cota e são mantidas por 100 anos, a menos que você as limite depois.",
     governance:
       "Um arquivo bloqueado não pode ser movido nem excluído. Uma chave com direito de escrita pode encerrar o bloqueio antes, pelo S3.",
     compliance:

@@ -10,8 +10,7 @@ const aboutRequest =
 
 const details: Readonly<Partial<Record<string, string>>> = {
   forbidden: "this link does not allow that: ask whoever sent it",
-  "not-enough-space":
-    "the link's limit or the server's space does not leave room for this file: ask whoever sent the link",
+  "not-enough-space": "the link or the server has too little space left for this file: ask whoever sent the link",
   "precondition-failed": "a file has this name already, or is not as the request's conditions require",
   "upload-not-found": "this upload has ended: start a new upload",
 } satisfies Partial<Record<ErrorCode, string>>;

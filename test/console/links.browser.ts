@@ -224,7 +224,7 @@ test("Links: a guest sends files from a phone, up to the limit and until the lin
   guest.assertNoErrors();
 
   await picker.setInputFiles([textFile("large.txt", "x".repeat(100_000)), textFile("small.txt", "x")]);
-  await page.getByText("This link has no room for these files").waitFor();
+  await page.getByText("This link has too little space left for these files").waitFor();
   await page.getByText("52.0 KiB of 64.0 KiB left").waitFor();
   await checkPage(guest, "link-over-limit");
 

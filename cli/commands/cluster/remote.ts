@@ -90,8 +90,9 @@ export function addRemote(program: Command): void {
     .command("remote")
     .summary("back up to a folder or another S3 service, or keep replicas there")
     .description(
-      "A remote is a bucket of any S3 service. It holds encrypted replicas of the folders whose rule names it, and " +
-        "backups of the metadata. Every client can list the names; all else is for the cluster's administrators.",
+      "A remote is a bucket of any S3 service, or a folder. With --backup, it holds an encrypted backup of all files " +
+        "and the metadata. Otherwise it holds encrypted replicas of the folders whose rule names it, and backups of " +
+        "the metadata. Every client can list the names; all else is for the cluster's administrators.",
     );
   const add = remote
     .command("add")

@@ -21,7 +21,7 @@ const en = {
       `${enCount(files, "file has", "files have")} replicas on the same machine.`,
     "files-counting": () => "The files are still being counted, so they are not known to be safe.",
     "versions-undecryptable": ({ files }: Files) =>
-      `${enCount(files, "noncurrent version needs", "noncurrent versions need")} an encryption key that was given up.`,
+      `${enCount(files, "earlier version needs", "earlier versions need")} an encryption key that was given up.`,
     "uploads-broken": () => "Some unfinished multipart uploads have lost their data.",
     "key-unavailable": () => "S3 requests and encrypted files fail: no running node has the encryption key.",
     "node-lacks-key": ({ node, wrongKey }: { readonly node: string; readonly wrongKey?: string }) =>
@@ -44,7 +44,7 @@ const en = {
       (full ? ` If the number does not fall, free up space on ${full.join(", ")}.` : ""),
     "make-room": () => "If the number does not fall, add a node, free up space, or lower the files' replica count.",
     "leave-on-remote": () =>
-      "This is expected after a restore with --on-demand, or a take-over without room: the files are read from the remote.",
+      "This is expected after a restore with --on-demand, or a take-over without enough space: the files are read from the remote.",
     "wait-for-repair": () => "Wait: the replicas are being created.",
     "abort-uploads": () =>
       "Abort the uploads that no program will finish. aws s3api list-multipart-uploads --bucket all-files lists a client's uploads.",

@@ -13,7 +13,8 @@ export const guestEn = {
   choose: "Choose files",
   unseen:
     "You cannot see the files in this folder. If a large upload is interrupted, choose the file again in this tab to continue.",
-  overLimit: "This link has no room for these files. Ask the person who sent it for a link with a higher limit.",
+  overLimit:
+    "This link has too little space left for these files. Ask the person who sent it for a link with a higher limit.",
   notOpened: "The link could not be opened",
   over: { unknown: "This link does not work", expired: "This link has expired", ended: "This link has been ended" },
   checkLink:

@@ -49,7 +49,7 @@ export class BackupReserve {
     if (!wasFull && backupId === newest?.id && bytes >= lowShare * wanted) return;
     const isBackingUp = newest !== undefined && !isFinished(newest);
     if (wasFull && isBackingUp && Math.abs(clock.wallMs() - newest.at) < settings.backupEveryMs)
-      throw new DepositoError("remote-full", "the remote is full, and a backup needs the room that is left");
+      throw new DepositoError("remote-full", "the remote is full, and a backup needs the space that is left");
     await (this.#filling ??= this.#fill(remote, wanted, newest?.id, signal).finally(() => {
       this.#filling = undefined;
     }));

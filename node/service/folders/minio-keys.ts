@@ -40,7 +40,7 @@ async function describeHidden(options: FolderOptions, grant: Grant, bucket: stri
     );
   if (await hasVersions(options, grant, prefix))
     return (
-      `the old versions in ${prefix}, whose keys begin with /. ` +
+      `the earlier versions in ${prefix}, whose keys begin with /. ` +
       `Delete them: \`deposito rm --recursive --forever ${prefix}\``
     );
   for await (const upload of uploadsTo(options.replication.catalog, grant.clientId, prefix))

@@ -54,7 +54,7 @@ function lockError({ root }: LockedDirectory, error: unknown): DepositoError {
   if (unfit !== undefined) return new DepositoError("storage-failed", unfit, { cause: error });
   if (isDiskFull(error)) {
     const message =
-      `the disk of ${root} is full, and the node could not make room; no data was changed. Stop whatever fills the ` +
+      `the disk of ${root} is full, and the node could not free any space; no data was changed. Stop whatever fills the ` +
       "disk, free some space outside that directory, and start again";
     return new DepositoError("storage-failed", message, { cause: error });
   }

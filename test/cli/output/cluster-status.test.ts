@@ -22,7 +22,7 @@ const status: ClusterStatusJson = {
 test("Status: shows noncurrent versions if there are any", async () => {
   assert.equal((await describeCluster(status, output))[2], "1 file, 1 of 2 replicas present");
   const withVersions = await describeCluster({ ...status, formerVersions: { count: 3, bytes: 2048 } }, output);
-  assert.equal(withVersions[2], "1 file and 3 noncurrent versions (2.0 KiB), 1 of 2 replicas present");
+  assert.equal(withVersions[2], "1 file and 3 earlier versions (2.0 KiB), 1 of 2 replicas present");
 });
 
 test("Status: on a terminal, one server speaks of its space and not of a cluster; piped, it keeps its form", async () => {

@@ -41,10 +41,7 @@ test("Command line: du and client ls count noncurrent S3 versions towards the qu
   await api.service.rules.set(await api.service.authenticate(api.client), "bucket/", { s3Versions: "enabled" });
   await api.service.editClient(api.client.clientId as ClientId, { quotaBytes: 10_240 });
   for (const name of ["bucket/a", "plain"]) for (const size of [4096, 1024]) await client.put(name, "x".repeat(size));
-  assert.match(
-    (await run(["du"])).stdout,
-    /\n6\.0 KiB of the 10\.0 KiB quota used, 4\.0 KiB by noncurrent S3 versions\n$/,
-  );
+  assert.match((await run(["du"])).stdout, /\n6\.0 KiB of the 10\.0 KiB quota used, 4\.0 KiB by S3 versions\n$/);
   const listed = await runCommand(["client", "ls"], { ...environment, DEPOSITO_ADMIN_TOKEN: adminToken });
   assert.match(listed.stdout, /6\.0 KiB +10\.0 KiB/);
   const { keyId, secret } = await client.addKey({ can: "write", folder: "other/" });

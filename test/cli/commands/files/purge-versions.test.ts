@@ -18,7 +18,7 @@ test("Command line: purge --uploads needs a confirmation, and spares versions an
     ["files --uploads --left-behind --force", /^2 error: .*--left-behind/],
     ["files --uploads --force", /^0 unfinished uploads aborted in files\/: 1\n$/],
     ["files --uploads", /^0 .*: 0\n$/],
-    ["/ --force", /^0 old versions deleted in \/: 1\n$/],
+    ["/ --force", /^0 earlier versions deleted in \/: 1\n$/],
     ["/ --uploads --force --json", /^0 \{"folder":"","uploads":1,"bytes":0,"newer":0\}\n$/],
   ] as const) {
     const { code, stdout, stderr } = await runCommand(["purge", ...words.split(" ")], environment);

@@ -121,7 +121,7 @@ test("rule: ls, history and mv tell of the lifecycle rules that filter", async (
   });
   for (const name of ["box/a", "box/in/a"]) await client.put(name, name);
   const { stdout } = await run(["rule", "ls"]);
-  assert.match(stdout, /box\/in\/: deletes noncurrent versions except the newest 2 of each name \(few\)/);
+  assert.match(stdout, /box\/in\/: deletes S3 versions except the newest 2 of each name \(few\)/);
   assert.match(stdout, /box\/in\/: deletes files tagged kind=tmp, after 1 d \(tmp\)/);
   await client.put("box/in/a", "other");
   assert.match((await run(["history", "box/in/a"])).stdout, /while among the newest 2$/m);

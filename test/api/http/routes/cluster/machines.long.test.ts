@@ -107,7 +107,7 @@ test("Status: a client's view of a new server has no term, no false zero, and no
   const output = new Output({ texts: english, isJson: false, isQuiet: false });
   const lines = await describeCluster(await status("client"), output);
   assert.match(lines[0] ?? "", /: n1 is the leader$/);
-  assert.equal(lines[2], "1 file and 2 noncurrent versions (< 1 MiB), 3 of 3 replicas present");
+  assert.equal(lines[2], "1 file and 2 earlier versions (< 1 MiB), 3 of 3 replicas present");
   assert.match(lines[3] ?? "", / would lose 3 file versions and stop the cluster\.$/);
   assert.match(lines.at(-1) ?? "", / < 1 MiB +~910 GiB /);
   assert.match((await describeCluster(await status(), output)).at(-1) ?? "", / 135 B +920 GiB /);
