@@ -243,7 +243,7 @@ export const pages: Readonly<Record<string, Page>> = {
     before: {
       "deposito encryption status": `export "$(deposito encryption generate)"; deposito server /data; ${storedCat}`,
       "export AWS": `DEPOSITO_BUCKETS=bucket,another-bucket start 1 server /mnt/remote
-        export AWS_ACCESS_KEY_ID=… AWS_SECRET_ACCESS_KEY=…; deposito remote add offsite https://s3.example.com/bucket`,
+        export AWS_ACCESS_KEY_ID=… AWS_SECRET_ACCESS_KEY=…; deposito remote add cold https://s3.example.com/bucket`,
     },
     after: {
       "deposito rule": "[[ $(deposito stat vault/note.txt) == *sse-s3* ]]",
