@@ -64,11 +64,7 @@ test("Documents: every page or example that runs our image says how to build it"
 });
 
 test("Documents: pages for users link to no source file", () => {
-  const forDevelopers = [
-    "docs/internals/architecture.md",
-    "docs/internals/details.md",
-    "docs/internals/contributing.md",
-  ];
+  const forDevelopers = ["docs/internals/architecture.md", "docs/internals/contributing.md"];
   const pages = filesOfManual(root).filter((file) => !forDevelopers.includes(file));
   // Users copy the files in cluster-config/.
   const isForUsers = /\.md$|^docs\/|^cluster-config\/|^LICENSE$/;
