@@ -157,7 +157,10 @@ export async function copySpare(
   const db = await createLog(context, generation, base);
   await writeEntries(db, entries);
   const read = await verifyEntries(context, db, base, promised);
-  if (read.damage !== undefined) throw context.failStop.fail("the repaired log cannot be read back", read.damage);
+  // The plan of the recovery counts on every entry of the spare, also on those after `promised`.
+  const end = base.index + entries.length;
+  const damage = read.damage ?? (read.last.index === end ? undefined : `it ends at ${read.last.index}, not at ${end}`);
+  if (damage !== undefined) throw context.failStop.fail("the repaired log cannot be read back", damage);
   return { db, base, ...read };
 }
 

@@ -126,11 +126,15 @@ export const lostCopyMutants: readonly Mutant[] = [
       },
       // Without the next two edits, this start or the next one would repair the log from its spare.
       {
-        file: "storage/log/log-recovery.ts",
-        from: "finding !== undefined && replacement !== undefined",
-        to: 'finding !== undefined && !finding.includes("EACCES") && replacement !== undefined',
+        file: "storage/log/recovery-plan.ts",
+        from: "finding !== undefined && spare !== undefined",
+        to: 'finding !== undefined && !finding.includes("EACCES") && spare !== undefined',
       },
-      { file: "storage/log/log-recovery.ts", from: "{ hasAckedEntries: false,", to: "{ hasAckedEntries: true," },
+      {
+        file: "storage/log/recovery-plan.ts",
+        from: 'hadAckedEntry = typeof log !== "string" &&',
+        to: 'hadAckedEntry = typeof log === "string" ||',
+      },
     ],
   },
 ];
