@@ -242,7 +242,7 @@ export class OpenRemote {
         await unlessForeign(this.findOwner(signal));
         throw new DepositoError(
           "remote-foreign",
-          "this cluster was restored with --read-only, and does not write or delete there: deposito remote set NAME --take-over ends that",
+          "this cluster was restored with --read-only, and does not write or delete there: it is a rehearsal, so use the original server for that",
         );
       }
       await claim({ store: this.store, log, clusterId, random, signal });

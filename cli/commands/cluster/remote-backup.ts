@@ -18,9 +18,10 @@ interface BackupOptions extends CommonOptions {
 export function addRemoteBackup(remote: Command): void {
   const command = remote
     .command("backup <name>")
-    .summary("back up the metadata to a remote now")
+    .summary("back up to a remote now")
     .description(
-      "Writes an encrypted backup of the metadata to the remote, reads it back, and says what a restore would bring back. " +
+      "Files are uploaded as they arrive. This command adds an encrypted backup of the metadata, reads it back, and " +
+        "says what a restore would bring back. " +
         "For a mirror, it backs up to the backup, and --wait also waits until the mirror has that point.",
     )
     .option("--wait", "wait for a recovery point with the current files; exit with 6 if none comes, or it lacks files");

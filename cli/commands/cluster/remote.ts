@@ -90,9 +90,10 @@ export function addRemote(program: Command): void {
     .command("remote")
     .summary("back up to a folder or another S3 service, or keep replicas there")
     .description(
-      "A remote is a bucket of any S3 service, or a folder. With --backup, it holds an encrypted backup of all files " +
-        "and the metadata. Otherwise it holds encrypted replicas of the folders whose rule names it, and backups of " +
-        "the metadata. Every client can list the names; all else is for the cluster's administrators.",
+      "A remote is a folder on another disk, or a bucket of any S3 service. Everything there is encrypted. With " +
+        "--backup, it is the server's backup: all files, users and rules, with a history of recovery points. With " +
+        "--mirror, it is a copy of that backup. Otherwise it is cold storage, for the folders whose rule names it. " +
+        "Every client can list the names; all else is for the cluster's administrators.",
     );
   const add = remote
     .command("add")
@@ -184,7 +185,7 @@ function withSettings(command: Command, defaultRegion: string): Command {
     )
     .option("--scrub-requests <count>", "the requests that the scrub may send in a day", integerParser(0))
     .option("--scrub-bytes <size>", "the bytes that the scrub may read in a day, such as 1GiB", parseByteSize)
-    .option("--backup-every <time>", "how often to back up the metadata there, such as 15m; 0 means never", (text) =>
+    .option("--backup-every <time>", "how often to make a backup there, such as 15m; 0 means never", (text) =>
       text === "0" ? 0 : durationParser(365)(text),
     )
     .option(

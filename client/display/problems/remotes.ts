@@ -5,7 +5,12 @@ import { timeText } from "../format.ts";
 import { remoteStatusLabels as labels, stateLabel } from "../remote-status.ts";
 
 type Remote = { readonly remote: string };
-type Failing = Remote & { readonly state: RemoteStatusJson["state"]; readonly error?: string; readonly kind?: string };
+type Failing = Remote & {
+  readonly state: RemoteStatusJson["state"];
+  readonly error?: string;
+  readonly kind?: string;
+  readonly isRehearsal?: boolean;
+};
 type Waiting = Remote & { readonly at: string };
 type Files = Remote & { readonly files: number };
 type Refused = Files & { readonly names?: readonly string[]; readonly error?: string };
@@ -17,8 +22,10 @@ const listOf = (names: readonly string[], count: number) =>
 
 const en = {
   problems: {
-    "remote-failing": ({ remote, state, error, kind }: Failing) =>
-      `The remote ${remote} is ${stateLabel(labels.en, state, kind === "folder")}.${detail("Last error", error)}`,
+    "remote-failing": ({ remote, state, error, kind, isRehearsal }: Failing) =>
+      isRehearsal
+        ? `This server is a rehearsal: it only reads the remote ${remote}, and backs up nothing.`
+        : `The remote ${remote} is ${stateLabel(labels.en, state, kind === "folder")}.${detail("Last error", error)}`,
     "remote-shares-disk": ({ remote }: Remote) =>
       `The remote ${remote} is a folder on a disk that holds the data too. If that disk fails, the backup is lost with it.`,
     "remote-shares-machine": ({ remote }: Remote) =>
@@ -80,6 +87,8 @@ const en = {
     "protect-backup": () => "Make any request that would delete recovery points wait for seven days.",
     "cancel-backup-change": () => "If that was not intended, change the root password, and cancel the change.",
     "take-over-remote": () => "If the other cluster is gone for good, take the remote over.",
+    "end-rehearsal": () =>
+      "When you have checked the files, stop this server and delete its directory. To keep it in place of a lost server, see “Restore from a remote” in docs/how-to/recovery.md.",
     "verify-remote": () => "Check its other replicas.",
     "back-up-to-remote": () => "Write a backup now. If that fails, the command names the cause.",
     "list-unknown-points": () => "List the unknown recovery points. “deposito export” saves their files.",
@@ -89,8 +98,10 @@ const en = {
 
 const pt: typeof en = {
   problems: {
-    "remote-failing": ({ remote, state, error, kind }) =>
-      `O remoto ${remote} está ${stateLabel(labels.pt, state, kind === "folder")}.${detail("Último erro", error)}`,
+    "remote-failing": ({ remote, state, error, kind, isRehearsal }) =>
+      isRehearsal
+        ? `Este servidor é um ensaio: ele apenas lê o remoto ${remote}, e não faz backup de nada.`
+        : `O remoto ${remote} está ${stateLabel(labels.pt, state, kind === "folder")}.${detail("Último erro", error)}`,
     "remote-shares-disk": ({ remote }) =>
       `O remoto ${remote} é uma pasta em um disco que também guarda os dados. Se esse disco falhar, o backup se perde com ele.`,
     "remote-shares-machine": ({ remote }) =>
@@ -151,6 +162,8 @@ const pt: typeof en = {
     "protect-backup": () => "Faça qualquer pedido que apagaria pontos de recuperação esperar sete dias.",
     "cancel-backup-change": () => "Se isso não foi intencional, troque a senha de root e cancele a alteração.",
     "take-over-remote": () => "Se o outro cluster não existe mais, assuma o remoto.",
+    "end-rehearsal": () =>
+      "Depois de conferir os arquivos, pare este servidor e apague seu diretório. Para mantê-lo no lugar de um servidor perdido, veja “Restore from a remote” em docs/how-to/recovery.md.",
     "verify-remote": () => "Verifique as outras réplicas dele.",
     "back-up-to-remote": () => "Grave um backup agora. Se falhar, o comando indica a causa.",
     "list-unknown-points": () =>

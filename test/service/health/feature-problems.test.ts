@@ -181,6 +181,20 @@ test("Problems: a remote's faults are warnings, and its backlog and foreign cont
   for (const [change, expected] of cases) assert.equal(added({ remotes: [{ ...remote, ...change }] }), expected);
   assert.doesNotMatch(added({ level: 8, remotes: [{ ...remote, record: recordWith({ isBackup: true }) }] }), /history/);
 
+  // A rehearsal must not be advised to take the backup from the server that is in use.
+  for (const [isReadOnly, expected] of [
+    [undefined, "take-over-remote"],
+    [true, "end-rehearsal"],
+  ] as const) {
+    const remotes = [{ ...remote, condition: "foreign", record: recordWith({ isReadOnly }) } as const];
+    assert.equal(added({ remotes }), "warning remote-failing");
+    const failing = findProblems({ ...healthy, remotes }).find(({ code }) => code === "remote-failing");
+    assert.deepEqual(
+      failing?.steps.map(({ code }) => code),
+      [expected],
+    );
+  }
+
   const coverage = { rewrittenAt: 5, backedUpAt: 0 };
   const nodes = healthy.nodes.map((node) => ({
     ...node,

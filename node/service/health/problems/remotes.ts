@@ -37,6 +37,7 @@ export const remoteProblems = problemSource(codes, (facts) =>
 );
 
 const replaceClosed: Step = { code: "replace-closed-remote", values: {}, reversible: true };
+const endRehearsal: Step = { code: "end-rehearsal", values: {}, reversible: true };
 
 const maxHeldBackups = 100;
 
@@ -68,7 +69,9 @@ function* problemsOf(status: RemoteStatus, facts: Facts): Generator<Finding<(typ
   // More space would not help a folder that is read-only.
   const isUnwritable =
     isFolder(record) && state === "full" && /read-only|only for reading/.test(lastError?.message ?? "");
-  const failing = { remote, state, ...(isFolder(record) && { kind: "folder" }) };
+  // A rehearsal is foreign by design. A take-over would take the backup from a server that is in use.
+  const isRehearsal = record.isReadOnly === true && state === "foreign";
+  const failing = { remote, state, ...(isFolder(record) && { kind: "folder" }), ...(isRehearsal && { isRehearsal }) };
   if (status.sharesDiskWith !== undefined && record.state === "active")
     yield {
       ...warning,
@@ -99,7 +102,9 @@ function* problemsOf(status: RemoteStatus, facts: Facts): Generator<Finding<(typ
           ? stepsAfterRefusal(facts, repairs.refused)
           : [
               state === "foreign"
-                ? takeOver
+                ? isRehearsal
+                  ? endRehearsal
+                  : takeOver
                 : { code: repairs[isUnwritable ? "refused" : state], values: { remote }, reversible: true },
             ]),
         ...stepsToReplace(status),
