@@ -126,21 +126,25 @@ export const pages: Readonly<Record<string, Page>> = {
   "docs/guide/06-backup.md": {
     placeholders: { "--backup --protect": "--backup --protect > added.txt" },
     before: {
-      "export AWS_ACCESS_KEY_ID=… AWS_SECRET_ACCESS_KEY=… ": `${remote}; ${storedCat}`,
-      "export AWS_ACCESS_KEY_ID=… AWS_SECRET_ACCESS_KEY=…\n":
-        "sed -n 's|^recovery key: ||p' added.txt > key.txt; stop 0; rm -r /data",
-      "deposito remote add": "mkdir -p /mnt/usb",
+      // The reader has logged in on page 1, and has no admin token.
+      "deposito remote add": `mkdir -p /mnt/usb/backup; ${storedCat}
+        export DEPOSITO_SERVER_DIR= DEPOSITO_CLIENT_SECRET="$DEPOSITO_ROOT_PASSWORD"
+        deposito login http://127.0.0.1:9001 --user admin; unset DEPOSITO_CLIENT_SECRET`,
+      "export AWS": remote,
+      "deposito restore": "sed -n 's|^recovery key: ||p' added.txt > key.txt; stop 0; rm -r /data",
       "deposito login": 'export DEPOSITO_CLIENT_SECRET="$DEPOSITO_ROOT_PASSWORD"',
     },
     after: {
-      "deposito remote backup": `status_is '.backup.state == "complete"'`,
-      "deposito revert": "deposito cat restored/cat.jpg | cmp - photos/cat.jpg; deposito rm restored/cat.jpg",
-      "deposito login": "cmp photos/cat.jpg copy/photos/cat.jpg",
-      // The first recovery key must open a backup that the restored server has made.
+      "export AWS": `status_is '.backup.state == "complete"'`,
+      "deposito revert": "deposito cat restored/cat.jpg | cmp - photos/cat.jpg",
+      "deposito login": "unset DEPOSITO_CLIENT_SECRET; cmp photos/cat.jpg copy/photos/cat.jpg",
+      // The rehearsal: the first recovery key must open what the restored server has sent to the mirror.
       "deposito node prune": `is_resumed() { [[ $(deposito status) != *rules-paused* ]]; }; eventually is_resumed
         echo woof | deposito put - --name photos/dog.jpg
-        deposito remote backup offsite --wait; stop 0; rm -r /data`,
-      "deposito restore": "deposito server /data; holds photos/dog.jpg woof",
+        deposito remote backup offsite --wait; stop 0; rm -r /data /mnt/usb
+        deposito restore /data --from-remote https://s3.example.com/bucket --recovery-key-file key.txt --read-only
+        deposito server /data; DEPOSITO_CLIENT_SECRET="$DEPOSITO_ROOT_PASSWORD" deposito login http://127.0.0.1:9001 --user admin
+        holds photos/dog.jpg woof; deposito remote verify offsite`,
     },
   },
   "docs/guide/07-grow.md": {
@@ -165,9 +169,17 @@ export const pages: Readonly<Record<string, Page>> = {
   },
   "docs/how-to/backup-to-a-folder.md": {
     before: { "deposito remote add": `mkdir -p /mnt/usb; ${storedCat}` },
-    after: { "deposito remote add": "[ -s /mnt/usb/backup/owner ]" },
+    after: {
+      "deposito remote add": `[ -s /mnt/usb/backup/owner ]; ${remote}; export AWS_ACCESS_KEY_ID=… AWS_SECRET_ACCESS_KEY=…
+        deposito remote add offsite https://s3.example.com/bucket --mirror`,
+      "deposito remote promote": "deposito invite",
+    },
   },
-  "docs/how-to/backup.md": { after: { "deposito backup": "[ -s metadata.backup ]" } },
+  "docs/how-to/backup.md": {
+    placeholders: { "--backup --protect": "--backup --protect | sed -n 's|^recovery key: ||p' > key.txt" },
+    before: { "export AWS": `${remote}; ${storedCat}` },
+    after: { "deposito backup": "[ -s metadata.backup ]" },
+  },
   "docs/how-to/cold-storage.md": {
     before: { "export AWS": `${remote}; ${storedCat}` },
     after: { "deposito remote remove": "holds photos/cat.jpg miaow" },
