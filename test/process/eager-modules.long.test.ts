@@ -42,6 +42,7 @@ test("Health checks: healthcheck and mc ready load no package, and none of Node'
     "cli/node/healthcheck.ts",
     "cli/mc/run.ts",
     "cli/mc/requests.ts",
+    "node/server/root/command-user.ts",
     "node/server/root/become-user.ts",
   );
 
