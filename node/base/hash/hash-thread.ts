@@ -12,7 +12,7 @@ import type { DigestAlgorithm, Digests, Section } from "./digests.ts";
 
 type Chunk = Uint8Array<ArrayBuffer>;
 
-/** A message to the worker.  */
+/** A message to the worker. */
 export type HashRequest =
   | { readonly type: "begin"; readonly body: number; readonly algorithms: readonly DigestAlgorithm[] }
   | {
@@ -41,8 +41,17 @@ type SectionListener = (digests: readonly string[]) => void;
 /** What becomes of a body's chunks once a thread has hashed them. */
 interface Receiver {
   readonly onSections: SectionListener;
-  /** Takes the chunk over. Its slot stays taken until this resolves. Without it, the chunk is recycled. */
-  readonly handOn?: (bytes: Chunk) => Promise<void>;
+  /**
+   * Gets each hashed chunk, which is otherwise recycled. The chunk keeps its slot in this thread until the promise
+   * resolves, so a slow second stage slows down the first.
+   */
+  readonly nextStage?: (bytes: Chunk) => Promise<void>;
+}
+
+/** A job on one thread. */
+interface ThreadJob extends HashJob {
+  /** Moves a chunk's buffer to the thread without a copy. Resolves once the chunk has a slot there. */
+  transfer(bytes: Chunk): Promise<void>;
 }
 
 const cores = availableParallelism();
@@ -80,9 +89,10 @@ class HashThread {
       if (response.type === "digest") return this.#digests.get(response.body)?.resolve(response.digests);
       const receiver = this.#bodies.get(response.body);
       receiver?.onSections(response.sections);
-      if (receiver?.handOn !== undefined) return void receiver.handOn(response.bytes).then(() => this.#release());
-      recycle(response.bytes.buffer);
-      this.#release();
+      if (receiver?.nextStage === undefined) {
+        recycle(response.bytes.buffer);
+        this.#release();
+      } else void receiver.nextStage(response.bytes).then(() => this.#release());
     });
     this.#worker.on("error", (error) => {
       this.#pool.delete(this);
@@ -95,14 +105,14 @@ class HashThread {
     return this.#bodies.size;
   }
 
-  startJob(algorithms: readonly DigestAlgorithm[], receiver: Receiver): HashJob & Required<Pick<Receiver, "handOn">> {
+  startJob(algorithms: readonly DigestAlgorithm[], receiver: Receiver): ThreadJob {
     const body = ++this.#lastBodyId;
     this.#bodies.set(body, receiver);
     this.#cancelEnd();
     this.#worker.ref();
     this.#post({ type: "begin", body, algorithms });
     return {
-      handOn: (bytes) => this.#add(body, () => bytes, []),
+      transfer: (bytes) => this.#add(body, () => bytes, []),
       add: async (chunks, sections, isLastUse) => {
         const [first] = chunks;
         if (isLastUse && chunks.length === 1 && first !== undefined && isTransient(first))
@@ -199,18 +209,34 @@ export function startHashJob(
     return leastBusy(threads, Math.min(maxThreads, Math.max(1, cores - 1))).startJob(algorithms, { onSections });
   const thread = leastBusy(threads, maxThreads);
   if (!algorithms.includes("md5")) return thread.startJob(algorithms, { onSections });
+  return startTwoStages(thread, algorithms, onSections);
+}
 
+/**
+ * Hashes a body on two threads. Each chunk passes through both, in order, and is not copied between them:
+ *
+ *   add ──► `thread`: all but MD5 ──► the MD5 thread ──► recycled
+ */
+function startTwoStages(
+  thread: HashThread,
+  algorithms: readonly DigestAlgorithm[],
+  onSections: SectionListener,
+): HashJob {
   const second = leastBusy(md5Threads, 1).startJob(["md5"], { onSections: () => undefined });
-  let handedOn = Promise.resolve();
-  // A failed thread reports its error again when it is asked for the digests.
-  const handOn = (bytes: Chunk) => (handedOn = handedOn.then(() => second.handOn(bytes)).catch(() => undefined));
+  // Each transfer waits for the one before it, so this resolves when the second stage has every chunk so far.
+  let transfers = Promise.resolve();
+  const nextStage = (bytes: Chunk): Promise<void> => {
+    // A failed thread reports its error again when it is asked for the digests.
+    transfers = transfers.then(() => second.transfer(bytes)).catch(() => undefined);
+    return transfers;
+  };
   const others = algorithms.filter((algorithm) => algorithm !== "md5");
-  const first = thread.startJob(others, { onSections, handOn });
+  const first = thread.startJob(others, { onSections, nextStage });
   return {
     add: (...chunks) => first.add(...chunks),
     digests: async () => {
       const digests = await first.digests();
-      await handedOn;
+      await transfers;
       return { ...digests, ...(await second.digests()) };
     },
     drop: () => {

@@ -1,4 +1,18 @@
-/** What the jobs for one remote share: its rows in the catalog, its store, and the commands that they propose. */
+/**
+ * What the jobs for one remote share: its rows in the catalog, its store, and the commands that they propose. Every read
+ * of a row sees the catalog as it is at that moment.
+ *
+ * A job opens the store for what it means to do. The more it can destroy, the more is checked (`remote-ownership.ts`):
+ *
+ *   open              to read                         no check of the owner
+ *   openForWriting    to write under a new name       this cluster was the owner recently; space for backups is reserved
+ *   openForDeleting   to delete                       this cluster is the owner now
+ *   openForEmptying   to delete things of any age     likewise, and no copy of the cluster may need anything there
+ *
+ * An object gets its row before its bytes, so that garbage collection finds whatever a crash leaves on the remote:
+ *
+ *   whileWriting( beginObject ──► upload ──► finishObject ) ──► retireObjects ──► deleted by `object-collector.ts`
+ */
 
 import type { Clock } from "../../base/clock.ts";
 import { unlessAborted } from "../../base/flow/abort.ts";
@@ -8,6 +22,7 @@ import type { MirrorCommand } from "../../catalog/commands/mirror-commands.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import type { RemoteCommand, WrittenBlob } from "../../catalog/commands/remote-commands.ts";
 import type {
+  ObjectEntry,
   ObjectId,
   RemoteId,
   RemoteObject,
@@ -48,7 +63,7 @@ export class RemoteContext {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly tuning: RemoteTuning;
-  /** The blobs of the coming points, on any remote. */
+  /** For each backup that is being written, the blobs that must reach a remote before it is a recovery point. */
   readonly awaited: ReadonlySet<AwaitedBlobs>;
   readonly #pacer: ClientPacer;
   readonly #reserve: BackupReserve;
@@ -60,10 +75,10 @@ export class RemoteContext {
     signal: AbortSignal,
     awaited: ReadonlySet<AwaitedBlobs> = new Set(),
   ) {
-    this.awaited = awaited;
     this.options = options;
     this.id = id;
     this.signal = signal;
+    this.awaited = awaited;
     this.clock = options.clock;
     this.logger = options.logger.child({ remote: name });
     this.tuning = { ...defaultRemoteTuning, ...options.remoteTuning };
@@ -88,7 +103,7 @@ export class RemoteContext {
     return readObject(this.options.replication.catalog, this.id, objectId);
   }
 
-  /** Yields the object rows in pages, by id. */
+  /** Yields the object rows in pages, by id, without `after` and those before it. */
   async *objects(after?: ObjectId): AsyncGenerator<readonly RemoteObject[], void> {
     for await (const rows of rangePages(this.options.replication, objectRange(this.id, after))) {
       this.signal.throwIfAborted();
@@ -96,7 +111,7 @@ export class RemoteContext {
     }
   }
 
-  /** Yields the object rows by id, from `first` on. */
+  /** Yields the object rows one by one, by id. Includes `first`, so that a job can resume inside that object. */
   async *objectsFrom(first: ObjectId | undefined): AsyncGenerator<RemoteObject, void> {
     const resumed = first && this.object(first);
     if (resumed !== undefined) yield resumed;
@@ -112,16 +127,21 @@ export class RemoteContext {
     }
   }
 
+  /** Whether this remote lacks the blob, and a file or a backup that is being written needs it here. */
   needsUpload(blobId: BlobId): boolean {
+    if (!this.isActive) return false;
     const file = readFileByBlob(this.options.replication.catalog, blobId);
-    if (!this.isActive || (file !== undefined && file.remote?.id !== this.id)) return false;
-    return file?.remote?.state === "missing" || this.awaited.values().some((blobs) => blobs.needs(this.id, blobId));
+    const isAwaited = () => this.awaited.values().some((blobs) => blobs.needs(this.id, blobId));
+    // The file has been replaced or deleted, but a backup's snapshot may still have it.
+    if (file === undefined) return isAwaited();
+    if (file.remote?.id !== this.id) return false;
+    return file.remote.state === "missing" || isAwaited();
   }
 
-  /** The blob's file, or the replaced one that a coming point has. */
+  /** The blob's file: from the catalog, or else from the snapshot of a backup that awaits the blob. */
   fileOf(blobId: BlobId): FileRecord | undefined {
-    const awaited = () => [...this.awaited].flatMap((blobs) => blobs.fileOf(blobId) ?? []);
-    return readFileByBlob(this.options.replication.catalog, blobId) ?? awaited()[0];
+    const inSnapshot = () => [...this.awaited].flatMap((blobs) => blobs.fileOf(blobId) ?? [])[0];
+    return readFileByBlob(this.options.replication.catalog, blobId) ?? inSnapshot();
   }
 
   /** Call it for each piece of work, since credentials and keys may change. */
@@ -140,14 +160,14 @@ export class RemoteContext {
     return openOwned(this.options, this.id, this.signal);
   }
 
-  /** For deleting things of any age. @throws {DepositoError} also like `requireUnshared` */
+  /** @throws {DepositoError} also like `requireUnshared` */
   async openForEmptying(): Promise<OpenRemote> {
     const remote = await this.openForDeleting();
     requireUnshared(this.options, this.id);
     return remote;
   }
 
-  /** See `confirmUnused`. */
+  /** Returns the suspects that are still unused in a verified catalog. Damage can hide a row: see `confirm-unused.ts`. */
   confirmUnused<Suspect>(
     suspects: readonly Suspect[],
     isUnused: (view: CatalogView, suspect: Suspect) => boolean,
@@ -162,7 +182,7 @@ export class RemoteContext {
     return Math.max(minMs, Math.min(count * pausePerItemMs, listEveryMs));
   }
 
-  /** See `ClientPacer`. */
+  /** Slows a transfer down in favour of the clients' requests: see `client-pacer.ts`. */
   pace(bytes: number): Promise<void> {
     return this.#pacer.pace(bytes, this.signal);
   }
@@ -192,6 +212,7 @@ export class RemoteContext {
     if (outcome.type === "refused") throw refusalError(outcome);
   }
 
+  /** Resolves once the catalog has every change that was committed before the call. */
   barrier(): Promise<void> {
     return unlessAborted(this.signal, this.options.replication.barrier());
   }
@@ -200,6 +221,7 @@ export class RemoteContext {
     return this.propose({ type: "begin-object", remoteId: this.id, ...row, at: this.clock.wallMs() });
   }
 
+  /** Records that the object is whole, and tells the backups that await its blobs. */
   async finishObject(
     objectId: ObjectId,
     sizeBytes: number,
@@ -209,18 +231,14 @@ export class RemoteContext {
     const at = this.clock.wallMs();
     const object = { remoteId: this.id, objectId };
     await this.propose({ type: "finish-object", ...object, sizeBytes, entries, at });
-    for (const blobs of this.awaited)
-      blobs.noteUploads(
-        written.map((blob) => ({
-          ...object,
-          blobId: blob.blobId,
-          offset: blob.offset,
-          sealedBytes: sealedSize(blob.sizeBytes),
-        })),
-      );
+    for (const blobs of this.awaited) blobs.noteUploads(written.map((blob) => ({ ...object, ...entryOf(blob) })));
   }
 
   async retireObjects(objectIds: readonly ObjectId[]): Promise<void> {
     if (objectIds.length > 0) await this.propose({ type: "retire-objects", remoteId: this.id, objectIds });
   }
+}
+
+function entryOf({ blobId, offset, sizeBytes }: WrittenBlob & BlobIdentity): ObjectEntry {
+  return { blobId, offset, sealedBytes: sealedSize(sizeBytes) };
 }

@@ -5,8 +5,10 @@
  * Operators and earlier releases change the files without the spares, so a difference need not be damage:
  *
  *   the file is missing, a link, or mounted from elsewhere ──► it has no spare
- *   it differs, with the same time ──────────────────────────► damaged
- *   it differs, with another time ───────────────────────────► edited, unless no editor would leave it so
+ *   it differs, as no editor would leave it ─────────────────► damaged
+ *   it has grown ────────────────────────────────────────────► edited
+ *   it differs otherwise, with the same time ────────────────► damaged
+ *   it differs otherwise, with another time ─────────────────► edited, unless it is cut off or one byte breaks it
  *
  * An empty `secrets.env` with another time may be either. It is an edit if the environment has all that the file had.
  */
@@ -106,21 +108,35 @@ function readSpare(path: string): Spare {
   }
 }
 
-/** Even UTF-16 has no such run. */
-const zeros = Buffer.alloc(4);
-
+/** Tells damage from an edit. The first rule that applies decides. */
 function isDamaged(path: string, file: FileCopy, spare: FileCopy): boolean {
   const { bytes } = file;
   if (bytes.equals(spare.bytes)) return false;
-  if (bytes.length === 0 || bytes.includes(zeros)) return true;
+  if (isBlanked(bytes)) return true;
   // A new secret differs in many bits, whereas a new port in a JSON file may differ in one.
   if (path.endsWith(".env") && differsInOneBit(bytes, spare.bytes)) return true;
+  // Damage does not add bytes.
   if (bytes.length > spare.bytes.length) return false;
+  // An edit would have changed the time.
   if (hasSameTime(file, spare)) return true;
-  const changed = bytes.filter((byte, at) => byte !== spare.bytes[at]).length;
-  if (!isParsable(path, bytes)) return changed <= 1;
-  const aroundEnd = spare.bytes.toString("latin1", bytes.length - 1, bytes.length + 1);
-  return changed === 0 && /^[!-~]{2}$/.test(aroundEnd);
+
+  // The time has changed, but a copy of a damaged file has a new time too. Only the bytes can tell now.
+  const changedBytes = bytes.filter((byte, at) => byte !== spare.bytes[at]).length;
+  const isCutOff = changedBytes === 0;
+  // A file with a syntax error and several changed bytes is an operator's mistake, which its reader reports.
+  if (!isParsable(path, bytes)) return isCutOff || changedBytes === 1;
+  // An operator may delete the last lines, but does not leave `A=sec` of `A=secret`.
+  return isCutOff && isInsideWord(spare.bytes, bytes.length);
+}
+
+/** Whether the file is empty, or has a run of zeros that even UTF-16 does not have. */
+function isBlanked(bytes: Buffer): boolean {
+  return bytes.length === 0 || bytes.includes(Buffer.alloc(4));
+}
+
+/** Whether the bytes on both sides of `offset` are visible ASCII characters. */
+function isInsideWord(bytes: Buffer, offset: number): boolean {
+  return /^[!-~]{2}$/.test(bytes.toString("latin1", offset - 1, offset + 1));
 }
 
 /** Tools that restore a time round it, and tar keeps only whole seconds. */
