@@ -1,4 +1,7 @@
-/** The form for a bucket's unfinished uploads, with its limits on idle time and on age. */
+/**
+ * The form for a bucket's two limits on unfinished uploads. The limit on idle time is a setting of the bucket, and the
+ * limit on age is a rule of its folder, so each has its own request and its own dry run.
+ */
 
 import { useState } from "preact/hooks";
 import type { RulesSummary } from "../../client/index.ts";
@@ -18,46 +21,41 @@ interface FormProps {
   readonly onClose: () => void;
 }
 
+type Limit = keyof UploadLimits;
+
+/** A limit as it is typed. The period stays in the fields while the limit is off. */
 interface LimitDraft extends Pick<Draft, "amount" | "unit"> {
   readonly isOn: boolean;
 }
 
+/** The period that the fields show for a limit that is off. */
+const suggestedDays = 7;
+
 export function UploadsForm({ bucket: { name, lifecycle }, uploads, onClose }: FormProps) {
   const { kinds, fields, bucket } = text.value.rules;
   const before = { idle: uploads.idle.days, age: uploads.age.days };
-  const [drafts, setDrafts] = useState<Partial<Record<keyof UploadLimits, LimitDraft>>>({});
-  const [idle, age] = (["idle", "age"] as const).map((limit) => {
-    const draft = drafts[limit];
-    return draft === undefined ? before[limit] : draft.isOn ? daysOf(draft) : 0;
-  });
+  // Only a limit that the user has touched has a draft.
+  const [drafts, setDrafts] = useState<Partial<Record<Limit, LimitDraft>>>({});
+  const idle = daysAfter(before.idle, drafts.idle);
+  const age = daysAfter(before.age, drafts.age);
   const after = idle === undefined || age === undefined ? undefined : { idle, age };
   const invalid = Object.values(drafts).find((draft) => draft.isOn && daysOf(draft) === undefined);
-  // An own period would take that action out of the lifecycle rule.
+  // If a lifecycle rule limits the age in the whole bucket, a period from this form would remove that action from the rule.
   const hasAgeRule = lifecycle?.rules.some((rule) => rule.enabled && !rule.prefix && rule.endUploadsAfterDays);
-  const field = (limit: keyof UploadLimits) => {
-    const { amount, unit } = periodOf(before[limit] || 7);
-    const draft = drafts[limit] ?? { isOn: before[limit] > 0, amount: String(amount), unit };
-    const change = (typed: Partial<LimitDraft>) => setDrafts({ ...drafts, [limit]: { ...draft, ...typed } });
-    return (
-      <fieldset aria-label={bucket.uploads[limit]}>
-        <Choice label={bucket.uploads[limit]} checked={draft.isOn} onChange={() => change({ isOn: !draft.isOn })} />
-        <div class="setting-fields">
-          <PeriodFields draft={draft} units={units} onChange={(typed) => change({ ...typed, isOn: true })} />
-        </div>
-      </fieldset>
-    );
-  };
+  const field = (limit: Limit) => (
+    <LimitField
+      label={bucket.uploads[limit]}
+      draft={drafts[limit] ?? draftOf(before[limit])}
+      onChange={(draft) => setDrafts({ ...drafts, [limit]: draft })}
+    />
+  );
   return (
     <ReviewedForm
       edit={after && changedLimits(before, after).length > 0 ? after : undefined}
       problem={invalid && fields.invalid(maxAmount(invalid.unit))}
       dryRun={(edit, signal) => review(name, before, edit, signal)}
       review={(_, lines) => lines ?? []}
-      onApply={async (edit) => {
-        for (const limit of changedLimits(before, edit))
-          if (limit === "idle") await client.peek()?.editBucket(name, { idleUploadsDays: edit.idle });
-          else await changeRules({ folder: `${name}/`, endUploadsAfterDays: edit.age });
-      }}
+      onApply={(edit) => apply(name, before, edit)}
       onClose={onClose}
     >
       <p class="dim">{kinds.endUploadsAfterDays.help}</p>
@@ -67,6 +65,42 @@ export function UploadsForm({ bucket: { name, lifecycle }, uploads, onClose }: F
   );
 }
 
+interface FieldProps {
+  readonly label: string;
+  readonly draft: LimitDraft;
+  readonly onChange: (draft: LimitDraft) => void;
+}
+
+/** A checkbox and a period. Typing a period turns the limit on. */
+function LimitField({ label, draft, onChange }: FieldProps) {
+  return (
+    <fieldset aria-label={label}>
+      <Choice label={label} checked={draft.isOn} onChange={() => onChange({ ...draft, isOn: !draft.isOn })} />
+      <div class="setting-fields">
+        <PeriodFields draft={draft} units={units} onChange={(typed) => onChange({ ...draft, ...typed, isOn: true })} />
+      </div>
+    </fieldset>
+  );
+}
+
+function draftOf(days: number): LimitDraft {
+  const { amount, unit } = periodOf(days || suggestedDays);
+  return { isOn: days > 0, amount: String(amount), unit };
+}
+
+/** The limit that the form would set: 0 for none, and undefined while the typed period is invalid. */
+function daysAfter(beforeDays: number, draft: LimitDraft | undefined): number | undefined {
+  if (draft === undefined) return beforeDays;
+  return draft.isOn ? daysOf(draft) : 0;
+}
+
+async function apply(name: string, before: UploadLimits, after: UploadLimits): Promise<void> {
+  for (const limit of changedLimits(before, after))
+    if (limit === "idle") await client.peek()?.editBucket(name, { idleUploadsDays: after.idle });
+    else await changeRules({ folder: `${name}/`, endUploadsAfterDays: after.age });
+}
+
+/** Says how many uploads the new limits would discard at once. */
 async function review(
   name: string,
   before: UploadLimits,
