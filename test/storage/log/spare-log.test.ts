@@ -107,6 +107,25 @@ onEachDisk((newLocation) => {
     await withStores({ path, disk }, async ({ log }) => assert.equal(log.recovered.lastIndex, 20));
   });
 
+  test("spare log: a copy that reads back without its end fails the start, and the next start repairs", async () => {
+    const { path, disk: inner } = await filled();
+    const disk = spyDisk(inner);
+    await withStores({ path, disk }, ({ log }) => log.persist({ hardState: undefined, append: entries(13, 20, 3) }));
+    // The hard state falls back to a position before 13, so that position cannot show the loss.
+    for (const offset of [100, 4196]) await flipByte(disk, layout(path).hardState, offset);
+    await destroyLog({ path, disk });
+    disk.reads = (at, level) =>
+      at === layout(path).log(2)
+        ? { rows: (range, bytes) => level.rows({ ...range, before: entryKey(18) }, bytes) }
+        : {};
+    await assert.rejects(
+      withStores({ path, disk }, async () => undefined),
+      { code: "storage-failed", message: /cannot be read back/ },
+    );
+    disk.reads = () => ({});
+    await withStores({ path, disk }, async ({ log }) => assert.equal(log.recovered.lastIndex, 20));
+  });
+
   test("spare log: it restores a lost end of the log that a damaged hard state cannot show", async () => {
     const { path, disk } = await filled();
     await withStores({ path, disk }, ({ log }) => log.persist({ hardState: undefined, append: entries(13, 14, 3) }));
