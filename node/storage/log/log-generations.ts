@@ -79,7 +79,8 @@ export async function readLog(
   const tail = found.isReadable && found.last.index >= promised.index ? tailAfter(options.spare, found.last) : [];
   if (tail.length === 0) return { db, base, ...found };
   await writeEntries(db, tail);
-  return { db, base, ...(await verifyEntries(context, db, base, promised)) };
+  // These entries may have been acknowledged too, so a log that reads back without them is damaged.
+  return { db, base, ...(await verifyEntries(context, db, base, tail.at(-1)?.at ?? promised)) };
 }
 
 function readBase(context: StorageContext, db: LevelDbStore): ChainedPosition | string {

@@ -268,3 +268,10 @@ test("spare log: the start fails while both copies of a needed page are unreadab
   simulated.crash("kill");
   await assertWhole({ path, disk: simulated.boot() });
 });
+
+test("spare log: a log that reads back without the end that the spare has supplied is replaced", async () => {
+  const disk = spyDisk((await afterPowerCut()).boot());
+  disk.reads = (at, level) =>
+    at === layout(path).log(1) ? { rows: (range, bytes) => level.rows({ ...range, before: entryKey(7) }, bytes) } : {};
+  await assertWhole({ path, disk });
+});
