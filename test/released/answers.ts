@@ -56,11 +56,17 @@ export function outcomeOf(answer: Answer): string {
 export function valuesByPath(answer: Answer): ReadonlyMap<string, string> {
   const headers = Object.entries(answer.headers)
     .filter(([name]) => !transportHeaders.test(name))
-    .map(([name, value]): Field => [`header ${name}`, String(value)]);
+    .flatMap(([name, value]) => headerFields(name, String(value)));
   const groups = Map.groupBy([...headers, ...bodyFields(answer)], ([path]) => path);
   return new Map(
     [...groups].map(([path, all]) => [path, all.map(([, value]) => value.replaceAll(times, "TIME")).join()]),
   );
+}
+
+/** `Vary` is a set. A further name only makes caches more careful, as when a list can now be compressed. */
+function headerFields(name: string, value: string): readonly Field[] {
+  if (name !== "vary") return [[`header ${name}`, value]];
+  return value.split(/, */).map((each): Field => [`header vary ${each.toLowerCase()}`, ""]);
 }
 
 function bodyFields({ headers, text }: Answer): readonly Field[] {
