@@ -14,6 +14,7 @@ export { changesAdministrator, hasOperators, isOperatorKey, operatorsOnly } from
 export { readReplacedRootKeys } from "./access/replaced-root-keys.ts";
 export { actorFor, onlyAdding } from "./access/resolve-actor.ts";
 export { canBeParent, madeLike } from "./access/service-accounts.ts";
+export { refuseUncheckedRemote } from "./decide-backups.ts";
 export { refuseByNewName, refuseMove } from "./decide-edit.ts";
 export { copiesToEncrypt, refuseLeavingRemote, refuseWeakerCopies } from "./decide-encrypt.ts";
 export { refuseByVersioning } from "./decide-folders.ts";

@@ -8,7 +8,7 @@
  */
 
 import { asExpectedError, DepositoError } from "../../base/errors.ts";
-import { refuseUncheckedRemote } from "../../catalog/apply/decide-backups.ts";
+import { refuseUncheckedRemote } from "../../catalog/apply/prechecks.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import { hasFeature } from "../../catalog/model/level.ts";
 import {

@@ -4,9 +4,16 @@ import { isImageRoot } from "./users.ts";
 
 const startsAsRoot: ReadonlySet<string | undefined> = new Set([
   // These open a node's folder, and become its owner later.
-  ...["serve", "server", "lend", "backup", "restore", "take-over", "salvage"],
+  "serve",
+  "server",
+  "lend",
+  "backup",
+  "restore",
+  "take-over",
+  "salvage",
   // These remove what only root may: `import` does with `--remove-minio`.
-  ...["reset", "import"],
+  "reset",
+  "import",
   // This reads directories of any owner, and changes none.
   "export",
   // This reads files that were mounted for MinIO's image.
