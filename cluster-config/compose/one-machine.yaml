@@ -9,7 +9,7 @@
 name: deposito
 services:
   deposito:
-    image: deposito:0.9.0
+    image: deposito:0.10.0
     command: [server, /data]
     env_file: secrets.env
     ports: ["9000:9000", "9001:9001"]

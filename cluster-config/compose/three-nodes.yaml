@@ -11,7 +11,7 @@ name: deposito-cluster
 
 # settings.json trusts proxies at private addresses, so publish no port of a node itself.
 x-node: &node
-  image: deposito:0.9.0
+  image: deposito:0.10.0
   command: [server, --config, /etc/deposito/settings.json, "http://node{1...3}:9000/data"]
   env_file: secrets.env
   networks: { default: { aliases: [nodes] } }
