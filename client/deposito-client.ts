@@ -39,7 +39,7 @@ import { abilities, onNewerNode } from "./operations/newer-routes.ts";
 import { Policies } from "./operations/policies.ts";
 import { registerClient } from "./operations/register-client.ts";
 import { Rules } from "./operations/rules.ts";
-import { createLink, endLinks } from "./operations/share-link.ts";
+import { createLink, endLinks, type LinkOptions } from "./operations/share-link.ts";
 import { Space } from "./operations/space.ts";
 import { sumUsagePages, type Usage } from "./operations/usage.ts";
 import { Versions } from "./operations/versions.ts";
@@ -446,11 +446,11 @@ export class DepositoClient extends ClusterView {
    * earlier after `endLinks`, or if this client's key expires or its secret is replaced. Requires a node with S3 enabled.
    * @throws {DepositoProblem} if the file does not exist; {@link TypeError} if the node does not have S3 enabled.
    */
-  async share(name: string, { seconds, signal }: Abortable & { readonly seconds: number }): Promise<string> {
+  async share(name: string, { seconds, contentType, signal }: LinkOptions): Promise<string> {
     await this.stat(name, { signal });
     const { clientId, secret } = this.#options;
     const keyExpiry = () => this.#keyExpiry(signal);
-    return await createLink(this.connection, { clientId, secret, name, seconds, signal, keyExpiry });
+    return await createLink(this.connection, { clientId, secret, name, seconds, contentType, signal, keyExpiry });
   }
 
   /** Ends all links that `share` has made for the calling user or key. The password or secret keeps working. */

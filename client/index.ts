@@ -54,6 +54,7 @@ export type {
 } from "./operations/remotes.ts";
 export type { PointRevertOptions, PointRevertResult } from "./operations/revert-to-point.ts";
 export type { Rules, RulesMoved, RulesStayReason } from "./operations/rules.ts";
+export type { LinkOptions } from "./operations/share-link.ts";
 export type {
   CleanupOptions,
   CleanupPlan,

@@ -14,7 +14,7 @@ import type {
 } from "../wire/folder-links.ts";
 import type { LinkJson } from "../wire/session.ts";
 import { onNewerNode } from "./newer-routes.ts";
-import { atEndpoint } from "./share-link.ts";
+import { atEndpoint, type LinkOptions } from "./share-link.ts";
 
 const ability = "share folders by link";
 const path = "/v1/folder-links";
@@ -70,11 +70,11 @@ export class FolderLinks {
    * ends with the link.
    * @throws {TypeError} if the node does not serve S3.
    */
-  async fileUrl(name: string, { seconds, signal }: { readonly seconds: number } & Abortable): Promise<string> {
+  async fileUrl(name: string, { seconds, contentType, signal }: LinkOptions): Promise<string> {
     const request = {
       method: "POST",
       path: `/v1/links/${encodeName(name)}`,
-      json: { expiresInSeconds: seconds },
+      json: { expiresInSeconds: seconds, contentType },
       signal,
     };
     try {

@@ -23,8 +23,12 @@ export interface SharedFile {
   readonly name: string;
   /** At most 604,800: a week. */
   readonly seconds: number;
+  /** The media type with which the link serves the file, whatever type the file has by then. */
+  readonly contentType?: string | undefined;
   readonly now: Date;
 }
+
+export interface LinkOptions extends Abortable, Pick<SharedFile, "seconds" | "contentType"> {}
 
 const bytesOf = (text: string) => new TextEncoder().encode(text);
 const sign = (key: Uint8Array, text: string) => hmac(sha256, key, bytesOf(text));
@@ -33,7 +37,8 @@ const sign = (key: Uint8Array, text: string) => hmac(sha256, key, bytesOf(text))
  * Returns a link that retrieves one file without credentials until it expires. The link is signed locally, with no
  * request.
  */
-export function shareLink({ s3, base = s3, clientId, secret, token, name, seconds, now }: SharedFile): string {
+export function shareLink(file: SharedFile): string {
+  const { s3, base = s3, clientId, secret, token, name, seconds, contentType, now } = file;
   const signedAt = now.toISOString().replace(/[-:]|\.\d{3}/g, "");
   const date = signedAt.slice(0, 8);
   const scope = `${date}/us-east-1/s3/aws4_request`;
@@ -46,6 +51,7 @@ export function shareLink({ s3, base = s3, clientId, secret, token, name, second
     "X-Amz-Expires": String(seconds),
     ...(token !== undefined && { "X-Amz-Security-Token": token }),
     "X-Amz-SignedHeaders": "host",
+    ...(contentType !== undefined && { "response-content-type": contentType }),
   };
   const query = Object.entries(parameters)
     .map(([key, value]) => `${key}=${escaped(value)}`)
@@ -56,7 +62,7 @@ export function shareLink({ s3, base = s3, clientId, secret, token, name, second
   return `${url.origin}${url.pathname.replace(/\/$/, "")}${path}?${query}&X-Amz-Signature=${hexOf(sign(key, text))}`;
 }
 
-interface ShareOptions extends Abortable, Pick<SharedFile, "clientId" | "secret" | "name" | "seconds"> {
+interface ShareOptions extends LinkOptions, Pick<SharedFile, "clientId" | "secret" | "name"> {
   /** Finds out when the key expires; null if it never does. */
   readonly keyExpiry: () => Promise<string | null>;
 }
@@ -67,7 +73,7 @@ interface ShareOptions extends Abortable, Pick<SharedFile, "clientId" | "secret"
  * @throws {TypeError} if the node does not serve S3.
  */
 export async function createLink(connection: Connection, options: ShareOptions): Promise<string> {
-  const { clientId, secret, name, seconds, signal } = options;
+  const { clientId, secret, name, seconds, contentType, signal } = options;
   const { status, endpoint } = await connection.request(
     { method: "GET", path: "/v1/cluster", signal },
     async (open) => ({
@@ -85,8 +91,12 @@ export async function createLink(connection: Connection, options: ShareOptions):
     const request = {
       method: "POST",
       path: `/v1/links/${encodeName(name)}`,
-      // A node of an earlier release refuses the field.
-      json: { expiresInSeconds: seconds, ...(status.proxyShareUrl !== undefined && { throughProxy: true }) },
+      // A node of an earlier release refuses the optional fields.
+      json: {
+        expiresInSeconds: seconds,
+        contentType,
+        ...(status.proxyShareUrl !== undefined && { throughProxy: true }),
+      },
       signal,
     };
     return await connection.request(request, async (open) =>
@@ -96,7 +106,8 @@ export async function createLink(connection: Connection, options: ShareOptions):
   const now = new Date();
   const endsAt = await options.keyExpiry();
   const keySeconds = endsAt === null ? seconds : Math.max(1, Math.floor((Date.parse(endsAt) - now.getTime()) / 1000));
-  return reachable(shareLink({ s3, clientId, secret, name, seconds: Math.min(seconds, keySeconds), now }), endpoint);
+  const link = shareLink({ s3, clientId, secret, name, seconds: Math.min(seconds, keySeconds), contentType, now });
+  return reachable(link, endpoint);
 }
 
 /** Makes a link that the API port serves start with the URL at which the caller reaches that port. */

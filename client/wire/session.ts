@@ -30,6 +30,11 @@ export type SessionJson = z.infer<typeof session>;
 export const linkRequest = z
   .strictObject({
     expiresInSeconds: z.int().min(1).max(maxLinkSeconds).meta({ description: "How long the link is valid" }),
+    contentType: z
+      .string()
+      .regex(/^[\w.+-]{1,127}\/[\w.+-]{1,127}$/, "must be one media type without parameters, such as application/pdf")
+      .optional()
+      .meta({ description: "The media type with which the link serves the file, whatever type the file has by then" }),
     throughProxy: z.boolean().default(false).meta({
       description: "Sign for the `proxyShareUrl` of `GET /v1/cluster`, if the node reports one",
     }),

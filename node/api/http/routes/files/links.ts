@@ -37,7 +37,7 @@ export function linkRoute(options: RouteOptions): Route {
     .body(linkRequest, config.limits)
     .json(201, "The link", link, async ({ exchange, grant, name, body }) => {
       const { request } = exchange;
-      const { expiresInSeconds, throughProxy } = body;
+      const { expiresInSeconds, contentType, throughProxy } = body;
       await service.record(grant, name);
       // A guest may be able to reach only the console's port.
       const offered = grant.isGuest ? addressOnApiPort(options, request, true) : linkAddress(options, request);
@@ -51,7 +51,7 @@ export function linkRoute(options: RouteOptions): Route {
       const seconds = Math.max(1, Math.min(expiresInSeconds, keySeconds));
       const expiresAtMs = nowMs + 1000 * seconds;
       const signer = await signerOf(grant, name, expiresAtMs);
-      const url = shareLink({ s3, base: address?.url, ...signer, name, seconds, now: new Date(nowMs) });
+      const url = shareLink({ s3, base: address?.url, ...signer, name, seconds, contentType, now: new Date(nowMs) });
       return { url, expiresAt: isoTime(expiresAtMs) };
     });
 }

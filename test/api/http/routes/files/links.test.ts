@@ -79,6 +79,35 @@ test("Links: one hides its maker, reads one file, outlasts a sign-out, and ends 
   assert.deepEqual(await statuses(), [403, 403, 200, 200, 200]);
 });
 
+test("Links: one with a content type keeps that type when a page replaces the file", async (t) => {
+  const server = await InProcessServer.create(t);
+  await server.start();
+  const owner = server.client();
+  const pdf = { seconds: 60, contentType: "application/pdf" };
+  await owner.put("docs/plan", "%PDF-", { contentType: pdf.contentType });
+  const { url } = await owner.folderLinks.create({ folder: "docs/", kind: "view" });
+  const [id = "", secret = ""] = url.slice(url.lastIndexOf("/") + 1).split(".");
+  const links = [
+    await owner.share("docs/plan", pdf),
+    await server.client({ id, secret }).folderLinks.fileUrl("docs/plan", pdf),
+  ];
+  const plain = await owner.share("docs/plan", { seconds: 60 });
+
+  await owner.put("docs/plan", "<script></script>", { contentType: "text/html" });
+
+  const shownAs = async (link: string) => {
+    const { headers, body } = await request(link, { reset: true });
+    await body.dump();
+    return [headers["content-type"], headers["x-content-type-options"]];
+  };
+  for (const link of links) {
+    assert.deepEqual(await shownAs(link), ["application/pdf", "nosniff"]);
+    assert.equal(await server.statusOf(link.replace(/&response-content-type=[^&]*/, "")), 403);
+  }
+  assert.deepEqual(await shownAs(plain), ["text/html", "nosniff"]);
+  await assert.rejects(owner.share("docs/plan", { ...pdf, contentType: "application/pdf,text/html" }), { status: 400 });
+});
+
 test("Links: one of a person from a provider keeps the limits of its session, and lapses with the person", async () => {
   const sessions = localSessionTokens();
   const { port, service } = await startApi({ sessions, s3: { url: "https://s3.example.org" } });
@@ -117,8 +146,10 @@ test("Links: below level 6, the caller's secret signs them, and they cannot be e
   await client.put("a", "shared");
   const session = new DepositoClient({ endpoints, ...owner, secret: (await client.openSession()).token });
 
-  for (const each of [client, session])
+  for (const each of [client, session]) {
     assert.match(await each.share("a", { seconds: 60 }), new RegExp(`X-Amz-Credential=${owner.clientId}%2F`));
+    assert.match(await each.share("a", { seconds: 60, contentType: "audio/wav" }), /response-content-type=audio%2Fwav/);
+  }
   await assert.rejects(client.endLinks(), { detail: /upgraded/ });
 });
 
