@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { previewKindOf } from "../../console/files/details/preview-kind.ts";
+import { mediaTypeOf, previewKindOf } from "../../console/files/details/preview-kind.ts";
 import { isBitmap, kindOf } from "../../console/state/files/file-kind.ts";
 
 const untyped = "application/octet-stream";
@@ -26,7 +26,7 @@ test("Console: only pictures that browsers decode to pixels are bitmaps", () => 
   assert.equal(isBitmap("report.pdf", "image/png"), false);
 });
 
-test("Console: a type that a browser would take for HTML is not framed as a PDF", () => {
+test("Console: a framed file is requested as a plain PDF, even if a browser would take its type for HTML", () => {
   const types = ["application/pdf", "application/pdf; version=1.7", "application/pdf;a=b,text/html"];
-  assert.deepEqual(types.map(previewKindOf), ["document", "document", undefined]);
+  for (const type of types) assert.deepEqual([previewKindOf(type), mediaTypeOf(type)], ["document", "application/pdf"]);
 });

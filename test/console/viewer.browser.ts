@@ -58,6 +58,15 @@ test("Console: the viewer steps through files, and loads media and documents fro
     assert.ok(await page.getByRole("button", { name: "Next file" }).isDisabled());
   });
 
+  await t.test("the frame's URL serves a PDF even after a page has replaced the file", async () => {
+    const link = String(await viewer.locator("iframe").getAttribute("src"));
+    await put("3.pdf", "<script></script>", "text/html");
+    const response = await fetch(link);
+    await response.arrayBuffer();
+    await put("3.pdf", pdf, "application/pdf");
+    assert.equal(response.headers.get("content-type"), "application/pdf");
+  });
+
   await t.test("a share link has the selected lifetime, and can be ended", async () => {
     await page.keyboard.press("Escape");
     await page.getByRole("button", { name: "Share" }).click();

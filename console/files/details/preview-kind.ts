@@ -10,8 +10,7 @@ const inertTypes = /^(image\/(avif|bmp|gif|jpeg|png|webp|x-icon|vnd\.microsoft\.
 export function previewKindOf(contentType: string): PreviewKind | undefined {
   const type = mediaTypeOf(contentType);
   if (type.startsWith("image/")) return "image";
-  // A browser takes the last type of a list, so the frame would show a page that can imitate the console.
-  if (type === "application/pdf") return contentType.includes(",") ? undefined : "document";
+  if (type === "application/pdf") return "document";
   if (textTypes.test(type)) return "text";
   return (["audio", "video"] as const).find((kind) => type.startsWith(`${kind}/`));
 }

@@ -110,7 +110,7 @@ async function loadPreview(
   }
   // A presigned URL leads to the current file, and the browser shows a PDF only from such a URL.
   if (kind === "document" && version !== undefined) return { type: "none", reason: "noDocument" };
-  const link = kind === "image" || version !== undefined ? undefined : await presignedUrl(name, api, signal);
+  const link = kind === "image" || version !== undefined ? undefined : await presignedUrl(record, api, signal);
   if (link !== undefined) return { type: "address", url: link };
   if (size > maxInMemoryBytes || kind === "document") return { type: "none", reason: "tooLarge" };
   const bytes = await (await api.get(name, { version, signal })).bytes();
@@ -118,12 +118,16 @@ async function loadPreview(
 }
 
 /**
- * Returns a URL from which the browser can stream the file. The node sandboxes every type that could run scripts, so
- * the file cannot act as the console. Returns undefined if the node does not serve S3.
+ * Returns a URL from which the browser can stream the file, or undefined if the node does not serve S3. The URL signs
+ * the media type, because a page may replace the file before the browser loads it, and could imitate the console.
  */
-async function presignedUrl(name: string, api: DepositoClient, signal: AbortSignal): Promise<string | undefined> {
+async function presignedUrl(
+  { name, contentType }: Previewed,
+  api: DepositoClient,
+  signal: AbortSignal,
+): Promise<string | undefined> {
   try {
-    const options = { seconds: linkSeconds, signal };
+    const options = { seconds: linkSeconds, contentType: mediaTypeOf(contentType), signal };
     return await (guestLink === undefined ? api.share(name, options) : api.folderLinks.fileUrl(name, options));
   } catch (error) {
     if (error instanceof TypeError) return undefined;

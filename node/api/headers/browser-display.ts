@@ -32,7 +32,7 @@ const inertTypes = new RegExp(`^(?:(?:audio|video)/[\\w.-]+|image/(?!svg)[\\w.-]
 
 /**
  * The Content-Security-Policy of a file opened through a link. Scripts may run, but in an opaque origin from which they
- * cannot reach other files. A guest's URL runs none: the console frames it as a PDF, and a page may have replaced that.
+ * cannot reach other files. A guest's URL runs none, because it is only for previews.
  */
 export function linkSecurityPolicyOf(contentType: string, isGuest = false): string | undefined {
   if (inertTypes.test(contentType)) return undefined;
