@@ -74,7 +74,7 @@ export type RegisteredClient = z.infer<typeof registeredClient>;
 
 const formerVersions = z.object({ count: nonNegativeInt, bytes: nonNegativeInt }).optional().meta({
   description:
-    "Noncurrent versions: replaced or deleted files that can still be restored. They are not counted as files. Omitted by older nodes",
+    "Earlier versions: replaced or deleted files that can still be restored. They are not counted as files. Omitted by older nodes",
 });
 
 /** The response to `GET /v1/clients/me`. */
@@ -88,7 +88,7 @@ export const clientAccount = z
     formerVersions,
     versionBytes: nonNegativeInt.optional().meta({
       description:
-        "The bytes in `formerVersions` that belong to noncurrent S3 versions. They count towards the quota in addition to `bytes`. Omitted if there are none, for a key limited to a folder, and by older nodes",
+        "The bytes in `formerVersions` that belong to S3 versions. They count towards the quota in addition to `bytes`. Omitted if there are none, for a key limited to a folder, and by older nodes",
     }),
     quotaBytes: nonNegativeInt.nullable().meta({
       description:
@@ -203,7 +203,7 @@ export const fileMetadata = {
 
 export const lockedUntil = time.nullable().meta({
   description:
-    "Until this time, nobody can destroy this version. If the file is replaced or deleted, it is kept as a noncurrent version. Null: locked until the client removes the S3 legal hold. Omitted if the version was never locked",
+    "Until this time, nobody can destroy this version. If the file is replaced or deleted, it is kept as an earlier version. Null: locked until the client removes the S3 legal hold. Omitted if the version was never locked",
 });
 
 const recordFields = {
@@ -355,7 +355,7 @@ export const clientRemoval = z
   .object({
     clientId,
     removed: z.boolean().meta({ description: "False while some of the client's files remain; repeat the request" }),
-    files: nonNegativeInt.meta({ description: "The number of remaining files, including noncurrent versions" }),
+    files: nonNegativeInt.meta({ description: "The number of remaining files, including earlier versions" }),
     bytes: nonNegativeInt,
   })
   .meta({ id: "ClientRemoval" });
@@ -799,7 +799,7 @@ export const clusterStatus = z
     files: z.object({
       total: nonNegativeInt.meta({
         description:
-          "The number of current files. Unlike the other counts, it excludes noncurrent versions and unfinished uploads",
+          "The number of current files. Unlike the other counts, it excludes earlier versions and unfinished uploads",
       }),
       folderMarkers: nonNegativeInt.optional().meta({
         description: "How many of `total` are empty and have a folder's name. Omitted if none are known",

@@ -15,7 +15,9 @@ const fileCount = z.object({ files: count, bytes: count });
 const bucketUsage = fileCount.extend({
   replicaBytes: count.meta({ description: "The size of the files with all their replicas" }),
   folderMarkers: count.meta({ description: "How many of the files are empty and have a folder's name" }),
-  s3Versions: fileCount.meta({ description: "The noncurrent S3 versions. With `bytes` they count towards the quota" }),
+  s3Versions: fileCount.meta({
+    description: "The replaced and deleted S3 versions. With `bytes` they count towards the quota",
+  }),
   trash: fileCount,
   uploadBytes: count.optional().meta({ description: "The parts of unfinished S3 uploads. Omitted by older nodes" }),
 });
@@ -109,7 +111,7 @@ export const versioningEdit = z
       .optional()
       .meta({
         description:
-          "With `enabled`: keep noncurrent versions for `days`, or the `newest` of each file, or with neither all of them. It applies to existing versions too. It replaces the bucket's period, and the lifecycle rules that only limit all its versions by age or by number",
+          "With `enabled`: keep replaced and deleted S3 versions for `days`, or the `newest` of each file, or with neither all of them. It applies to existing versions too. It replaces the bucket's period, and the lifecycle rules that only limit all its versions by age or by number",
       }),
   })
   .meta({ id: "VersioningEdit" });
@@ -143,8 +145,8 @@ const lifecycleRule = z
     smallerThanBytes: amount("Only what is smaller"),
     deleteAfterDays: amount("Delete current files at this age"),
     deleteOnDate: z.iso.date().optional().meta({ description: "From this day (UTC) on, delete files of any age" }),
-    deleteVersionsAfterDays: amount("Delete S3 versions that have been noncurrent for this long"),
-    keepsNewest: amount("Delete noncurrent S3 versions, except this many of the newest of each name"),
+    deleteVersionsAfterDays: amount("Delete S3 versions this long after they were replaced or deleted"),
+    keepsNewest: amount("Delete replaced and deleted S3 versions, except this many of the newest of each name"),
     deleteLoneMarkers: z.boolean().optional().meta({ description: "Remove delete markers that hide no version" }),
     endUploadsAfterDays: amount("Abort unfinished multipart uploads at this age"),
     transition: z
@@ -207,7 +209,7 @@ export const spaceQuery = z.strictObject({
 const folderSpace = z.object({
   folder: z.string().meta({ description: "With its `/`. Empty for the files that are in no folder" }),
   current: fileCount,
-  earlier: fileCount.meta({ description: "The trash and the noncurrent S3 versions" }),
+  earlier: fileCount.meta({ description: "The trash, and the replaced and deleted S3 versions" }),
   uploads: fileCount.meta({ description: "The parts of unfinished S3 multipart uploads" }),
 });
 export type FolderSpace = z.infer<typeof folderSpace>;

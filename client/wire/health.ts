@@ -52,7 +52,7 @@ export const writes = z
 
 const domainCost = z.object({
   name: z.string().meta({ description: "The machine, the remote, or the id of the node that uses the disk" }),
-  files: count.meta({ description: "Files and noncurrent versions that have no readable replica elsewhere" }),
+  files: count.meta({ description: "Files and earlier versions that have no readable replica elsewhere" }),
   bytes: count.meta({ description: "The size of those files. For a client, it is rounded down" }),
   stopsCluster: z
     .boolean()

@@ -7,7 +7,7 @@ const count = z.int().min(0);
 export const plainCount = z
   .object({
     files: count.meta({ description: "Current files" }),
-    versions: count.meta({ description: "Noncurrent versions, including those in the trash" }),
+    versions: count.meta({ description: "Earlier versions, including those in the trash" }),
     bytes: count,
   })
   .meta({ id: "PlainCount" });

@@ -38,7 +38,7 @@ export const remoteStatus = z.object({
       "True for a folder of the server's machine, which is `unreachable` while its disk is away. Omitted otherwise",
   }),
   draining: z.boolean().meta({ description: "Whether the remote is being emptied for its removal" }),
-  files: count.meta({ description: "Files and noncurrent versions that have a replica there" }),
+  files: count.meta({ description: "Files and earlier versions that have a replica there" }),
   bytes,
   backlog: z.object({ files: count, bytes }).meta({ description: "Replicas that are still to be uploaded" }),
   damaged: count.meta({ description: "Replicas that were found damaged or gone, and are not replaced yet" }),
@@ -136,7 +136,7 @@ export const backupStatus = z
           description: "Files that are damaged there, under a lost key, or on a remote that does not count",
         }),
         versions: count.meta({
-          description: "Noncurrent versions, for any of these reasons. They leave `state` alone",
+          description: "Earlier versions, for any of these reasons. They leave `state` alone",
         }),
       })
       .meta({ description: "What the metadata backup lists, and a restore does not bring back" }),

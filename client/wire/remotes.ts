@@ -216,7 +216,7 @@ export const remoteVerificationPage = z
         z.object({
           clientId: z.string(),
           kind: z.enum(["file", "version", "upload"]).meta({
-            description: "In the newest of its backups: a current file, a noncurrent version, or a part of an upload",
+            description: "In the newest of its backups: a current file, an earlier version, or a part of an upload",
           }),
           name: z.string().meta({ description: "As that backup has it. It may be empty for an upload" }),
           points: count.meta({ description: "How many backups lack it" }),
@@ -336,7 +336,7 @@ export const remoteRemoval = z
     freeBytes: count.meta({ description: "The space that the nodes have for replicas" }),
     lacksSpace: onlyTrue.optional().meta({
       description:
-        "The nodes have no room for `onlyThere`. A removal would begin, fill their disks and not finish, so look at a dry run first",
+        "The nodes lack the space for `onlyThere`. A removal would begin, fill their disks and not finish, so look at a dry run first",
     }),
     mirrors: z.array(z.string()).optional().meta({
       description: "The backup's mirrors. With any, the removal is refused, and `accept-data-loss` forgets them too",

@@ -29,7 +29,7 @@ const rules = {
   deleteAfterDays: days.meta({ description: "Delete files after this many days without a change; 0 means never" }),
   keepVersionsDays: days.meta({
     description:
-      "How many days a replaced or deleted file can still be restored; 0 keeps no versions. While S3 versioning is enabled, this is the period of noncurrent S3 versions, and otherwise that of the trash. Null removes both",
+      "How many days a replaced or deleted file can still be restored; 0 keeps no versions. While S3 versioning is enabled, this is the period of S3 versions, and otherwise that of the trash. Null removes both",
   }),
   endUploadsAfterDays: days.meta({
     description:
@@ -54,13 +54,13 @@ const retentionMeta = { description: "Locks each new version for this long. Omit
 const filteredRule = z
   .object({
     id: z.string().meta({ description: "The id of the S3 lifecycle rule" }),
-    deletes: z.enum(["files", "versions"]).meta({ description: "Current files, or noncurrent S3 versions" }),
+    deletes: z.enum(["files", "versions"]).meta({ description: "Current files, or replaced and deleted S3 versions" }),
     afterDays: days
       .optional()
-      .meta({ description: "The age of a file, or the time since a version became noncurrent" }),
+      .meta({ description: "The age of a file, or the time since a version was replaced or deleted" }),
     onDate: z.iso.date().optional().meta({ description: "From this day (UTC) on, files of any age are deleted" }),
     keepsNewest: z.int().optional().meta({
-      description: "This many of the newest noncurrent versions and delete markers of each name stay",
+      description: "This many of the newest earlier versions and delete markers of each name stay",
     }),
     tags: z.record(z.string(), z.string()).optional().meta({ description: "Only what has all of these tags" }),
     largerThanBytes: z.int().optional(),
@@ -84,7 +84,7 @@ export const folderRules = z
     }),
     s3VersionsDays: days.optional().meta({
       description:
-        "While S3 versioning is suspended, the period of noncurrent S3 versions if it differs from `keepVersionsDays`. Only in `buckets` of `GET /v1/rules`",
+        "While S3 versioning is suspended, the period of S3 versions if it differs from `keepVersionsDays`. Only in `buckets` of `GET /v1/rules`",
     }),
     filtered: z.array(filteredRule).optional().meta({
       description:
@@ -191,13 +191,13 @@ export const rulesPlan = z
     versions: z
       .object({
         deleted: nonNegativeInt.meta({
-          description: "Noncurrent versions that would be deleted immediately and permanently",
+          description: "Earlier versions that would be deleted immediately and permanently",
         }),
         bytes: nonNegativeInt.meta({ description: "The total size of the deleted versions" }),
         shortened: nonNegativeInt.meta({ description: "Other versions that would expire earlier than before" }),
       })
       .optional()
-      .meta({ description: "The effect on noncurrent versions. Omitted by older nodes" }),
+      .meta({ description: "The effect on earlier versions. Omitted by older nodes" }),
     uploads: nonNegativeInt
       .optional()
       .meta({ description: "Unfinished S3 multipart uploads that would be aborted. Omitted by older nodes" }),

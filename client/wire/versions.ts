@@ -34,15 +34,17 @@ export const fileVersion = z
     ended: z
       .enum(["replaced", "deleted"])
       .nullable()
-      .meta({ description: "How this version became noncurrent; null for the current version" }),
-    endedAt: time.nullable().meta({ description: "When this version became noncurrent; null for the current version" }),
+      .meta({ description: "How this version stopped being current; null for the current version" }),
+    endedAt: time
+      .nullable()
+      .meta({ description: "When this version stopped being current; null for the current version" }),
     keptUntil: time.nullable().meta({
       description:
         "When this version expires under its folder's current rule. Versions that S3 does not list may be evicted earlier if space runs low",
     }),
     whileAmongNewest: nonNegativeInt.optional().meta({
       description:
-        "Set if a lifecycle rule counts versions. This one then stays beyond `keptUntil` while it is among so many newest noncurrent versions and delete markers of its name",
+        "Set if a lifecycle rule counts versions. This one then stays beyond `keptUntil` while it is among so many newest earlier versions and delete markers of its name",
     }),
     keptAtMostUntil: time.optional().meta({
       description: "With `whileAmongNewest`: when another rule deletes this version, even if it is among the newest",
@@ -199,7 +201,7 @@ export const folderReverted = z
   .object({
     reverted: nonNegativeInt.meta({ description: "Files that were restored to their earlier content" }),
     deleted: nonNegativeInt.meta({
-      description: "Files that did not exist at time `to` and were deleted. They become noncurrent versions",
+      description: "Files that did not exist at time `to` and were deleted. They become earlier versions",
     }),
     unchanged: nonNegativeInt,
     lost: nonNegativeInt.meta({
@@ -244,7 +246,7 @@ export const purgeRequest = z
 /** The response to `POST /v1/purges`, which covers one batch of the folder's files. */
 export const purged = z
   .object({
-    versions: nonNegativeInt.meta({ description: "Noncurrent versions that were deleted" }),
+    versions: nonNegativeInt.meta({ description: "Earlier versions that were deleted" }),
     bytes: nonNegativeInt,
     locked: nonNegativeInt.meta({ description: "Versions that were kept because they are locked" }),
     next: z

@@ -37,7 +37,7 @@ const unsupportedReasons: Readonly<Record<string, string>> = {
   ExpiredObjectAllVersions: "use Expiration together with NoncurrentVersionExpiration",
   AllVersionsExpiration: "use Expiration together with NoncurrentVersionExpiration",
   DelMarkerExpiration: "use NoncurrentVersionExpiration together with ExpiredObjectDeleteMarker",
-  NoncurrentVersionTransition: "noncurrent versions keep their replica count",
+  NoncurrentVersionTransition: "replaced and deleted versions keep their replica count",
 };
 
 /**

@@ -21,7 +21,7 @@ export function registerStatusMetrics(metrics: Metrics | undefined, readStatus: 
   );
   labeledGauge(
     "deposito_cluster_files",
-    "Total files, noncurrent versions, and files that are not safe",
+    "Total files, earlier versions, and files that are not safe",
     ["state"],
     () => {
       const { totals, files = 0, risk } = status() ?? {};

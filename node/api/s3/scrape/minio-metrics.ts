@@ -212,7 +212,7 @@ const usageFigures: readonly Figure[] = [
     v3: [objectUsage, "count"],
   },
   {
-    help: "Current and noncurrent versions in all buckets, without delete markers",
+    help: "Current files and S3 versions in all buckets, without delete markers",
     read: overBuckets(versionsOf),
     v2: ["minio_cluster_usage_version_total", "cluster"],
     v3: [objectUsage, "versions_count"],
@@ -232,7 +232,7 @@ const usageFigures: readonly Figure[] = [
     v3: [bucketUsage, "objects_count"],
   },
   {
-    help: "Current and noncurrent versions in the bucket, without delete markers",
+    help: "Current files and S3 versions in the bucket, without delete markers",
     read: perBucket(versionsOf),
     v2: ["minio_bucket_usage_version_total", "bucket"],
     v3: [bucketUsage, "versions_count"],

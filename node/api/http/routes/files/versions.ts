@@ -79,9 +79,7 @@ export function versionRoutes(options: ApiOptions): readonly Route[] {
 
 function listRoute({ service }: ApiOptions): Route {
   return clientRoute("listVersions", "get", "/v1/versions", historyActions)
-    .describe(
-      "List noncurrent versions, ordered by file name and then newest first. A short page may still have a `next`",
-    )
+    .describe("List earlier versions, ordered by file name and then newest first. A short page may still have a `next`")
     .query(versionsQuery)
     .largeJson("One page of versions", versionPage, async ({ exchange, grant, query }) => {
       const { prefix, deleted, leftBehind, after, limit } = query;
@@ -99,7 +97,7 @@ function listRoute({ service }: ApiOptions): Route {
 
 function historyRoute({ service }: ApiOptions): Route {
   return clientRoute("readHistory", "get", path, historyActions)
-    .describe("List a file's current and noncurrent versions, newest first")
+    .describe("List a file's current and earlier versions, newest first")
     .problems("invalid-name", "file-not-found")
     .parameter(fileParameter)
     .query(historyQuery)
@@ -112,7 +110,7 @@ function historyRoute({ service }: ApiOptions): Route {
 
 function revertRoute({ service, config }: ApiOptions): Route {
   return optimisticRoute("revertFile", "post", path, [...historyActions, "s3:PutObject"])
-    .describe("Restore an earlier version of a file. The current content becomes a noncurrent version")
+    .describe("Restore an earlier version of a file. The current content becomes an earlier version")
     .problems(
       "invalid-name",
       "invalid-header",
