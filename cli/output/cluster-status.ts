@@ -78,7 +78,7 @@ function nodeTable(status: ClusterStatusJson, output: Output): Promise<readonly 
 function backupLines(status: ClusterStatusJson, output: Output): readonly string[] {
   const { backup } = status;
   if (backup === undefined) return [];
-  const { headline, details, needsAttention } = backupText(backup, output.texts.backupStatus, timeWithSeconds);
+  const { headline, details, needsAttention } = backupText(backup, output.texts.backupStatus, timeWithSeconds, status);
   const line = details === "" ? headline : `${headline}. ${details}`;
   const { backupStatus: labels, locale } = output.texts;
   const history = backupHistory(status);
@@ -96,7 +96,7 @@ function remoteTable(status: ClusterStatusJson, output: Output): Promise<readonl
     const pending = backlog.files === 0 ? "0" : `${backlog.files} (${statusSizeText(backlog.bytes, status, locale)})`;
     return [
       name,
-      output.styled(colour, remoteStateText(remote, labels)),
+      output.styled(colour, remoteStateText(remote, labels, status)),
       files,
       usedText([{ bytes, replicas: { present: files } }], status, locale),
       damaged === 0 ? pending : `${pending}, ${output.styled("red", labels.damaged(damaged))}`,

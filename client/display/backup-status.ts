@@ -2,6 +2,7 @@
 
 import type { BackupStatusJson } from "../wire/remote-status.ts";
 import type { ClusterStatusJson } from "../wire.ts";
+import { isRehearsalOf } from "./remote-status.ts";
 
 const counted = (locale: string, one: string, many: string) => (count: number) =>
   (count === 1 ? one : many).replace("#", count.toLocaleString(locale));
@@ -17,6 +18,7 @@ const en = {
     pending: (remote: string) => `Waiting for the next backup to ${remote}.`,
     damaged: (remote: string) => `${remote} has lost data since the last backup.`,
     foreign: (remote: string) => `Another cluster owns ${remote}.`,
+    rehearsal: (remote: string) => `This rehearsal only reads ${remote}.`,
     refused: (remote: string) => `${remote} refuses access.`,
     draining: (remote: string) => `${remote} is being removed.`,
     unreachable: (remote: string) => `${remote} has not answered.`,
@@ -53,6 +55,7 @@ const pt: Labels = {
     pending: (remote) => `Aguardando o próximo backup em ${remote}.`,
     damaged: (remote) => `${remote} perdeu dados desde o último backup.`,
     foreign: (remote) => `${remote} está em posse de outro cluster.`,
+    rehearsal: (remote) => `Este ensaio apenas lê ${remote}.`,
     refused: (remote) => `${remote} nega o acesso.`,
     draining: (remote) => `${remote} está sendo removido.`,
     unreachable: (remote) => `${remote} não respondeu.`,
@@ -110,8 +113,14 @@ export function backupHistory({ backup, remotes = [] }: ClusterStatusJson) {
     ?.history;
 }
 
-export function backupText(backup: BackupStatusJson, labels: Labels, timeText: (iso: string) => string): BackupText {
-  const { state, until, reason, remote = "", missing } = backup;
+export function backupText(
+  backup: BackupStatusJson,
+  labels: Labels,
+  timeText: (iso: string) => string,
+  status?: ClusterStatusJson,
+): BackupText {
+  const { state, until, remote = "", missing } = backup;
+  const reason = backup.reason === "foreign" && isRehearsalOf(status, remote) ? "rehearsal" : backup.reason;
   const details = (["excluded", "waiting", "unavailable", "versions"] as const)
     .filter((kind) => missing[kind] > 0)
     .map((kind) => labels.missing[kind](missing[kind]));

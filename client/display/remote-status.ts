@@ -1,6 +1,7 @@
 /** The labels for a remote's status, for the console and the command line. */
 
 import type { RemoteStatusJson } from "../wire/remote-status.ts";
+import type { ClusterStatusJson } from "../wire.ts";
 
 const en = {
   title: "Remotes",
@@ -24,6 +25,7 @@ const en = {
   },
   folderStates: { unreachable: "away", full: "full or read-only" },
   standby: { following: "standby", "handing-over": "standby, handing over" },
+  rehearsal: "read-only rehearsal",
   draining: "draining",
   backupOverdue: "backup overdue",
   damaged: (files: number) => `${files.toLocaleString("en")} damaged`,
@@ -52,6 +54,7 @@ const pt: RemoteStatusLabels = {
   },
   folderStates: { unreachable: "ausente", full: "cheio ou somente para leitura" },
   standby: { following: "reserva", "handing-over": "reserva, em transferência" },
+  rehearsal: "ensaio, somente leitura",
   draining: "esvaziando",
   backupOverdue: "backup atrasado",
   damaged: (files) => (files === 1 ? "1 danificado" : `${files.toLocaleString("pt")} danificados`),
@@ -68,10 +71,21 @@ export function stateLabel(labels: RemoteStatusLabels, state: RemoteStatusJson["
   return { ...labels.states, ...(isFolder && labels.folderStates) }[state];
 }
 
-export function remoteStateText(remote: RemoteStatusJson, labels: RemoteStatusLabels): string {
+/** Whether the remote is `foreign` because the cluster was restored with `--read-only`. Only its problem says so. */
+export function isRehearsalOf(status: ClusterStatusJson | undefined, name: string): boolean {
+  return (
+    status?.problems?.some(({ subject, values: { isRehearsal } }) => subject === name && isRehearsal === true) ?? false
+  );
+}
+
+export function remoteStateText(
+  remote: RemoteStatusJson,
+  labels: RemoteStatusLabels,
+  status?: ClusterStatusJson,
+): string {
   const { state, draining, backupOverdue, pointStalled } = remote;
   return [
-    stateLabel(labels, state, remote.folder),
+    isRehearsalOf(status, remote.name) ? labels.rehearsal : stateLabel(labels, state, remote.folder),
     remote.standby && labels.standby[remote.standby],
     draining && labels.draining,
     (backupOverdue ?? pointStalled) && labels.backupOverdue,

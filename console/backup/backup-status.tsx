@@ -25,7 +25,7 @@ export function untilText(at: string): string {
 /** One phrase, for a table's cell. */
 export function BackupState({ backup }: { readonly backup: BackupStatusJson | undefined }) {
   if (backup === undefined) return <span class="dim">–</span>;
-  const { headline, details, needsAttention } = backupText(backup, text.value.backupStatus, untilText);
+  const { headline, details, needsAttention } = backupText(backup, text.value.backupStatus, untilText, cluster.value);
   return (
     <span class={needsAttention ? "backup-lacking" : undefined} title={details || undefined}>
       {headline}
@@ -40,7 +40,7 @@ export function BackupSummary() {
   const { backup } = status;
   const history = backupHistory(status);
   const labels = text.value.backupStatus;
-  const { headline, details, needsAttention } = backupText(backup, labels, untilText);
+  const { headline, details, needsAttention } = backupText(backup, labels, untilText, status);
   const [api, name] = [operator.value, backupName.value];
   const standby = status.remotes?.find((each) => each.name === name)?.standby;
   // A client is not told which files a mirror lacks, so the mirror's time holds only if the backup has all of its files.

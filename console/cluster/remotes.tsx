@@ -50,7 +50,7 @@ function RemoteRow({ remote, status }: { readonly remote: RemoteStatusJson; read
         <strong>{name}</strong>
       </th>
       <td class="node-condition">
-        <span>{remoteStateText(remote, labels)}</span>
+        <span>{remoteStateText(remote, labels, status)}</span>
       </td>
       <Cell name={columns.files}>{count(remote.files)}</Cell>
       <Cell name={columns.stored}>

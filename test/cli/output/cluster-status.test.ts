@@ -72,3 +72,21 @@ test("Status: shows a problem that only a newer node knows, with its start, step
     "  See docs/problems.md#too-hot",
   ]);
 });
+
+test("Status: a rehearsal says that it is one, and not that another cluster owns its remote", async () => {
+  const missing = { excluded: 0, waiting: 0, unavailable: 0, versions: 0 };
+  const backup = { state: "none", reason: "foreign", remote: "usb", files: 0, missing } as const;
+  const empty = { files: 0, bytes: 0, backlog: { files: 0, bytes: 0 }, damaged: 0, lastBackupAt: null };
+  const remote = { ...empty, name: "usb", state: "foreign", draining: false, lastError: null } as const;
+  const textWith = async (more: { isRehearsal?: true }) => {
+    const values = { remote: "usb", state: "foreign", ...more };
+    const problem = { code: "remote-failing", subject: "usb", since: "2026-03-01T12:00:00Z", values, message: "" };
+    const problems = [{ ...problem, severity: "warning" as const, steps: [] }];
+    return (await describeCluster({ ...status, backup, remotes: [remote], problems }, output)).join("\n");
+  };
+
+  assert.match(await textWith({}), /Not backed up\. Another cluster owns usb\.[^]*\nusb +owned by another cluster /);
+  const rehearsal = await textWith({ isRehearsal: true });
+  assert.doesNotMatch(rehearsal, /another cluster/i);
+  assert.match(rehearsal, /Not backed up\. This rehearsal only reads usb\.[^]*\nusb +read-only rehearsal /);
+});
