@@ -35,6 +35,7 @@ export function addHistory(program: Command): void {
           "A name that ends with / lists the versions of all files in that folder.\n" +
           "In a terminal, and if you may manage the folder, it shows who made each version, deletion and move.\n" +
           "An administrator also sees what the backup has, as far as it answers within 5 seconds.\n" +
+          "In a pipe, that list goes to standard error.\n" +
           "Use deposito rule to keep earlier versions, and deposito revert to restore one.",
       )
       .option("--authors", "show who made each change, also in a pipe")

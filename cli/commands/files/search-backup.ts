@@ -205,7 +205,7 @@ export async function listBackup(
   session: Session,
   name: string,
   scopes: readonly Scope[],
-  options: Pick<PointSearchOptions, "signal" | "retry">,
+  { asNotes = false, ...options }: Pick<PointSearchOptions, "signal" | "retry"> & { readonly asNotes?: boolean },
 ): Promise<boolean> {
   const { output } = session;
   const texts = output.texts.fromBackup;
@@ -217,7 +217,11 @@ export async function listBackup(
       if (unsearched.length === 0) unsearched = unsearchedLines(session, name, page);
       if (page.files.length === 0) continue;
       if (output.isJson) for (const file of page.files) output.result(file, "");
-      else output.result(page.files, [...(isFound ? [] : [texts.listHead]), ...(await tableOf(session, page, scope))]);
+      else {
+        const lines = [...(isFound ? [] : [texts.listHead]), ...(await tableOf(session, page, scope))];
+        if (asNotes) for (const line of lines) output.note(line);
+        else output.result(page.files, lines);
+      }
       isFound = true;
       newest = choosePoint([newest ?? [], newestChange(page.files) ?? []].flat());
     }
@@ -239,7 +243,8 @@ export async function addBackupList(
   const error = await attempt(session, async (options) => {
     // Otherwise every listing would count as a refused request of the key.
     if (hasVersions && (await session.client().account(options)).fullAccess !== true) return;
-    isFound = await listBackup(session, name, scopes, options);
+    // Scripts take each piped row for a version.
+    isFound = await listBackup(session, name, scopes, { ...options, asNotes: !session.output.isTerminal });
   });
   const isExpected = slugOf(error) === "forbidden" || slugOf(error) === "no-such-route";
   if (error !== undefined && !(hasVersions && isExpected)) await noteFailedSearch(session, name, error);

@@ -30,7 +30,7 @@ async function start(t: TestContext) {
   const follow = (stderr: string) =>
     run(...(/deposito (revert .*) --dry-run/.exec(stderr)?.[1] ?? assert.fail(stderr)).split(" "), "--force");
   const read = async (name: string) => String(await cluster.retrieve(0, name));
-  return { ...far, run, save, follow, read };
+  return { ...far, environment, run, save, follow, read };
 }
 
 test("revert --from-backup: without a time it takes the newest point with the folder, and leads to files deleted before", async (t) => {
@@ -84,11 +84,16 @@ test("revert --from-backup: a time that is too early or too late says so, and na
 });
 
 test("history: it lists the backup's states after the versions, and still works while the backup is away", async (t) => {
-  const { run, save, store } = await start(t);
+  const { run, save, store, environment } = await start(t);
   await save({ "far/a": "1" });
   await save({ "far/a": "22" });
 
-  assert.match((await run("history", "far/a")).stdout, /in the backup:\n.*\n.* 2 B +unchanged\n.* 1 B +changed\n$/);
+  const states = /in the backup:\n.*\n.* 2 B +unchanged\n.* 1 B +changed\n/;
+  assert.match((await runCommand(["history", "far/a"], environment, { isTerminal: true })).stdout, states);
+  assert.match((await run("history", "far/a", "--from-backup")).stdout, states);
+  const piped = await run("history", "far/a");
+  assert.match(piped.stdout, /^version .*\n.* 2 B .*\n$/, "a script reads only versions");
+  assert.match(piped.stderr, states);
   assert.equal(jsonLines((await run("history", "far/a", "--json")).stdout).length, 1);
 
   store.beforeCall = () => {
@@ -146,7 +151,7 @@ test("A file in a damaged object may be damaged: the revert still tries it, and 
 
   assert.match(verified.stdout, /^far\/a .* office$/m);
   assert.match(
-    (await run("history", "far/")).stdout,
+    (await run("history", "far/", "--from-backup")).stdout,
     /6 B +deleted, may be damaged +far\/a\n.* 5 B +deleted +far\/a\n.* deleted +far\/apart\n/,
   );
   const plan = await run("revert", "far/", "--from-backup", "--dry-run");
