@@ -121,10 +121,20 @@ export class Remotes {
     }
   }
 
-  /** Writes a backup of the metadata to the remote, without waiting for its schedule. */
-  backUp(name: string, options: Abortable = {}): Promise<RemoteBackup> {
-    const request = { method: "POST", path: pathOf(name, "/backups"), ...options };
-    return this.#connection.requestJson<RemoteBackup>(request, { at: "string" });
+  /**
+   * Writes a backup of the metadata to the remote, without waiting for its schedule. If the remote may lack objects,
+   * the call first waits until the server has listed them, which can outlast a request's retries.
+   */
+  async backUp(name: string, options: WaitOptions = {}): Promise<RemoteBackup> {
+    const { signal } = options;
+    const request = { method: "POST", path: pathOf(name, "/backups"), signal };
+    for (; ; await sleep(pollMs, signal))
+      try {
+        return await this.#connection.requestJson<RemoteBackup>(request, { at: "string" });
+      } catch (error) {
+        const isListing = error instanceof DepositoProblem && error.detail.includes("still finding out which files");
+        if (!isListing || followUploads(await this.#status({ signal }), name, options) === undefined) throw error;
+      }
   }
 
   /** Lists the backups, oldest first. Given settings change nothing: `wouldExpire` marks the backups that they would delete. */
@@ -177,7 +187,7 @@ export class Remotes {
   async #nextPoint(name: string, options: WaitOptions): Promise<RemoteBackup> {
     const { signal } = options;
     await this.#untilReady(name, options);
-    const made = await this.#backUpWhenFree(name, options);
+    const made = await this.backUp(name, options);
     if (made.kind !== "partial") return made;
     for (;;) {
       await sleep(pollMs, signal);
@@ -187,18 +197,6 @@ export class Remotes {
         return { ...made, id: point.id, at: point.at, index: point.index, kind: point.kind };
       if (status === undefined || status.pointStalled) return made;
     }
-  }
-
-  /** A remote that may lack objects takes no backup until it has been listed, which can outlast a request's retries. */
-  async #backUpWhenFree(name: string, options: WaitOptions): Promise<RemoteBackup> {
-    const { signal } = options;
-    for (; ; await sleep(pollMs, signal))
-      try {
-        return await this.backUp(name, { signal });
-      } catch (error) {
-        const isBusy = error instanceof DepositoProblem && error.slug === "node-busy";
-        if (!isBusy || followUploads(await this.#status({ signal }), name, options) === undefined) throw error;
-      }
   }
 
   /** Waits until all files have been given their remote and, if no point will wait for them, are uploaded. */

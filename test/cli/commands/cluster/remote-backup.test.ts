@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { createServer } from "node:http";
 import { type TestContext, test } from "node:test";
 import { OperatorClient } from "../../../../client/index.ts";
+import { refuseUncheckedRemote } from "../../../../node/catalog/apply/decide-backups.ts";
 import { listenOnFreePort } from "../../../support/listen-on-free-port.ts";
 import { runCommand } from "../../../support/run-deposito.ts";
 import { startCliUser } from "../../support/cli-user.ts";
@@ -12,7 +13,7 @@ const at = "2026-03-01T00:00:00.000Z";
 const missing = { excluded: 0, waiting: 0, unavailable: 0, versions: 0 };
 
 /** The node refuses the first `refusals` backups, and finds a loss after each of the next `losses`. */
-async function start(t: TestContext, { refusals = 0, losses = 0 }) {
+async function start(t: TestContext, { refusals = 0, losses = 0, detail = refuseUncheckedRemote("main").detail }) {
   const { client, environment } = await startCliUser();
   const status = await client.cluster();
   const seen = { points: -refusals, changes: 0 };
@@ -28,7 +29,7 @@ async function start(t: TestContext, { refusals = 0, losses = 0 }) {
     if (method === "GET") return send({ mirrors: [] });
     if (!url?.endsWith("/backups")) return send({ name: "main", changes: ++seen.changes });
     if (++seen.points > 0) return send({ name: "main", at, bytes: 1, id: `point-${seen.points}`, kind: "point" });
-    const problem = { type: "/problems/node-busy", slug: "node-busy", status: 503, title: "Busy", detail: "listing" };
+    const problem = { type: "/problems/node-busy", slug: "node-busy", status: 503, title: "Busy", detail };
     return send(problem, 503, "application/problem+json");
   });
   const endpoint = `http://127.0.0.1:${await listenOnFreePort(server)}`;
@@ -64,4 +65,11 @@ test("Library: the wait for a point outlasts the retries of a request while the 
   const operator = new OperatorClient({ endpoints: [endpoint], adminToken: "token", retry: { timeoutMs: 0 } });
 
   assert.equal((await operator.remotes.completeBackup("main")).id, "point-1");
+});
+
+test("remote backup: without --wait it also outlasts the listing of the remote, but no other refusal", async (t) => {
+  const [listing, busy] = [await start(t, { refusals: 1 }), await start(t, { refusals: 1, detail: "overloaded" })];
+  const line = "remote backup main --retry-timeout 0";
+
+  assert.deepEqual([(await listing.run(line)).code, (await busy.run(line)).code], [0, 6]);
 });
