@@ -2,7 +2,7 @@
 
 import type { Command } from "commander";
 import { withCommonOptions } from "./options/common-options.ts";
-import { acceptsPeriods } from "./options/deleting-period.ts";
+import { warnOfMinutes } from "./options/deleting-period.ts";
 import type { OptionRules } from "./options/option-rules.ts";
 import { inSession, type Session } from "./session.ts";
 import type { Texts } from "./texts/texts.ts";
@@ -17,9 +17,10 @@ export function clusterCommand(command: Command, rules: OptionRules = {}) {
     /** After the session, `action` gets what Commander passes: the command's arguments, then its options. */
     run<Args extends unknown[]>(action: (session: Session, ...args: Args) => Promise<void>, hints?: Hints): void {
       command.action((...args: Args) =>
-        inSession(command.opts(), async (session) => {
+        inSession(command.opts(), (session) => {
           if (hints !== undefined) session.useHints(hints(session.output.texts));
-          if (await acceptsPeriods(session, command)) await action(session, ...args);
+          warnOfMinutes(session, command);
+          return action(session, ...args);
         }),
       );
     },

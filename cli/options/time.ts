@@ -4,7 +4,7 @@ import { InvalidArgumentError } from "commander";
 import { readTime, type TimeRefusal, type TimeSpan } from "../../client/display/typed-time.ts";
 import { durationParser } from "./duration.ts";
 
-/** Parses a past time, a date or an age such as `2h`. A date is the whole day, in every command. */
+/** Parses a past time, a date or an age such as `2h`. A date is the whole day. */
 export function parseTimeSpan(text: string): TimeSpan {
   if (/^\d+ ?(?:[smhdwy]|mo|min)$/i.test(text)) {
     const start = new Date(Date.now() - 1000 * durationParser(36_500)(text));
@@ -22,9 +22,10 @@ export function parseTimeSpan(text: string): TimeSpan {
   return span;
 }
 
-/** The start of the given day, minute or second, for what lies before it or has happened since. */
+/** The start of the given month, day, minute or second, for what lies before it or has happened since. */
 export function parseTime(text: string): Date {
-  return parseTimeSpan(text).start;
+  // Scripts rely on a month that starts in UTC.
+  return parseTimeSpan(text.replace(/^\d{4}-\d\d$/, "$&-01Z")).start;
 }
 
 /** The end of the given day, minute or second, because lists cut off the rest of a time. */
@@ -38,7 +39,7 @@ export function timeAdvice(refusal: TimeRefusal, forms: string): string {
     case "unknown-form":
       return forms;
     case "no-such-time":
-      return `The calendar or the local clock has no such time. ${forms}`;
+      return `There is no such day or time. ${forms}`;
     case "no-year":
       return `It has no year. Write ${refusal.readings.join(" or ")}.`;
     case "ambiguous":

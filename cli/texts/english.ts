@@ -248,7 +248,6 @@ export const english = {
     `would abort ${count === 1 ? "1 unfinished upload" : `${count} unfinished uploads`}`,
   wouldExpireEarlier: "a parent folder's rule would take over, and delete files or abort uploads earlier",
   versionsNotCounted: "may permanently delete versions or abort uploads: this node is too old to count them",
-  confirmMinutes: "Do you mean minutes?",
   meansMinutes: (count: number) =>
     count === 1
       ? "1m is 1 minute; for 1 month write 30d"
@@ -333,6 +332,8 @@ export const english = {
   revertToVersionHint: (name: string) => `deposito history ${name} lists its versions; choose one with --to`,
   fromBackup: englishFromBackup,
   confirmRevert: "Revert? Files created later will be deleted, but kept in the history.",
+  revertsToStartOfDay: (start: string, end: string) =>
+    `a date means the start of that day, ${start}; to keep the changes of a past day, use --as-of ${end}`,
   undoRevert: (name: string, time: string) => `to undo this: deposito revert ${name} --as-of ${time}`,
   revertsFolderOnly: (name: string) =>
     `${name} is both a folder and a file; this command applies to the folder. For the file, use deposito revert ${name} --to VERSION`,

@@ -250,7 +250,6 @@ export const portuguese: Texts = {
     "a regra de uma pasta acima passaria a valer, e excluiria arquivos ou cancelaria uploads mais cedo",
   versionsNotCounted:
     "pode excluir versões permanentemente ou cancelar uploads: este nó é antigo demais para contá-los",
-  confirmMinutes: "Você quer dizer minutos?",
   meansMinutes: (count) =>
     count === 1
       ? "1m é 1 minuto; para 1 mês, use 30d"
@@ -333,6 +332,8 @@ export const portuguese: Texts = {
   revertToVersionHint: (name) => `deposito history ${name} lista as versões; escolha uma com --to`,
   fromBackup: portugueseFromBackup,
   confirmRevert: "Restaurar? Os arquivos criados depois serão excluídos, mas mantidos no histórico.",
+  revertsToStartOfDay: (start, end) =>
+    `uma data significa o início desse dia, ${start}; para manter as alterações de um dia passado, use --as-of ${end}`,
   undoRevert: (name, time) => `para desfazer: deposito revert ${name} --as-of ${time}`,
   revertsFolderOnly: (name) =>
     `${name} é tanto uma pasta quanto um arquivo; este comando se aplica à pasta. Para o arquivo, use deposito revert ${name} --to VERSÃO`,

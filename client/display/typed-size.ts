@@ -10,8 +10,8 @@ export function parseSize(text: string, { kilo = 1024, round = Math.round } = {}
   const [, digits, letter = " ", binary] = sizePattern.exec(text.trim()) ?? [];
   if (digits === undefined || twoReadings(text) !== undefined) return undefined;
   const amount = Number(digits.replace(",", "."));
-  // Whoever writes 1.5 has left out the unit.
-  if (letter === " " && !Number.isInteger(amount)) return undefined;
+  // Whoever writes 1.5 has left out the unit. A script that computes bytes may pass 858993459.2.
+  if (letter === " " && amount < 1024 && !Number.isInteger(amount)) return undefined;
   const bytes = round(amount * (binary === undefined ? kilo : 1024) ** " KMGTP".indexOf(letter.toUpperCase()));
   // 0 often means no limit.
   return bytes === 0 && amount > 0 ? undefined : bytes;
@@ -29,8 +29,8 @@ export function twoReadings(text: string): readonly [string, string] | undefined
 }
 
 /**
- * For a size in a unit, a compose file or a nightly job, where a refusal would stop a service. Releases up to 0.9.0 took
- * `1.500GB` there as one and a half. Returns the text in a form with that one meaning, and warns if it had another.
+ * Scripts and services rely on `1.500GB` being one and a half. Returns the text in a form with that one meaning, and
+ * warns if it had another.
  */
 export function keepDecimalPoint(setting: string, text: string, warn: (warning: string) => void): string {
   const [thousands, decimal] = twoReadings(text) ?? [];

@@ -150,21 +150,14 @@ function exists(day: Day): boolean {
   return [date.getUTCFullYear(), date.getUTCMonth() + 1, date.getUTCDate()].every((part, at) => part === day[at]);
 }
 
-/** When the clocks change, a local time can be skipped or repeated, and a day does not have 24 hours. */
-function localSpan(day: Day, clock: Clock | undefined): TimeSpan | TimeRefusal {
-  if (clock === undefined) {
-    const midnightMs = (later: number) => new Date(day[0], day[1] - 1, day[2] + later).getTime();
-    return spanOf(midnightMs(0), midnightMs(1) - midnightMs(0), true);
-  }
-  const wallMs = utcMsOf(day) + clock.sinceMidnightMs;
-  const offsetAt = (ms: number) => -new Date(ms).getTimezoneOffset();
-  const offsets = [...new Set([offsetAt(wallMs - dayMs), offsetAt(wallMs + dayMs)])].filter(
-    (offset) => offsetAt(wallMs - offset * minuteMs) === offset,
-  );
-  const [offset] = offsets;
-  if (offset === undefined) return { problem: "no-such-time" };
-  if (offsets.length > 1) return { problem: "ambiguous", readings: offsets.map((each) => isoText(day, clock, each)) };
-  return spanOf(wallMs - offset * minuteMs, clock.lengthMs, false);
+/**
+ * When the clocks change, a day does not have 24 hours. As in `Date`, a repeated time is the first, and a skipped time
+ * moves forward. A refusal would stop a nightly job twice a year.
+ */
+function localSpan([year, month, day]: Day, clock: Clock | undefined): TimeSpan {
+  const localMs = (sinceMidnightMs: number) => new Date(year, month - 1, day, 0, 0, 0, sinceMidnightMs).getTime();
+  if (clock === undefined) return spanOf(localMs(0), localMs(dayMs) - localMs(0), true);
+  return spanOf(localMs(clock.sinceMidnightMs), clock.lengthMs, false);
 }
 
 function spanOf(startMs: number, lengthMs: number, isDay: boolean): TimeSpan {

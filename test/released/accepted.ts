@@ -370,8 +370,8 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
   {
     from: ["0.9.0"],
     reason:
-      "A revert to a date with day and month swapped, or to the start of a day, replaced and deleted newer files.",
-    changelog: "a date or a size with two readings",
+      "A revert to a date with day and month swapped replaced and deleted newer files. `mc` ended keys at another time than MinIO's.",
+    changelog: "with two readings",
     matches: [],
   },
 ];

@@ -4,7 +4,7 @@ import { type Command, Option } from "commander";
 import type { ServerEncryption } from "../../../client/wire/rules.ts";
 import type { StoreSettingsJson } from "../../../client/wire/store-settings.ts";
 import { clusterCommand } from "../../cluster-command.ts";
-import { DeletingPeriod, forceMinutes } from "../../options/deleting-period.ts";
+import { DeletingPeriod } from "../../options/deleting-period.ts";
 import { durationParser } from "../../options/duration.ts";
 import { idleUploadsText } from "../../output/cluster-status.ts";
 import { plainFilesLines } from "../../output/plain-files.ts";
@@ -31,17 +31,15 @@ export function addSettings(program: Command): void {
           "--idle-uploads <time>",
           "abort an S3 multipart upload that has received no part for this long, such as 7d, unless its bucket has its own period; 0 means never",
           (text) => (text === "0" ? 0 : durationParser(maxDays)(text) / daySeconds),
-          { asks: true },
         ),
       )
-      .option(...forceMinutes)
       .addOption(
         new Option(
           "--encryption <kind>",
           "encrypt all new files with the cluster's key; off leaves it to folder rules and requests",
         ).choices(["sse-s3", "sse-kms", "off"]),
       ),
-    { "--idle-uploads": "always", "--force": { needs: ["--idle-uploads"] }, "--encryption": "always" },
+    { "--idle-uploads": "always", "--encryption": "always" },
   ).run(async (session, { idleUploads, encryption }: SettingsOptions) => {
     const { output, signal } = session;
     const edit = { idleUploadsDays: idleUploads, encryption: encryption === "off" ? null : encryption };

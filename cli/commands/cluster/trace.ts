@@ -6,7 +6,6 @@ import { parseGoDurationMs } from "../../../client/base/go-duration.ts";
 import type { RequestFilter } from "../../../client/base/request-filter.ts";
 import { timeWithSeconds } from "../../../client/display/format.ts";
 import { sizeText } from "../../../client/display/sizes.ts";
-import { sizeAdvice, twoReadings } from "../../../client/display/typed-size.ts";
 import type { LiveRequestsJson, RequestRecordJson } from "../../../client/wire/requests.ts";
 import { clusterCommand } from "../../cluster-command.ts";
 import type { Output } from "../../output/output.ts";
@@ -57,8 +56,7 @@ export function addTrace(program: Command): void {
 
 function parseDuration(text: string): number {
   const durationMs = parseGoDurationMs(text);
-  if (durationMs === undefined || twoReadings(text) !== undefined)
-    throw new InvalidArgumentError(`Write it as ${sizeAdvice(text, "500ms, 2s or 1m")}.`);
+  if (durationMs === undefined) throw new InvalidArgumentError("Write it as 500ms, 2s or 1m.");
   return durationMs;
 }
 

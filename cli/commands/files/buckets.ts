@@ -9,7 +9,7 @@ import { bucketList, readAll } from "../../../client/operations/lists.ts";
 import { clusterCommand } from "../../cluster-command.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import { integerParser, parseByteSize } from "../../options/common-options.ts";
-import { DeletingPeriod, forceMinutes } from "../../options/deleting-period.ts";
+import { DeletingPeriod } from "../../options/deleting-period.ts";
 import { durationParser } from "../../options/duration.ts";
 import { type SearchOptions, searchOption } from "../../options/search-option.ts";
 import type { CommonOptions, Session } from "../../session.ts";
@@ -99,14 +99,12 @@ export function addBucket(program: Command): void {
           "--idle-uploads <time>",
           "abort an S3 multipart upload that gets no part for this long, such as 7d; 0 means never",
           (text) => (text === "0" ? 0 : durationParser(maxDays)(text)),
-          { asks: true },
         ),
       )
-      .option(...forceMinutes)
       .option("--quota <size>", "the most that the bucket may hold, such as 50GiB, or none", (text) =>
         text === "none" ? text : parseByteSize(text),
       ),
-    { "--keys": "always", "--idle-uploads": "always", "--force": { needs: ["--idle-uploads"] }, "--quota": "always" },
+    { "--keys": "always", "--idle-uploads": "always", "--quota": "always" },
   ).run((session, name: string, options: SetOptions) => set(session, nameOf(name), options));
 }
 

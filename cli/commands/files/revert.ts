@@ -8,7 +8,7 @@
 
 import type { Command } from "commander";
 import { ruleFor } from "../../../client/display/folder-rules.ts";
-import { timeText } from "../../../client/display/format.ts";
+import { timeText, timeWithSeconds } from "../../../client/display/format.ts";
 import { publicChangeOf } from "../../../client/display/public-parts.ts";
 import { shellQuote } from "../../../client/display/shell-quote.ts";
 import { sizeText } from "../../../client/display/sizes.ts";
@@ -70,7 +70,7 @@ export function addRevert(program: Command): void {
       .option("--to <version>", "the version to restore, as listed by deposito history", integerParser(1))
       .option(
         "--as-of <time>",
-        "a time such as 2026-12-20T18:00, a date for the end of that day, or an age such as 2h",
+        "a time such as 2026-12-20T18:00, a date for the start of that day (its end with --from-backup), or an age such as 2h",
         parseTimeSpan,
       )
       .option("--from-backup", "restore from the newest recovery point that has the name, or the last up to --as-of")
@@ -92,10 +92,9 @@ export function addRevert(program: Command): void {
   ).run((session, name: string, options: RevertOptions) => {
     const { asOf, fromBackup } = options;
     if (fromBackup === true) return revertFromBackup(session, name, asOf?.end, options);
+    if (asOf?.isDay) warnOfStartOfDay(session, asOf);
     const work =
-      asOf === undefined
-        ? revertToVersion(session, name, options)
-        : revertToTime(session, name, momentOf(asOf), options);
+      asOf === undefined ? revertToVersion(session, name, options) : revertToTime(session, name, asOf.start, options);
     return work.catch(async (error: unknown) => {
       if (isMissing(error)) await suggestBackup(session, name, asOf?.end);
       throw error;
@@ -103,16 +102,11 @@ export function addRevert(program: Command): void {
   });
 }
 
-/** A date includes its day, as it does for a backup. A revert to the end of today would do nothing, and look done. */
-function momentOf({ start, end, isDay }: TimeSpan): Date {
-  if (!isDay) return start;
-  if (end.getTime() <= Date.now()) return end;
-  const midnight = timeText(start.toISOString()).replace(" ", "T");
-  throw new CommandError(
-    "usage",
-    "a date means the end of that day, and today has not ended",
-    `for the start of today, use --as-of ${midnight}`,
-  );
+/** A backup takes the end of a day. This revert takes its start, because scripts rely on that. */
+function warnOfStartOfDay({ output }: Session, { start, end }: TimeSpan): void {
+  const to = start.toISOString();
+  const endOfDay = `${timeWithSeconds(end.toISOString()).replace(" ", "T")}.999`;
+  output.warning({ warning: "startOfDay", to }, output.texts.revertsToStartOfDay(timeText(to), endOfDay));
 }
 
 async function revertToVersion(session: Session, name: string, { to, dryRun }: RevertOptions): Promise<void> {

@@ -51,13 +51,15 @@ const times: Forms<string> = {
   "12/13/2025 12:30 AM": "2025-12-13T00:30-03:00",
   // The clocks went forward at this midnight.
   "2018-11-04": "2018-11-04T01:00-02:00",
+  "2018-11-04T00:30": "2018-11-04T01:30-02:00",
+  // They went back, so this time came twice.
+  "2018-02-17 23:30": "2018-02-17T23:30-02:00",
   ...all(["2025-12-05", "2025-05-12"], "05.12.2025", "5/12/25", "05/12/2025", "05-12-2025"),
   "5/12/2025 6pm": ["2025-12-05T18:00", "2025-05-12T18:00"],
-  ...all(["2025-12-01", "2025-12-31"], "2025-12", "Dec 2025"),
+  ...all(["2025-12-01", "2025-12-31"], "Dec 2025"),
   "13-12-25": ["2025-12-13", "2013-12-25"],
-  "2018-02-17 23:30": ["2018-02-17T23:30-02:00", "2018-02-17T23:30-03:00"],
   ...all(["2026-01-03", "2025-01-03"], "Jan 3", "3 jan"),
-  ...all([], "2025-2-30", "2025-02-30T10:00", "31/04/2025", "2025-13-12", "2018-11-04T00:30", "2025-12-13 25:00"),
+  ...all([], "2025-2-30", "2025-02-30T10:00", "31/04/2025", "2025-13-12", "2025-12-13 25:00"),
   ...all([], "5/12", "5.12", "2", "2025", "20251213", "photos 1", "18:00", "3 jui 2025"),
   ...all(
     [],
@@ -78,14 +80,17 @@ const periods: Forms<number> = {
   "90s": 90,
   "1m": 60,
   "12h": 43_200,
-  ...all([], "1M", "6mo", "1y", "1a", "1w", "1,5h", "1.000s", "1,000s", "1.000d", "1:30", "7", "7 dias", "-1h"),
+  ...all([], "1M", "6mo", "1y", "1a", "1w", "1,5h", "1,000s", "1.000d", "1:30", "7", "7 dias", "-1h"),
 };
 
 const sizes: Forms<number> = {
   ...all(1.5 * 2 ** 30, "1.5GB", "1,5GB", "1,5 GiB", "1.50g", "1536M", "1610612736"),
   ...all(2 ** 29, "0.500GB", "0,500GB"),
-  ...all(["1000MB", "1MB"], "1.000MB", "1,000MB", "1.000 MB"),
-  "1.125GiB": ["1125GiB", "1.1250GiB"],
+  // A script has computed these.
+  "858993459.2": 858_993_459,
+  "1.125GiB": 1.125 * 2 ** 30,
+  ...all(2 ** 20, "1.000MB", "1.000 MB"),
+  "1,000MB": ["1000MB", "1MB"],
   ...all([], "1.5", "0,4", "1.000", "1.000.000", "1,000.5MB", "1 000MB", "5Go", "10Mbit", "1e9", "-1G", "0.0001K"),
 };
 
@@ -176,7 +181,14 @@ test("Typed values: no option misreads a time", (t) => {
   }
 });
 
-test("Typed values: a date and yesterday are whole local days, whose end every --as-of takes", (t) => {
+test("Typed values: a month bounds --before and --changed-since at its start in UTC, and is no state for --as-of", () => {
+  for (const found of ofKind("time")) {
+    const month = found.option.long === "--as-of" ? ["2025-12-01", "2025-12-31"] : "2025-12-01T00:00Z";
+    check(found.name, { "2025-12": month, "2025-13": [] }, (text) => Number(parserOf(found)(text)), Date.parse);
+  }
+});
+
+test("Typed values: a date and yesterday are whole local days, whose end every --as-of takes for a backup", (t) => {
   t.mock.timers.enable({ apis: ["Date"], now: Date.parse("2025-12-14T23:30-03:00") });
   for (const found of ofKind("time"))
     for (const text of ["2025-12-13", "13/12/2025", "yesterday"]) {
@@ -214,7 +226,7 @@ test("Typed values: no option or variable misreads a size", (t) => {
   const warnings: string[] = [];
   const warn = (warning: string) => warnings.push(warning) > 0;
   t.mock.method(process.stderr, "write", warn);
-  const unattended: Record<string, (text: string) => unknown> = {
+  const readers: Record<string, (text: string) => unknown> = {
     // The server reads the quota of `lend`, which the menu passes too.
     "lend --quota": (text) => parseQuota(text, warn),
     DEPOSITO_MEMORY_LIMIT: (text) => {
@@ -223,15 +235,11 @@ test("Typed values: no option or variable misreads a size", (t) => {
       return limit?.sizeBytes;
     },
   };
-  for (const found of ofKind("size"))
-    if (/^(?:get|put|sync) --limit-rate$/.test(found.name)) unattended[found.name] = parserOf(found);
-    else if (!(found.name in unattended)) check(found.name, sizes, parserOf(found));
-  // What starts without a person keeps the reading of 0.9.0.
-  const released = { ...all(2 ** 20, "1.000MB", "1.000 MB"), "1.125GiB": 1.125 * 2 ** 30 };
-  for (const [name, read] of Object.entries(unattended)) {
-    check(name, { ...sizes, ...released }, read);
+  for (const found of ofKind("size")) readers[found.name] ??= parserOf(found);
+  for (const [name, read] of Object.entries(readers)) {
+    check(name, sizes, read);
     assert.equal(warnings.length, 3, name);
-    assert.match(warnings.splice(0)[0] ?? "", /1\.000MB, which is read as 1MB, not as 1000MB/, name);
+    assert.match(warnings.splice(0)[1] ?? "", /1\.000MB, which is read as 1MB, not as 1000MB/, name);
   }
 });
 

@@ -53,6 +53,9 @@ test("Command line: trace sends its filters, and prints each failure as text, wi
     "  the latest of 3 similar failures since TIME",
     "",
   ]);
+  assert.deepEqual((await trace("--min-duration 1.500s", { failures: [], silentNodes: [] })).queries, [
+    { minDurationMs: "1500" },
+  ]);
   for (const flag of ["--min-duration=500", "--min-duration=x5s", "--caller="])
     assert.equal((await trace(flag)).code, 2, flag);
 });

@@ -48,18 +48,17 @@ test("revert: --dry-run of a file names the version, and changes nothing", async
   assert.equal((await run(["revert", "a", "--dry-run", "--to", "99999"])).code, 3);
 });
 
-test("revert: --as-of a date keeps that day's changes, and today is refused", async () => {
+test("revert: --as-of a date goes back to the start of that day, also today's, and warns of that", async () => {
   const { client, clock, contents, run } = await startWithVersions();
   const dayOf = (ms: number) => timeText(new Date(ms).toISOString()).slice(0, 10);
+  await client.put("d/a", "before");
+  clock.advance(2 * 86_400_000);
   await client.put("d/a", "that day");
   const day = dayOf(clock.wallMs());
-  clock.advance(2 * 86_400_000);
-  await client.put("d/a", "later");
-  await run(["revert", "d/a", "--as-of", day]);
-  assert.deepEqual(await contents(), { "d/a": "that day" });
-  const { code, stderr } = await run(["revert", "d/", "--as-of", dayOf(Date.now())]);
-  assert.equal(code, 2);
-  assert.match(stderr, /today has not ended.*--as-of \S+T00:00/s);
+  const { stderr } = await run(["revert", "d/a", "--as-of", day]);
+  assert.deepEqual(await contents(), { "d/a": "before" });
+  assert.match(stderr, new RegExp(`^warning: .*${day} 00:00.*--as-of ${day}T23:59:59.999$`, "m"));
+  assert.equal((await run(["revert", "d/a", "--as-of", dayOf(Date.now()), "--dry-run"])).code, 0);
 });
 
 test("revert: --as-of of a file does not touch other files whose names start with its name", async () => {
