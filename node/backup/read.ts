@@ -41,7 +41,7 @@ export async function readBackup(
   return await verifyRows(header, pages, onRows);
 }
 
-/** Verifies the checksums and the number of rows, but not that they make a whole catalog. */
+/** Verifies the checksums, the level and the number of rows, but not that they make a whole catalog. */
 export async function openBackup(
   source: ByteReader,
 ): Promise<{ readonly header: BackupHeader; readonly pages: RowPages }> {
@@ -57,6 +57,9 @@ export async function openBackup(
         return;
       }
       const rows = decodeRows(payload);
+      // A later level may encode rows differently. The few rows before the level's row are on its page.
+      const level = rows.find(({ key }) => Buffer.compare(key, levelKey) === 0);
+      decode(() => readLevel({ get: () => level?.value }));
       count += rows.length;
       yield rows;
     }
@@ -131,7 +134,7 @@ class FrameReader {
 class ContentVerifier {
   readonly #header: BackupHeader;
   readonly #digest = new DigestAccumulator();
-  /** The rows that identify the catalog: its level, members and metadata. */
+  /** The rows that identify the catalog: its members and metadata. */
   readonly #identityRows = new Map<string, Uint8Array>();
   #lastKey: Uint8Array = Buffer.alloc(0);
 
@@ -149,9 +152,8 @@ class ContentVerifier {
   finish(): BackupHeader {
     const header = this.#header;
     const view = { get: (key: Uint8Array) => this.#identityRows.get(keyText(key)) };
-    readLevel(view); // first, because a newer release may encode the other rows differently
-    const meta = this.#decode(() => readMeta(view));
-    this.#decode(() => readMembers(view));
+    const meta = decode(() => readMeta(view));
+    decode(() => readMembers(view));
     const computed = digestHex(this.#digest.value);
     if (computed !== header.digest || computed !== digestHex(meta.digest))
       throw damagedBackupError("its digest is wrong");
@@ -164,17 +166,17 @@ class ContentVerifier {
       throw damagedBackupError("its header does not match its catalog");
     return header;
   }
+}
 
-  #decode<T>(read: () => T): T {
-    try {
-      return read();
-    } catch (error) {
-      throw hasCode(error, "catalog-damaged") ? damagedBackupError(error.message) : error;
-    }
+function decode<T>(read: () => T): T {
+  try {
+    return read();
+  } catch (error) {
+    throw hasCode(error, "catalog-damaged") ? damagedBackupError(error.message) : error;
   }
 }
 
-const identityKeys: ReadonlySet<string> = new Set([levelKey, membersKey, metaKey].map(keyText));
+const identityKeys: ReadonlySet<string> = new Set([membersKey, metaKey].map(keyText));
 
 export function decodeRows(payload: Buffer): readonly BackupRow[] {
   const rows: BackupRow[] = [];

@@ -5,7 +5,8 @@ import { backupId } from "../../node/backup/format.ts";
 import { readBackup } from "../../node/backup/read.ts";
 import { type ErrorCode, hasCode } from "../../node/base/errors.ts";
 import { digestHex } from "../../node/catalog/tables/digest.ts";
-import { membersKey, metaKey } from "../../node/catalog/tables/keys.ts";
+import { levelKey, membersKey, metaKey } from "../../node/catalog/tables/keys.ts";
+import { encodeLevel } from "../../node/catalog/tables/row-codec.ts";
 import { examples } from "../support/long-form.ts";
 import { MapCatalog } from "../support/map-catalog.ts";
 import { backupOf, catalogWith, chunksOf, contentOf, rowsOf } from "./support.ts";
@@ -140,6 +141,17 @@ describe("a backup", () => {
       ],
     ];
     for (const [bytes, text] of cases) await assert.rejects(contentOf(bytes), damaged(text), String(text));
+  });
+
+  test("of a later level is refused before its rows are passed on, and one with an invalid level is damaged", async () => {
+    const { header } = await contentOf(await backupOf(catalogWith(1).catalog));
+    const read = (level: Uint8Array) =>
+      readBackup(chunksOf(forged([1, JSON.stringify(header)], [2, row(levelKey, level)])), async () =>
+        assert.fail("the rows were passed on"),
+      );
+
+    await assert.rejects(read(encodeLevel(99)), fails("data-directory-foreign", /level 99.*newer release/));
+    await assert.rejects(read(Buffer.of(0xff)), damaged(/the level/));
   });
 
   test("with an absurd frame size is refused before memory is allocated for the frame", async () => {

@@ -3,10 +3,14 @@
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { type TestContext, test } from "node:test";
+import { headerOf, writeRows } from "../../../node/backup/write.ts";
 import { DepositoError } from "../../../node/base/errors.ts";
+import { systemRandom } from "../../../node/base/random-source.ts";
 import { isFinished, isPoint } from "../../../node/catalog/remotes/backups.ts";
-import { isFileKey } from "../../../node/catalog/tables/keys.ts";
+import { isFileKey, levelKey } from "../../../node/catalog/tables/keys.ts";
 import { fileOfRow } from "../../../node/catalog/tables/read-rows.ts";
+import { encodeLevel } from "../../../node/catalog/tables/row-codec.ts";
+import { writeBackupObject } from "../../../node/remote/backups/backup-object.ts";
 import { findNewerFiles } from "../../../node/remote/backups/newer-files.ts";
 import { openRemoteBackup } from "../../../node/remote/backups/open-backup.ts";
 import { copiesOf } from "../../../node/remote/backups/runs.ts";
@@ -28,6 +32,7 @@ async function start(t: TestContext) {
   const backUp = () => service.remotes.backUp(offsite.name, signal);
   return {
     ...far,
+    keys: remote.keys,
     backups,
     open,
     backUp,
@@ -272,4 +277,14 @@ test("History: a full remote is not repacked again and again", async (t) => {
     far.store.calls.filter(({ method, key }) => method === "put" && !key.startsWith("marks/")),
     [],
   );
+});
+
+test("Points: one of a later level does not open, so an export reads none of its runs", async (t) => {
+  const { store, keys, replication, save, open } = await start(t);
+  const { id } = await save("far/file");
+  const { cover } = await open(id);
+  const file = writeRows(headerOf(replication.catalog, new Date(0)), [[{ key: levelKey, value: encodeLevel(99) }]]);
+  await writeBackupObject({ store, keys, id }, { cover, file }, systemRandom, signal);
+
+  await assert.rejects(open(id), { code: "data-directory-foreign", message: /level 99/ });
 });
