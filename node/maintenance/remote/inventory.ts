@@ -38,7 +38,7 @@ export function inventoryJob(context: RemoteContext): () => Promise<number> {
       atMs: clock.monotonicMs(),
     };
     if (context.isActive && (now.cause !== last.cause || now.atMs - last.atMs >= tuning.listEveryMs)) {
-      await takeInventory(context);
+      if (!(await takeInventory(context))) return 0;
       last = now;
     }
     if (context.isActive && now.atMs - restoredMs >= trialEveryInventories * tuning.listEveryMs) {
@@ -60,27 +60,33 @@ async function tryDefaultBackup(context: RemoteContext): Promise<void> {
     await checkBackup(context, backup, fitsBudget);
 }
 
-async function takeInventory(context: RemoteContext): Promise<void> {
+/** Returns false if it gives up, because backups have begun to wait for a later inventory. */
+async function takeInventory(context: RemoteContext): Promise<boolean> {
   // Read first, so that a listing of the former address cannot answer for the new one.
   const since = logIndex(context.options.replication.applied);
+  const isOutdated = () => (context.record().uncheckedSince ?? 0) > since;
   const { store } = await context.open();
   await retryUnreadable(context);
   const listed = await listBackupObjects(store, context.signal);
   for (const backup of context.record().backups.filter(isFinished)) {
+    if (isOutdated()) return false;
     const found = listed.find(({ id }) => id === backup.id);
     if (found?.sizeBytes !== backup.sizeBytes || found.isArchived) await checkBackup(context, backup);
   }
   const backups = (await unknownBackups(context, store)).length;
+  if (isOutdated()) return false;
   // The objects that those backups may need must be held before the long part begins.
   if (backups > 0) await noteUnknown(context, since, { objects: 0, bytes: 0, ...context.record().unknown, backups });
   const unknown = { objects: 0, bytes: 0, backups };
   const history = new HistoryReader(context);
   for await (const page of compareObjects(context, store)) {
+    if (isOutdated()) return false;
     for (const object of page.absent)
       await (isRun(object) ? checkRun(context, object) : checkObject(context, history, object));
     unknown.objects += page.unknown.length;
     unknown.bytes += page.unknown.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
   }
+  if (isOutdated()) return false;
   // Backups wait for this, and need nothing of the rest.
   if (context.record().uncheckedSince !== undefined)
     await context.propose({ type: "note-backup", remoteId: context.id, inventoriedSince: since });
@@ -88,6 +94,7 @@ async function takeInventory(context: RemoteContext): Promise<void> {
   if (unknown.objects + backups > 0)
     context.logger.warn(unknown, "the remote has objects that this cluster does not know; see deposito remote prune");
   await noteUnknown(context, since, unknown);
+  return true;
 }
 
 type Note = Extract<Parameters<RemoteContext["propose"]>[0], { readonly type: "note-unknown" }>;

@@ -281,3 +281,22 @@ test("Inventory: backups do not wait for the listing of unfinished uploads", asy
 
   await far.cluster.advanceUntilSettled(far.service.remotes.backUp("offsite", signal));
 });
+
+test("Inventory: one that began before a take-over is abandoned, and the next begins at once", async (t) => {
+  const far = await startWithRemote(t, { nodes: 1, remoteTuning: { listEveryMs: 10_000 } });
+  await far.put("far/file", 100);
+  await far.untilUploaded();
+  const held = Promise.withResolvers<void>();
+  t.after(() => held.resolve());
+  const calls: string[] = [];
+  far.store.beforeCall = async ({ method, key }) => {
+    if (key === "data/" && (method === "list" || calls.length > 0) && calls.push(method) === 1) await held.promise;
+  };
+  await far.cluster.until(() => calls.length > 0, "a listing has begun");
+  await far.cluster.advanceUntilSettled(far.service.remotes.set("offsite", { takeOver: true }));
+
+  held.resolve();
+  await far.cluster.until(() => far.record()?.uncheckedSince === undefined, "an inventory has counted");
+
+  assert.deepEqual(calls.slice(0, 2), ["list", "list"]);
+});
