@@ -534,7 +534,6 @@ export const english = {
     "invalid-name": "deposito ls lists the existing names; deposito put --name stores a file under a different name",
     "no-such-route": "the node is older than this program, or the server is not a deposito node",
     "unexpected-answer": "check that the address is a node's API port, not its S3 port or another server",
-    "node-busy": "a membership change is in progress; deposito status shows its progress",
     "node-not-found": "deposito status shows the nodes",
     "precondition-failed": "deposito stat shows the file's current state",
     "file-too-large": "limits.maxFileBytes in the cluster's configuration sets the limit",

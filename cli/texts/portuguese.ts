@@ -531,7 +531,6 @@ export const portuguese: Texts = {
     "invalid-name": "deposito ls lista os nomes existentes; deposito put --name salva o arquivo com outro nome",
     "no-such-route": "o nó é mais antigo que este programa, ou o servidor não é um nó do deposito",
     "unexpected-answer": "verifique se o endereço é o da API de um nó, e não o da porta S3 ou de outro servidor",
-    "node-busy": "há uma alteração nos membros do cluster em curso; deposito status mostra o andamento",
     "node-not-found": "deposito status mostra os nós",
     "precondition-failed": "deposito stat mostra o estado atual do arquivo",
     "file-too-large": "limits.maxFileBytes na configuração do cluster define o limite",

@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { toFailure } from "../../../cli/errors/failure.ts";
 import { english } from "../../../cli/texts/english.ts";
 import { DepositoProblem, NodesUnreachable, UploadCutOff } from "../../../client/errors.ts";
+import { problems } from "../../../node/api/http/problems/problems.ts";
 import type { ClientId } from "../../../node/base/ids.ts";
 import { adminToken } from "../../api/support/running-api.ts";
 import { runCommand } from "../../support/run-deposito.ts";
@@ -55,4 +56,14 @@ test("Command line: a refused change of the encryption key points to the nodes' 
     DEPOSITO_ADMIN_TOKEN: adminToken,
   });
   assert.match(stderr, /hint: deposito encryption status /);
+});
+
+test("Command line: node-busy has many causes, so neither its title nor a hint names one", () => {
+  const { title } = problems["node-busy"];
+  const { message, hint } = toFailure(
+    new DepositoProblem({ slug: "node-busy", status: 409, title, detail: "" }),
+    english,
+  );
+  assert.equal(hint, undefined);
+  assert.doesNotMatch(String(message), /membership/);
 });

@@ -136,8 +136,8 @@ export const problems: Readonly<Record<ProblemCode, Problem>> = {
   ),
   "node-busy": retryable(
     409,
-    "A membership change is already running",
-    "Wait until it has finished, then retry the request. GET /v1/cluster shows the membership of each node.",
+    "The cluster cannot do this now",
+    "The detail names the cause, such as a membership change in progress. Take the step that the detail names, or wait, and then retry the request.",
     5,
   ),
   "upload-conflict": permanent(
