@@ -122,8 +122,8 @@ export class Remotes {
   }
 
   /**
-   * Writes a backup of the metadata to the remote, without waiting for its schedule. If the remote may lack objects,
-   * the call first waits until the server has listed them, which can outlast a request's retries.
+   * Writes a backup of the metadata to the remote, without waiting for its schedule. The call waits while the server
+   * answers `node-busy`, as it does until it has listed a remote that may lack objects. That can outlast the retries.
    */
   async backUp(name: string, options: WaitOptions = {}): Promise<RemoteBackup> {
     const { signal } = options;
@@ -132,8 +132,8 @@ export class Remotes {
       try {
         return await this.#connection.requestJson<RemoteBackup>(request, { at: "string" });
       } catch (error) {
-        const isListing = error instanceof DepositoProblem && error.detail.includes("still finding out which files");
-        if (!isListing || followUploads(await this.#status({ signal }), name, options) === undefined) throw error;
+        const isBusy = error instanceof DepositoProblem && error.slug === "node-busy";
+        if (!isBusy || followUploads(await this.#status({ signal }), name, options) === undefined) throw error;
       }
   }
 

@@ -67,9 +67,8 @@ test("Library: the wait for a point outlasts the retries of a request while the 
   assert.equal((await operator.remotes.completeBackup("main")).id, "point-1");
 });
 
-test("remote backup: without --wait it also outlasts the listing of the remote, but no other refusal", async (t) => {
-  const [listing, busy] = [await start(t, { refusals: 1 }), await start(t, { refusals: 1, detail: "overloaded" })];
-  const line = "remote backup main --retry-timeout 0";
+test("remote backup: without --wait it also outlasts node-busy, whatever its cause", async (t) => {
+  const { run } = await start(t, { refusals: 1, detail: "a mirror is taking the place of the backup" });
 
-  assert.deepEqual([(await listing.run(line)).code, (await busy.run(line)).code], [0, 6]);
+  assert.equal((await run("remote backup main --retry-timeout 0")).code, 0);
 });
