@@ -1,13 +1,14 @@
 /**
- * Two checks that know nothing of routes. They look only at a key's rights, at what it receives, and at the owner's view
+ * Three checks that know nothing of routes. They look only at a key's rights, at what it receives, and at the owner's view
  * before and after its step:
  *
  * - It receives no bytes, metadata or tags without `get`, no name for which it has no action, and none that is closed.
+ * - It receives authors only of files whose folder it may configure, and no other user's name anywhere else.
  * - The view changes only where it has the matching action, and gains no content that it could not read.
  */
 import { Violation } from "../findings.ts";
-import { type Abilities, type Action, actions } from "./accounts.ts";
-import { contentIn, pathsIn } from "./markers.ts";
+import { type Abilities, type Action, actions, type Holder, users } from "./accounts.ts";
+import { contentIn, names, pathsIn } from "./markers.ts";
 import type { Fact, View } from "./view.ts";
 
 /** Knows under which names each content marker has been. The history of a name keeps what was moved away from it. */
@@ -50,6 +51,33 @@ export function checkReceived(what: string, received: string, abilities: Abiliti
   if (path !== undefined) throw new Violation(`${what} reveals a name`, `${path} in ${received}`);
   const [marker] = contentIn(received).filter((each) => !known.includes(each));
   if (marker !== undefined) throw new Violation(`${what} reveals ${marker.split("-")[0]}`, `${marker} in ${received}`);
+}
+
+const authorFields = ["author", "deletedBy", "by"];
+
+/** @throws {Violation} */
+export function checkIdentities(what: string, body: string, abilities: Abilities, caller: Holder): void {
+  const rest = withoutAllowedAuthors(body, abilities);
+  if (authorFields.some((field) => rest.includes(`"${field}":`)))
+    throw new Violation(`${what} reveals an author`, body);
+  // A service account may know its parent, and the reverse.
+  if (users.some((user) => !caller.startsWith(user) && rest.includes(`"${user}`)))
+    throw new Violation(`${what} reveals another user`, body);
+}
+
+/** Removes the author fields of each entry whose file is in a folder that the caller may configure. */
+function withoutAllowedAuthors(body: string, { may }: Abilities): string {
+  function keep(this: { readonly name?: unknown }, field: string, value: unknown): unknown {
+    const file = names.find((name) => name === this.name);
+    const isAllowedAuthor = authorFields.includes(field) && file && may("configure", file.replace(/[^/]+$/, ""));
+    return isAllowedAuthor ? undefined : value;
+  }
+  try {
+    return JSON.stringify(JSON.parse(body, keep));
+  } catch (error) {
+    if (error instanceof SyntaxError) return body;
+    throw error;
+  }
 }
 
 /** @throws {Violation} */

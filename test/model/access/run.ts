@@ -14,9 +14,8 @@ import {
   noAbilities,
   person,
   type Token,
-  users,
 } from "./accounts.ts";
-import { checkChanges, checkReceived, Whereabouts } from "./confinement.ts";
+import { checkChanges, checkIdentities, checkReceived, Whereabouts } from "./confinement.ts";
 import { Contexts } from "./contexts.ts";
 import { checkEffects, checkStillDenied, type Denied } from "./denials.ts";
 import { FolderLinks } from "./folder-links.ts";
@@ -345,9 +344,8 @@ class Sequence {
     );
     const named = isValid ? this.#namedFor(by, what, response, token) : [];
     checkReceived(what, everythingIn(response), abilities, [known, ...named].join(" "));
-    // A service account may know its parent, and the reverse.
-    const [stranger] = users.filter((user) => !by.startsWith(user) && response.text.includes(`"${user}`));
-    if (stranger !== undefined) throw new Violation(`${what} reveals another user`, response.text);
+    checkIdentities(what, response.text, abilities, by);
+    if (response.text.includes('"author":')) this.#coverage.outcomes.add(`authors: shown to ${by}`);
     checkChanges(what, before, after, abilities, this.#whereabouts);
     checkEffects(what, before, after, denials);
     const [stolen] = this.#whereabouts.learn(after).filter(({ marker }) => !known.includes(marker));

@@ -155,5 +155,21 @@ test("Access: a service account that lists only where its user does not still ge
     { operation: "account", by: "ann-bot", name: "apricots/drawing" },
   ]));
 
+test("Access: a user learns who stored and deleted a file only with the right to configure its folder", async () => {
+  const name = "bilberry/emerald";
+  const coverage = new Coverage();
+  const steps: readonly Step[] = [
+    { operation: "keepHistory", name, folder: "" },
+    { account: "addUser", user: "ann", rights: [{ prefix: "bil", actions: ["list", "get", "put"] }] },
+    { account: "addUser", user: "bob", rights: [{ prefix: "bil", actions: ["list", "configure"] }] },
+    { operation: "put", by: "ann", name },
+    { operation: "delete", name },
+    { operation: "versions", by: "bob", name, folder: "" },
+    { operation: "versions", by: "ann", name, folder: "" },
+  ];
+  await assertPasses("the steps", steps, coverage);
+  assert.ok(coverage.outcomes.has("authors: shown to bob"));
+});
+
 test("Access: users, policies and their rights agree with the model on a short sequence", () =>
   assertPasses("seed 1", stepsOfSeed(1, 40)));
