@@ -363,6 +363,12 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
   },
   {
     from: ["0.9.0"],
+    reason: "A recovery point counted files that the remote lacked.",
+    changelog: "The next backup now waits until the remote's objects are listed",
+    matches: [],
+  },
+  {
+    from: ["0.9.0"],
     reason: "A copy's nodes passed for the original's, which then reported them as dead, and refused writes.",
     changelog: "A copy of a cluster whose cluster file gives every member a new peer address",
     matches: [],
