@@ -4,7 +4,7 @@ import fc from "fast-check";
 import type { BlobId, NodeId } from "../../../node/base/ids.ts";
 import type { Command } from "../../../node/catalog/commands/command-types.ts";
 import type { FileRecord, Replica } from "../../../node/catalog/model/types.ts";
-import { countPresent } from "../../../node/catalog/placement/holders.ts";
+import { countPresent, presentNodes } from "../../../node/catalog/placement/holders.ts";
 import { placementMembers, storingMembers } from "../../../node/catalog/placement/members.ts";
 import { readFile, readMembers } from "../../../node/catalog/tables/read-rows.ts";
 import { examples } from "../../support/long-form.ts";
@@ -70,6 +70,15 @@ function lostBy(command: Command | undefined): readonly BlobId[] {
   return command.reports.flatMap(({ type, blobId }) => (type === "lost" ? blobId : []));
 }
 
+/** Counts the present replicas that nodes which are both leaving and away gave up, other than by reporting a loss. */
+function countAbandoned(catalog: TestCatalog, before: FileRecord, after: FileRecord, command?: Command): number {
+  const isLoss = command?.type === "report-replicas" && lostBy(command).includes(after.blob.blobId);
+  const [had, has] = [presentNodes(before.holders), presentNodes(after.holders)];
+  return readMembers(catalog)
+    .filter(({ id, state, away }) => state === "leaving" && away && !(isLoss && command.node === id))
+    .filter(({ id }) => had.includes(id) && !has.includes(id)).length;
+}
+
 test("Members: present replicas never fall below the smaller of the old and new replica count, unless reported lost", () => {
   let dropped = 0;
   fc.assert(
@@ -87,9 +96,12 @@ test("Members: present replicas never fall below the smaller of the old and new 
         for (const previous of before) {
           const file = readFile(catalog, previous.clientId, previous.name);
           if (file === undefined || file.blob.blobId !== previous.blob.blobId) continue;
-          const enough = Math.min(previous.replicas, file.replicas, maxReplicas);
           const lost = lostBy(command).includes(file.blob.blobId) ? 1 : 0;
           const [was, is] = [countPresent(previous.holders), countPresent(file.holders)];
+          // A leaving node that is away waits only for the members that are not away (`awayNodesLeaveAlone`).
+          const remaining = was - lost - countAbandoned(catalog, previous, file, command);
+          const kept = Math.max(1, placementMembers(members).length, remaining);
+          const enough = Math.min(previous.replicas, file.replicas, maxReplicas, kept);
           assert.ok(is >= Math.min(was, enough + lost) - lost, `${is} of ${was} are left, ${enough} are wanted`);
           if (is < was - lost) dropped++;
         }
