@@ -177,6 +177,19 @@ test("Checker: writes with unknown outcomes add no steps if none of them is need
   assert.ok(steps < 100, `${steps} steps`);
 });
 
+test("Checker: an unknown operation that is needed later is not used up where another one would do", () => {
+  for (const [first, second] of [
+    ["a", "b"],
+    ["b", "a"],
+  ] as const)
+    accepts(
+      unknown(0, deposit(first)),
+      unknown(1, deposit(second)),
+      completed(2, 3, remove, deleted),
+      completed(4, 5, retrieve, found("a")),
+    );
+});
+
 test("Checker: names are checked independently, and a violation reports its name", () => {
   const other = { ...completed(0, 1, deposit("a"), created), name: "other" };
   accepts(other, completed(2, 3, retrieve, missing));

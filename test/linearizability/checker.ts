@@ -12,6 +12,9 @@
  *
  * An operation with an unknown outcome may take effect at any time after its call, or never. Its result never matters,
  * so "never" is the same as "after everything else", and the search ends as soon as all known operations are placed.
+ *
+ * Leaving a dead end can take a visit for each subset of the unknown operations. So a first search visits each state
+ * only once, whichever of them led there. An order that it finds is valid, but only the exhaustive search can refute.
  */
 import { type FileOperation, type FileResult, fileModel } from "./file-model.ts";
 import type { Model, State } from "./model.ts";
@@ -58,7 +61,9 @@ export function checkHistoryOf<Operation, Result>(
   const budget: Budget = { steps: 0, maxSteps };
   let undecided: Verdict<Invocation<Operation, Result>> | undefined;
   for (const [name, invocations] of Map.groupBy(history, ({ name }) => name)) {
-    const verdict = new Search({ model, name, invocations, budget }).run();
+    const search = (isExhaustive: boolean) => new Search({ model, name, invocations, budget, isExhaustive }).run();
+    const first = search(false);
+    const verdict = first.type === "violation" ? search(true) : first;
     if (verdict.type === "violation") return verdict;
     if (verdict.type === "undecided") undecided ??= verdict;
   }
@@ -76,6 +81,8 @@ interface SearchInput<Operation, Result> {
   readonly name: string;
   readonly invocations: readonly Invocation<Operation, Result>[];
   readonly budget: Budget;
+  /** Whether to visit a position again if other unknown operations lead there. */
+  readonly isExhaustive: boolean;
 }
 
 /** One way to continue: the operation to place next, and the resulting state. */
@@ -100,6 +107,7 @@ class Search<Operation, Result> {
   readonly #operations: readonly Invocation<Operation, Result>[];
   readonly #knownCount: number;
   readonly #budget: Budget;
+  readonly #isExhaustive: boolean;
   readonly #isPlaced: Uint8Array;
   /** For each set of placed known operations and resulting state: the bitsets of unknown operations that led there. */
   readonly #visited = new Map<string, bigint[]>();
@@ -111,7 +119,7 @@ class Search<Operation, Result> {
   #firstUnplaced = 0;
   #longest: { readonly order: readonly number[]; readonly stuck: readonly number[] } = { order: [], stuck: [] };
 
-  constructor({ model, name, invocations, budget }: SearchInput<Operation, Result>) {
+  constructor({ model, name, invocations, budget, isExhaustive }: SearchInput<Operation, Result>) {
     const byCall = invocations.toSorted((one, other) => one.calledAt - other.calledAt);
     const known = byCall.filter(({ outcome }) => outcome !== undefined);
     // A read with an unknown outcome reveals nothing and changes nothing.
@@ -122,6 +130,7 @@ class Search<Operation, Result> {
     this.#knownCount = known.length;
     this.#isPlaced = new Uint8Array(this.#operations.length);
     this.#budget = budget;
+    this.#isExhaustive = isExhaustive;
   }
 
   run(): Verdict<Invocation<Operation, Result>> {
@@ -258,7 +267,7 @@ class Search<Operation, Result> {
   #isNew(state: State): boolean {
     const key = `${this.#firstUnplaced}|${this.#knownBeyond().join(",")}|${state === undefined ? "" : `=${state}`}`;
     const previous = this.#visited.get(key) ?? [];
-    if (previous.some((unknownSet) => (unknownSet & ~this.#unknownPlaced) === 0n)) return false;
+    if (previous.some((unknownSet) => !this.#isExhaustive || (unknownSet & ~this.#unknownPlaced) === 0n)) return false;
     this.#visited.set(key, [...previous, this.#unknownPlaced]);
     return true;
   }

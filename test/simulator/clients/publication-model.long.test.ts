@@ -29,6 +29,23 @@ test("Public names: a withdrawal that starts as a no-op may undo a delayed publi
   assert.equal(checkHistoryOf(model, history(4)).type, "violation");
 });
 
+test("Public names: the checker leaves a dead end without trying every subset of the unknown operations", () => {
+  const lost = ["p2", "p3"].flatMap((client) =>
+    [true, false, true, false, true, false].flatMap((isPublic): PublicationOperation[] => [
+      { type: "mark", client, isPublic },
+      isPublic ? { type: "publish", client, name: client, opens: "marked" } : { type: "withdraw", client },
+    ]),
+  );
+  const history = [
+    ...[publish, ...lost].map((operation) => call(0, 0, operation)),
+    call(1, 4, withdraw, "done"), // tried first, but only the last read shows that it follows the publication
+    call(2, 3, read, "hidden by p1"),
+    call(5, 6, mark(false), "done"),
+    call(7, 8, read, "nothing"),
+  ];
+  assert.equal(checkHistoryOf(model, history, 10_000).type, "linearizable");
+});
+
 test("Public names: on small histories the checker agrees with a brute-force search of all orders", () => {
   const changes = [publish, withdraw, mark(true), mark(false)].flatMap(
     (change) => [[change, "done"], [change]] as const,
