@@ -43,7 +43,7 @@ deposito() {
     server\ *) start 0 "$@" ;;
     lend\ *) start 2 "$@" ;;
     *--watch*) read -r _ < <("$NODE" "$MAIN" "$@") ;;
-    backup\ * | restore\ * | import\ * | init\ * | mc\ * | cat\ *) "$NODE" "$MAIN" "$@" ;;
+    backup\ * | restore\ * | export\ * | import\ * | init\ * | mc\ * | cat\ *) "$NODE" "$MAIN" "$@" ;;
     *) "$NODE" "$MAIN" "$@" $json ;;
   esac
 }

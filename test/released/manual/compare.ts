@@ -1,6 +1,7 @@
 /** Runs commands with a release and with the candidate, each on its own server, and compares them line by line. */
 
 import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
@@ -44,10 +45,15 @@ export async function compareCommands(
   assertAllAccepted(release, differences);
 }
 
-/** A here-document stays with its command. */
+/** A here-document stays with its command, and a loop or a list that spans lines stays whole. */
 function linesOf(commands: string): string[] {
   const lines = commands.replaceAll(/\\\n\s*/g, "").match(/^.*(?<!<)<< ?(['"]?)(\w+)\1.*\n(?:.*\n)*?\2$|^.+/gm) ?? [];
-  return lines.map((line) => line.trim()).filter((line) => line !== "");
+  const whole: string[] = [];
+  for (const line of lines.map((each) => each.trim()).filter((each) => each !== "")) {
+    const isOpen = spawnSync("bash", ["-n"], { input: whole.at(-1) ?? "" }).status !== 0;
+    whole.push(isOpen ? `${whole.pop()}\n${line}` : line);
+  }
+  return whole;
 }
 
 /** What `record` in shell.bash has kept. Undefined if the script ended before this line. */
