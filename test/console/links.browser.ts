@@ -226,6 +226,7 @@ test("Links: a guest sends files from a phone, up to the limit and until the lin
   await picker.setInputFiles([textFile("large.txt", "x".repeat(100_000)), textFile("small.txt", "x")]);
   await page.getByText("This link has too little space left for these files").waitFor();
   await page.getByText("52.0 KiB of 64.0 KiB left").waitFor();
+  assert.match(await page.locator("#deposits-title").innerText(), /uploaded\s1 needs attention$/);
   await checkPage(guest, "link-over-limit");
 
   await client.folderLinks.end(link.id);

@@ -80,8 +80,8 @@ function DepositList({ pageFolder }: TrayProps) {
         <h2 id="deposits-title">
           <span role="status">
             {finishedCount === all.length ? summarize(all, text.value) : strings.progress(finishedCount, all.length)}
-          </span>
-          {undecided > 0 && <em> {strings.undecided(undecided)}</em>}
+          </span>{" "}
+          {undecided > 0 && <em>{strings.undecided(undecided)}</em>}
         </h2>
         {replaceable.length > 1 && (
           <Button class="quiet" onClick={() => void replaceOrAsk(replaceable)}>
