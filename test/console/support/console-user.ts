@@ -123,6 +123,8 @@ export class ConsoleUser {
 
   /** @throws with every violation that axe finds on the current page (WCAG 2.2 AA and best practices). */
   async assertAccessible(): Promise<void> {
+    // A view has no heading while it loads.
+    await this.page.locator("h1").first().waitFor({ state: "attached" });
     await this.page.evaluate(axe.source);
     const violations = await this.page.evaluate(async () => {
       const { violations: found } = await (globalThis as unknown as { axe: typeof axe }).axe.run();
