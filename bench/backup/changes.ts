@@ -21,8 +21,11 @@ const changedFiles = 10;
 const resticRounds = 3;
 const intervalMs = 15 * 60_000;
 const roundsPerScan = 8;
-/** Delays that no other timer has, so that the benchmark can end these waits. */
-const [pollMs, scanEveryMs] = [3_600_001, 3_600_002];
+/**
+ * Delays that no other timer has, so that the benchmark can end these waits. `pollMs` must be short, because the upload
+ * queue also waits until the monotonic clock has advanced that far.
+ */
+const [pollMs, scanEveryMs] = [1.001, 3_600_002];
 const remoteTuning = { pollMs, maxRetryMs: pollMs, scanEveryMs, packQuietMs: 0, readerGraceMs: 0 };
 const { signal } = new AbortController();
 
