@@ -83,12 +83,12 @@ async function samplesOf(
 }
 
 function medianCounts(samples: readonly Sample[]): Counts {
-  // A request during which V8 collected garbage shows no growth.
-  const grown = samples.filter(({ heapBytes }) => heapBytes > 0);
-  return { heapBytes: median(grown, "heapBytes"), promises: median(grown, "promises") };
+  // About fifty requests allocate more, until V8 has warmed up. The median of all would fall on that step.
+  const warm = samples.slice(samples.length / 2);
+  return { heapBytes: median(warm, "heapBytes"), promises: median(warm, "promises") };
 }
 
-/** The median ignores the first requests, which compile code, and those in which a table grows. */
+/** The median ignores the requests in which a table grows. */
 function median(samples: readonly Sample[], kind: keyof Sample): number {
   return percentile(Float64Array.from(samples, (each) => each[kind]).sort(), 0.5);
 }

@@ -5,6 +5,7 @@
 
 import { subscribe } from "node:diagnostics_channel";
 import { getHeapSpaceStatistics, promiseHooks, setFlagsFromString } from "node:v8";
+import { runInNewContext } from "node:vm";
 import { isMainThread } from "node:worker_threads";
 import { systemClock } from "../../node/base/clock.ts";
 import { onEachSync } from "./count-syncs.ts";
@@ -36,11 +37,26 @@ function youngBytes(): number {
   return spaces.reduce((sum, space) => sum + space.space_used_size, 0);
 }
 
+/**
+ * Returns a function that moves all live objects to the old generation. V8 allocates a `Map`'s new table in the
+ * generation of the previous one, so a request's count would depend on when the collections before it happened.
+ */
+function makeYoungGenerationEmptiable(): () => void {
+  setFlagsFromString("--expose-gc");
+  const collect = runInNewContext("gc") as (options: { readonly type: "minor" }) => void;
+  return () => {
+    // An object moves when it survives its second collection.
+    collect({ type: "minor" });
+    collect({ type: "minor" });
+  };
+}
+
 if (isMainThread) {
   // The optimizing compilers remove allocations, from a moment that depends on the machine's load.
   setFlagsFromString("--no-turbofan");
   setFlagsFromString("--no-maglev");
   const stopClock = makeClockStoppable();
+  const emptyYoungGeneration = makeYoungGenerationEmptiable();
   let [promises, syncs, startBytes] = [0, 0, 0];
   onEachSync(() => {
     syncs += 1;
@@ -54,6 +70,7 @@ if (isMainThread) {
     const counts: Sample = { heapBytes: youngBytes() - startBytes, promises, syncs };
     process.stdout.write(`counts ${JSON.stringify(counts)}\n`);
     stopClock();
+    emptyYoungGeneration();
     [promises, syncs, startBytes] = [0, 0, youngBytes()];
   });
 }
