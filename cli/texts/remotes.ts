@@ -32,6 +32,7 @@ export const englishRemotes = {
   backupCovers:
     "Every client's files are copied, except in folders that you set to another remote or to none. That goes on if this command ends.",
   uploaded: (files: number, total: number) => `${files} of ${total} uploaded`,
+  backupWaits: (reason: string) => `Waiting, because ${reason}`,
   backupGoesOn: "the backup goes on; deposito status shows what it holds",
   endsBackup: (name: string, files: number, size: string) =>
     `removing ${name} ends the backup of ${versionsEn(files)}, ${size}; the nodes keep their replicas`,
@@ -235,6 +236,7 @@ export const portugueseRemotes: typeof englishRemotes = {
   backupCovers:
     "Os arquivos de todos os clientes são copiados, exceto em pastas que você configurou com outro remoto ou com nenhum. Isso continua se este comando terminar.",
   uploaded: (files, total) => `${files} de ${total} enviados`,
+  backupWaits: (reason) => `Aguardando: ${reason}`,
   backupGoesOn: "o backup continua; deposito status mostra o que ele contém",
   endsBackup: (name, files, size) =>
     `remover ${name} encerra o backup de ${versionsPt(files)}, ${size}; os nós mantêm suas réplicas`,

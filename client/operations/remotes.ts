@@ -42,7 +42,11 @@ export interface BackupProgress {
   readonly totalBytes: number;
 }
 
-type WaitOptions = Abortable & { readonly onProgress?: (soFar: BackupProgress) => void };
+interface WaitOptions extends Abortable {
+  readonly onProgress?: (soFar: BackupProgress) => void;
+  /** Called with the server's reason, each time that the backup has to wait. */
+  readonly onBusy?: (reason: string) => void;
+}
 
 export interface RemoveRemoteOptions extends Abortable {
   /** Only report what the removal needs, or what it would lose. */
@@ -124,16 +128,25 @@ export class Remotes {
   /**
    * Writes a backup of the metadata to the remote, without waiting for its schedule. The call waits while the server
    * answers `node-busy`, as it does until it has listed a remote that may lack objects. That can outlast the retries.
+   * @throws {DepositoProblem} `node-busy` if the remote is down, or the status reports that its listing keeps failing
    */
   async backUp(name: string, options: WaitOptions = {}): Promise<RemoteBackup> {
     const { signal } = options;
     const request = { method: "POST", path: pathOf(name, "/backups"), signal };
-    for (; ; await sleep(pollMs, signal))
+    for (let first: RemoteStatusJson | undefined; ; await sleep(pollMs, signal))
       try {
         return await this.#connection.requestJson<RemoteBackup>(request, { at: "string" });
       } catch (error) {
-        const isBusy = error instanceof DepositoProblem && error.slug === "node-busy";
-        if (!isBusy || followUploads(await this.#status({ signal }), name, options) === undefined) throw error;
+        if (!(error instanceof DepositoProblem && error.slug === "node-busy")) throw error;
+        const cluster = await this.#status({ signal });
+        const status = statusOf(cluster, name);
+        if (status === undefined) throw error;
+        first ??= status;
+        // After a repair, the status goes on reporting the failure until a whole listing has succeeded.
+        const failsAnew = status.lastError?.at !== first.lastError?.at;
+        if (followUploads(cluster, name, options) === undefined || (failsAnew && isListingFailing(cluster, status)))
+          throw withLastError(error, status);
+        options.onBusy?.(error.detail);
       }
   }
 
@@ -230,16 +243,36 @@ export class Remotes {
 
 /** Reports the progress, and returns the remote's status. Returns undefined if the remote takes no uploads. */
 function followUploads(
-  { remotes = [] }: ClusterStatusJson,
+  cluster: ClusterStatusJson,
   name: string,
   { onProgress }: WaitOptions,
 ): RemoteStatusJson | undefined {
-  const status = remotes.find((each) => each.name.toLowerCase() === name.toLowerCase());
+  const status = statusOf(cluster, name);
   if (status === undefined || status.draining || (status.state !== "up" && status.state !== "unknown"))
     return undefined;
   const { files, bytes, backlog } = status;
   onProgress?.({ files, totalFiles: files + backlog.files, bytes, totalBytes: bytes + backlog.bytes });
   return status;
+}
+
+function statusOf({ remotes = [] }: ClusterStatusJson, name: string): RemoteStatusJson | undefined {
+  return remotes.find((each) => each.name.toLowerCase() === name.toLowerCase());
+}
+
+/** The refusal says only what the backup waits for, and not why that does not come. */
+function withLastError(refusal: DepositoProblem, { name, lastError }: RemoteStatusJson): DepositoProblem {
+  if (lastError?.message === undefined) return refusal;
+  const detail = `${refusal.detail}. The latest error of ${name}: ${lastError.message}`;
+  const { slug, status, title, requestId, endpoint, retryAfterSeconds } = refusal;
+  return new DepositoProblem({ slug, status, title, detail, requestId, endpoint, retryAfterSeconds });
+}
+
+/** The remote's own state cannot tell, because any other request that succeeds sets it to `up`. */
+function isListingFailing({ problems = [] }: ClusterStatusJson, { name }: RemoteStatusJson): boolean {
+  return problems.some(
+    ({ code, values: { jobs } }) =>
+      code === "job-failing" && Array.isArray(jobs) && jobs.includes(`inventory (${name})`),
+  );
 }
 
 function withPage(total: RemoteVerification, page: VerificationPage): RemoteVerification {

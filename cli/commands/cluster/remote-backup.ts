@@ -34,7 +34,9 @@ async function backUp(session: Session, target: string, { wait }: BackupOptions)
   const operator = session.operator();
   const mirror = await findMirror(session, target);
   const name = mirror?.mirrorOf ?? target;
-  const made = await (wait ? completeBackup(session, name) : operator.remotes.backUp(name, { signal }));
+  const made = wait
+    ? await completeBackup(session, name)
+    : await operator.remotes.backUp(name, { signal, onBusy: noteReasons(session) });
   output.result(made, texts.backedUp(made.name, timeText(made.at), sizeText(made.bytes, locale)));
   if (made.encryptionKey !== undefined) output.note(texts.backupNeedsKey(made.encryptionKey));
   // Without --wait, the exit code says only whether the backup was written.
@@ -66,6 +68,7 @@ export async function completeBackup(session: Session, name: string): Promise<Re
   const transfer = (await output.openProgress(1, undefined)).start(name);
   const made = await session.operator().remotes.completeBackup(name, {
     signal,
+    onBusy: noteReasons(session),
     onProgress({ files, totalFiles, bytes, totalBytes }) {
       transfer.update(bytes, totalBytes);
       transfer.phase(output.texts.remotes.uploaded(files, totalFiles));
@@ -73,6 +76,16 @@ export async function completeBackup(session: Session, name: string): Promise<Re
   });
   output.closeProgress();
   return made;
+}
+
+/** Returns a function that prints why the backup waits, and does not repeat itself. */
+function noteReasons({ output }: Session): (reason: string) => void {
+  let last: string | undefined;
+  return (reason) => {
+    // The command itself tries again.
+    if (reason !== last) output.note(output.texts.remotes.backupWaits(reason.replace(/: try again.*/, "")));
+    last = reason;
+  };
 }
 
 function requireComplete(session: Session, { name, kind }: RemoteBackup, { backup }: ClusterStatusJson): void {
