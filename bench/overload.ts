@@ -1,8 +1,8 @@
 /**
- * `node bench/overload.ts [--nodes 3] [--only KIND] [--mixed] [--seconds 600]`: measures a node's memory and
- * health-check latency under as many requests as it admits. It sends one kind of request at a time, or all kinds at
- * once with `--mixed`. The requests come from several addresses and clients, because a single one gets only half of the
- * admission slots.
+ * `node bench/overload.ts [--nodes 3] [--only KIND] [--mixed] [--seconds 600] [--memory-limit SIZE]`: measures a node's
+ * memory and health-check latency under as many requests as it admits. It sends one kind of request at a time, or all
+ * kinds at once with `--mixed`. The requests come from several addresses and clients, because a single one gets only
+ * half of the admission slots.
  *
  * `--seconds` is how long clients wait for a response. Exits with 1 if a node uses more than 512 MiB of anonymous
  * memory, or answers a health check so late that a supervisor would restart it.
@@ -32,6 +32,7 @@ const { values } = parseArgs({
     only: { type: "string", default: "" },
     mixed: { type: "boolean", default: false },
     seconds: { type: "string", default: "600" },
+    "memory-limit": { type: "string" },
   },
 });
 const ownerCount = 8;
@@ -49,11 +50,12 @@ for (const phase of values.mixed ? [selected] : selected.map((kind) => [kind])) 
 /** Uses fresh nodes for each phase, because a process seldom returns memory to the system. */
 async function runOnFreshCluster(phase: readonly RequestKind[]): Promise<void> {
   const s3Ports = await freePorts(Number(values.nodes));
+  const limit = values["memory-limit"];
   const cluster = await Cluster.create({
     nodes: s3Ports.length,
     mapNodes: (nodes) => nodes.map((node, at) => ({ ...node, s3: { host: "127.0.0.1", port: s3Ports[at] ?? 0 } })),
     config: { raft: {}, limits: {}, repair: {} },
-    environment: { DEPOSITO_LOG_LEVEL: "error" },
+    environment: { DEPOSITO_LOG_LEVEL: "error", ...(limit !== undefined && { DEPOSITO_MEMORY_LIMIT: limit }) },
   });
   try {
     const lister = newOwner();
