@@ -71,7 +71,10 @@ export class OperatorClient extends ClusterView {
     const authorization =
       "adminToken" in options ? bearer(options.adminToken) : basic(options.clientId, options.secret);
     super(new Connection(options, authorization));
-    this.remotes = new Remotes(this.connection, (call) => this.cluster(call));
+    this.remotes = new Remotes(this.connection, {
+      cluster: (call) => this.cluster(call),
+      jobs: (call) => this.jobs(call),
+    });
     this.mirrors = new Mirrors(this.connection);
     this.webhooks = new Webhooks(this.connection);
     this.notifications = new Notifications(this.connection);

@@ -5,6 +5,7 @@ import { featureLevels } from "../base/feature-levels.ts";
 import type { Abortable, Connection } from "../connection/connection.ts";
 import { doubtAbout } from "../display/backup-status.ts";
 import { DepositoProblem } from "../errors.ts";
+import type { ClusterJobsJson, JobJson } from "../wire/jobs.ts";
 import type { RemoteStatusJson } from "../wire/remote-status.ts";
 import type {
   AddedRemote,
@@ -28,6 +29,8 @@ const pathOf = (name: string, suffix = "") => `${path}/${encodeURIComponent(name
 const pollMs = 500;
 /** A remote that goes on losing data must not keep the caller waiting. */
 const maxPoints = 3;
+/** The first of them may still be a request to the remote's former address. */
+const maxFailedListings = 3;
 const maxNamedFiles = 100;
 const remote = { name: "string", state: "string" } as const;
 
@@ -48,6 +51,11 @@ interface WaitOptions extends Abortable {
   readonly onBusy?: (reason: string) => void;
 }
 
+interface ClusterReports {
+  readonly cluster: (options: Abortable) => Promise<ClusterStatusJson>;
+  readonly jobs: (options: Abortable) => Promise<ClusterJobsJson>;
+}
+
 export interface RemoveRemoteOptions extends Abortable {
   /** Only report what the removal needs, or what it would lose. */
   readonly dryRun?: boolean | undefined;
@@ -58,11 +66,13 @@ export interface RemoveRemoteOptions extends Abortable {
 /** The cluster's remotes, for operators. */
 export class Remotes {
   readonly #connection: Connection;
-  readonly #status: (options: Abortable) => Promise<ClusterStatusJson>;
+  readonly #status: ClusterReports["cluster"];
+  readonly #jobs: ClusterReports["jobs"];
 
   /** @internal */
-  constructor(connection: Connection, status: (options: Abortable) => Promise<ClusterStatusJson>) {
-    this.#status = status;
+  constructor(connection: Connection, { cluster, jobs }: ClusterReports) {
+    this.#status = cluster;
+    this.#jobs = jobs;
     this.#connection = connection;
   }
 
@@ -128,25 +138,23 @@ export class Remotes {
   /**
    * Writes a backup of the metadata to the remote, without waiting for its schedule. The call waits while the server
    * answers `node-busy`, as it does until it has listed a remote that may lack objects. That can outlast the retries.
-   * @throws {DepositoProblem} `node-busy` if the remote is down, or the status reports that its listing keeps failing
+   * @throws {DepositoProblem} `node-busy` once that listing has failed three times in a row since the call
    */
   async backUp(name: string, options: WaitOptions = {}): Promise<RemoteBackup> {
     const { signal } = options;
     const request = { method: "POST", path: pathOf(name, "/backups"), signal };
-    for (let first: RemoteStatusJson | undefined; ; await sleep(pollMs, signal))
+    for (let earlierFailures = Number.POSITIVE_INFINITY; ; await sleep(pollMs, signal))
       try {
         return await this.#connection.requestJson<RemoteBackup>(request, { at: "string" });
       } catch (error) {
         if (!(error instanceof DepositoProblem && error.slug === "node-busy")) throw error;
-        const cluster = await this.#status({ signal });
-        const status = statusOf(cluster, name);
-        if (status === undefined) throw error;
-        first ??= status;
-        // After a repair, the status goes on reporting the failure until a whole listing has succeeded.
-        const failsAnew = status.lastError?.at !== first.lastError?.at;
-        if (followUploads(cluster, name, options) === undefined || (failsAnew && isListingFailing(cluster, status)))
-          throw withLastError(error, status);
+        // The remote's state cannot tell: any request sets it, and it outlasts a change of address.
+        const listing = listingOf(await this.#jobs({ signal }), name);
+        earlierFailures = Math.min(earlierFailures, listing?.failures ?? earlierFailures);
+        if (listing !== undefined && listing.failures >= earlierFailures + maxFailedListings)
+          throw failedListing(error, listing);
         options.onBusy?.(error.detail);
+        followUploads(await this.#status({ signal }), name, options);
       }
   }
 
@@ -243,11 +251,11 @@ export class Remotes {
 
 /** Reports the progress, and returns the remote's status. Returns undefined if the remote takes no uploads. */
 function followUploads(
-  cluster: ClusterStatusJson,
+  { remotes = [] }: ClusterStatusJson,
   name: string,
   { onProgress }: WaitOptions,
 ): RemoteStatusJson | undefined {
-  const status = statusOf(cluster, name);
+  const status = remotes.find((each) => each.name.toLowerCase() === name.toLowerCase());
   if (status === undefined || status.draining || (status.state !== "up" && status.state !== "unknown"))
     return undefined;
   const { files, bytes, backlog } = status;
@@ -255,24 +263,17 @@ function followUploads(
   return status;
 }
 
-function statusOf({ remotes = [] }: ClusterStatusJson, name: string): RemoteStatusJson | undefined {
-  return remotes.find((each) => each.name.toLowerCase() === name.toLowerCase());
+/** The leader's job that lists the remote. */
+function listingOf({ nodes }: ClusterJobsJson, remoteName: string): JobJson | undefined {
+  return nodes
+    .flatMap(({ jobs }) => jobs ?? [])
+    .find(({ name, remote }) => name === "inventory" && remote?.toLowerCase() === remoteName.toLowerCase());
 }
 
-/** The refusal says only what the backup waits for, and not why that does not come. */
-function withLastError(refusal: DepositoProblem, { name, lastError }: RemoteStatusJson): DepositoProblem {
-  if (lastError?.message === undefined) return refusal;
-  const detail = `${refusal.detail}. The latest error of ${name}: ${lastError.message}`;
+function failedListing(refusal: DepositoProblem, { remote, lastError }: JobJson): DepositoProblem {
   const { slug, status, title, requestId, endpoint, retryAfterSeconds } = refusal;
+  const detail = `${remote} gets no backup while its listing fails: ${lastError?.message}`;
   return new DepositoProblem({ slug, status, title, detail, requestId, endpoint, retryAfterSeconds });
-}
-
-/** The remote's own state cannot tell, because any other request that succeeds sets it to `up`. */
-function isListingFailing({ problems = [] }: ClusterStatusJson, { name }: RemoteStatusJson): boolean {
-  return problems.some(
-    ({ code, values: { jobs } }) =>
-      code === "job-failing" && Array.isArray(jobs) && jobs.includes(`inventory (${name})`),
-  );
 }
 
 function withPage(total: RemoteVerification, page: VerificationPage): RemoteVerification {

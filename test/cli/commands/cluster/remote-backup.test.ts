@@ -5,7 +5,6 @@ import { createServer } from "node:http";
 import { type TestContext, test } from "node:test";
 import { OperatorClient } from "../../../../client/index.ts";
 import { refuseUncheckedRemote } from "../../../../node/catalog/apply/decide-backups.ts";
-import { reportedProblems } from "../../../../node/service/health/problems/node-reports.ts";
 import { listenOnFreePort } from "../../../support/listen-on-free-port.ts";
 import { runCommand } from "../../../support/run-deposito.ts";
 import { startCliUser } from "../../support/cli-user.ts";
@@ -13,16 +12,13 @@ import { startCliUser } from "../../support/cli-user.ts";
 const at = "2026-03-01T00:00:00.000Z";
 const missing = { excluded: 0, waiting: 0, unavailable: 0, versions: 0 };
 
-/** The node refuses the first `refusals` backups, and finds a loss after each of the next `losses`. */
+/**
+ * The node refuses the first `refusals` backups, and finds a loss after each of the next `losses`. While it refuses,
+ * the remote looks unreachable. Each list of the jobs has the next of `failures`.
+ */
 async function start(
   t: TestContext,
-  {
-    refusals = 0,
-    losses = 0,
-    detail = refuseUncheckedRemote("main").detail,
-    problems = [] as readonly object[],
-    failsAnew = false,
-  },
+  { refusals = 0, losses = 0, detail = refuseUncheckedRemote("main").detail, failures = [0], job = {} },
 ) {
   const { client, environment } = await startCliUser();
   const status = await client.cluster();
@@ -32,11 +28,15 @@ async function start(
       response.writeHead(code, { "content-type": type }).end(JSON.stringify(body));
     if (url === "/v1/cluster") {
       const state = seen.points > losses ? { state: "complete", until: at } : { state: "none", reason: "damaged" };
-      const failedAt = failsAnew ? new Date().toISOString() : at;
-      const lastError = { at: failedAt, code: "remote-unreachable", message: "the remote answered 500" };
-      const remotes = [{ name: "main", state: "up", files: 1, bytes: 1, backlog: { files: 0, bytes: 0 }, lastError }];
+      const condition = seen.points > 0 ? "up" : "unreachable";
+      const remotes = [{ name: "main", state: condition, files: 1, bytes: 1, backlog: { files: 0, bytes: 0 } }];
       const files = { ...status.files, isExact: true };
-      return send({ ...status, files, remotes, problems, backup: { ...state, remote: "main", files: 1, missing } });
+      return send({ ...status, files, remotes, backup: { ...state, remote: "main", files: 1, missing } });
+    }
+    if (url === "/v1/cluster/jobs") {
+      const lastError = { at, code: "remote-unreachable", message: "the remote answered 500" };
+      const listing = { name: "inventory", remote: "main", failures: failures.shift() ?? 0, lastError, ...job };
+      return send({ nodes: [{ jobs: null }, { jobs: [listing] }] });
     }
     if (method === "GET") return send({ mirrors: [] });
     if (!url?.endsWith("/backups")) return send({ name: "main", changes: ++seen.changes });
@@ -88,18 +88,21 @@ test("remote backup: without --wait it also outlasts node-busy, whatever its cau
   assert.deepEqual(stderr.match(/.*a mirror.*/g), ["Waiting, because a mirror is taking the place of the backup"]);
 });
 
-test("remote backup: the wait ends with the cause if the listing of that remote keeps failing, and fails anew", async (t) => {
-  const failing = (name: string, remote: string) => {
-    const nodes = [{ state: "up", status: { node: "n1", failingJobs: [{ name, remote, sinceMs: 0 }] } }];
-    return reportedProblems.find({ nodes, nowMs: 10 * 60_000 } as never);
-  };
-  const backUp = async (problems: readonly object[], failsAnew: boolean) =>
-    (await start(t, { refusals: 2, problems, failsAnew })).run("remote backup MAIN --wait --retry-timeout 0");
+test("remote backup: the wait ends with the cause once that remote's listing has failed three more times", async (t) => {
+  const backUp = async (failures: number[], job = {}) =>
+    (await start(t, { refusals: failures.length, failures, job })).run("remote backup MAIN --wait --retry-timeout 0");
 
-  const ended = await backUp(failing("inventory", "main"), true);
-  const repaired = await backUp(failing("inventory", "main"), false);
-  const others = await backUp([...failing("scrub", "main"), ...failing("inventory", "other")], true);
+  const ended = await backUp([9, 0, 3]);
+  const waited = [
+    await backUp([9, 11]),
+    await backUp([0, 3], { name: "scrub" }),
+    await backUp([0, 3], { remote: "other" }),
+  ];
 
-  assert.deepEqual([ended.code, repaired.code, others.code], [5, 0, 0], ended.stderr);
-  assert.match(ended.stderr, /which files main lacks.*The latest error of main: the remote answered 500/);
+  assert.deepEqual(
+    [ended, ...waited].map(({ code }) => code),
+    [5, 0, 0, 0],
+    ended.stderr,
+  );
+  assert.match(ended.stderr, /main gets no backup while its listing fails: the remote answered 500/);
 });
