@@ -67,7 +67,7 @@ export async function takeOver(request: TakeOverRequest, output: Output): Promis
     }),
   });
   const { header, access, advice, keyNotes, remoteBackup } = restored;
-  const noSpace = `${directory} has no space for a second copy, so the files stay in ${lent}, and are read from there`;
+  const room = `${directory} has no room for a second copy, so the files stay in ${lent}, and are read from there`;
   const paused = "folder rules and webhooks start paused, and deposito status says how to resume them";
   const later = `a later recovery point came while the question was open, so this server has the state of ${header.madeAt}`;
   const notes = [
@@ -75,7 +75,7 @@ export async function takeOver(request: TakeOverRequest, output: Output): Promis
     ...(remoteBackup !== undefined && isHandedOver(remoteBackup) ? [paused] : describeAccess({ header, access })),
     ...advice,
     ...keyNotes,
-    ...(remoteBackup?.lacksRoom ? [noSpace] : []),
+    ...(remoteBackup?.lacksRoom ? [room] : []),
   ];
   const words = ["server", directory, ...flags];
   output.result({ ...restoreFields(restored), isRehearsal: readOnly, serverArguments: words, notes }, [
