@@ -4,7 +4,7 @@
  * command, `=` those of a configuration), the catalog's digest, and the hash of the meta row. Both were computed from
  * the rows as that release wrote them.
  *
- * Some logs of levels 6 to 9 begin at an earlier level (`foundedAt`), and are raised on the way.
+ * Some logs of levels 6 to 10 begin at an earlier level (`foundedAt`), and are raised on the way.
  */
 import assert from "node:assert/strict";
 import { createHash, hash } from "node:crypto";
@@ -82,6 +82,7 @@ for (const [level, count, contents] of [
   [7, 25, "administrators, edited keys, dated sign-ins and full backlogs"],
   [8, 25, "backups, makers of keys, promotions through groups and corrected clocks"],
   [9, 25, "recovery points, opt-outs, standbys and targets of notifications"],
+  [10, 100, "mirrors, protection, reverts, folder links, authors and many bucket policies"],
 ] as const)
   test(`Level: a log of level ${level}, with ${contents}, produces an identical catalog`, () => {
     const logs = logsOf(level);
@@ -94,13 +95,16 @@ for (const [level, count, contents] of [
     }
   });
 
-const lastReleasedLevel = 9;
+const lastReleasedLevel = 10;
 const needsNewLevel = "a released level never changes: raise `currentLevel`, and add this at the new level";
 
 test("Level: the logs of the last release have every command and every optional field of its level", () => {
   const commands = logsOf(lastReleasedLevel)
     .flatMap(({ entries }) => entries.map(entryOf))
     .flatMap(({ kind, data }) => (kind === "command" ? decodeProposal(data).command : []));
+  // Only the proposer checks a command's level, so a replay would miss a field that has moved to a later one.
+  const unsupported = commands.find((command) => levelOfCommand(command) > lastReleasedLevel);
+  assert.equal(unsupported?.type, undefined, "a released command needs a later level now");
   const recorded = new Set(commands.map(({ type }) => type));
   const others = commandTypes.filter((type) => !recorded.has(type));
   const examples = others.length === 0 ? [] : fc.sample(anyCommand, 2000);
@@ -116,5 +120,5 @@ test("Level: the logs of the last release have every command and every optional 
 test("Level: no feature joins or leaves a released level", () => {
   const levels: readonly number[] = Object.values(featureLevels);
   const counts = Array.from({ length: lastReleasedLevel }, (_, at) => levels.filter((each) => each === at + 1).length);
-  assert.deepEqual(counts, [0, 8, 22, 11, 15, 15, 10, 7, 7], needsNewLevel);
+  assert.deepEqual(counts, [0, 8, 22, 11, 15, 15, 10, 7, 7, 10], needsNewLevel);
 });

@@ -24,6 +24,7 @@ import {
 import { bytesIfDamaged } from "../../node/server/directory/spare-files.ts";
 import { writeLastStart, writeServerDirectory } from "../../node/server/directory/write-directory.ts";
 import { SealedUpload, sealRecord } from "../../node/service/uploads/sealed-upload.ts";
+import { RememberedMembers } from "../../node/startup/remembered-members.ts";
 import { openBackupCoverage } from "../../node/storage/backup-coverage.ts";
 import { findCopiedDirectory } from "../../node/storage/copied-directory.ts";
 import { createStorageContext } from "../../node/storage/data-directory.ts";
@@ -402,4 +403,21 @@ test("Pins: the log's spare, with each of several pages twice", async (t) => {
 
   pins.text("SHA-256 of a doubled spare", hash("sha256", await readFile(join(options.dataDir, "lock/spare-log"))));
   assert.deepEqual((await readSpareLog(context, base)).content, { base, entries: [entry] });
+});
+
+test("Pins: a node's own address among the members' addresses", async (t) => {
+  const { options, pinFile } = await newDirectory(t);
+  const context = {
+    ...options,
+    nodeId: n1,
+    nodeConfig: { id: n1, ...options },
+    environment: options,
+    config: { nodes: [] },
+  } as never;
+  const own = { host: "moved.test", port: 4101 };
+  await (await RememberedMembers.open(context)).saveMove(own, [{ id: n2, peer: address }]);
+
+  await pinFile("members", "members with the own address");
+  const read = await RememberedMembers.open(context);
+  assert.deepEqual([read.own, read.addresses()], [own, [{ id: n2, peer: address }]]);
 });

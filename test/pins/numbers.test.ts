@@ -12,6 +12,7 @@ import { ownerships, publicBlocks } from "../../node/catalog/folders/folder.ts";
 import {
   addressings,
   markCauses,
+  mirrorStates,
   type ObjectId,
   objectStates,
   type RemoteId,
@@ -117,4 +118,19 @@ test("Pins: the numbers of the changes to a standby", () => {
     commandFields({ type: "set-remote", remoteId: 9 as RemoteId, standby }),
   );
   pins.text("changes to a standby", hexOf(changes));
+});
+
+test("Pins: the numbers of a mirror's states, requests and steps", () => {
+  pinNumbers("states of mirrors", mirrorStates, ["active", "promoting", "switching", "emptying"]);
+
+  const mirrorId = 9 as RemoteId;
+  const requests = (["remove", "empty", "cancel", "switch-now"] as const).map((request) =>
+    commandFields({ type: "set-mirror", mirrorId, request }),
+  );
+  pins.text("requests to a mirror", hexOf(requests));
+
+  const steps = (["pause", "resume", "switch", "forget"] as const).map((step) =>
+    commandFields({ type: "note-mirror", mirrorId, step }),
+  );
+  pins.text("steps of a mirror", hexOf(steps));
 });

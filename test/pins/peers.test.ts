@@ -444,3 +444,23 @@ test("Pins: the fields that level 9 added to a node's status", () => {
   };
   assert.deepEqual(decodeStatus(pins.bytes("status with incidents", encodeStatus(status))), status);
 });
+
+test("Pins: the fields that level 10 added to a node's status", () => {
+  const refused = { count: 2, blobIds: [blobId], message: "why" };
+  const status: NodeStatus = {
+    ...(decodeStatus(Buffer.from(pins.released("status as follower"), "base64")) ?? assert.fail()),
+    remotes: [{ id: 9, failure: "why", refused, space: { freeBytes: 3, totalBytes: 4 } }],
+  };
+  assert.deepEqual(decodeStatus(pins.bytes("status with refused files", encodeStatus(status))), status);
+});
+
+test("Pins: the query for the uses of keys that the catalog lacks", async (t) => {
+  const query: RequestLogQuery = { type: "uses", scope: ann };
+  const response: RequestLogResponse = { uses: [{ keyId: id(5), at: 1000 }] };
+  const requests = t.mock.fn((_query: RequestLogQuery) => response);
+  const { coordinator, holder } = await pair({ requests });
+  const ask = () => coordinator.client().requests(holder.id, query, neverAborted);
+
+  assert.deepEqual(await watchCalls(t)("requests, uses", ask), response);
+  assert.deepEqual(requests.mock.calls[0]?.arguments, [query]);
+});

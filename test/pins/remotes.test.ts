@@ -5,6 +5,7 @@ import { test } from "node:test";
 import { backupId } from "../../node/backup/format.ts";
 import { readBackup } from "../../node/backup/read.ts";
 import { writeBackup } from "../../node/backup/write.ts";
+import { formatSpace, parseSpace, spaceHeader } from "../../node/base/space-header.ts";
 import type { RemoteId } from "../../node/catalog/model/remote-types.ts";
 import { readRemote } from "../../node/catalog/remotes/read-remotes.ts";
 import { allRowsRange } from "../../node/catalog/tables/keys.ts";
@@ -13,8 +14,17 @@ import { fingerprintOf } from "../../node/maintenance/remote-backup/fingerprint.
 import { type BackupCover, readBackupObject, writeBackupObject } from "../../node/remote/backups/backup-object.ts";
 import { copiesOf, type Run, RunReader } from "../../node/remote/backups/runs.ts";
 import { keyCheckOf, newestKey, newKeyring } from "../../node/remote/format/keyring.ts";
-import { backupsPrefix, dataKey, newestPointKey, ownerKey, reservePrefix } from "../../node/remote/layout.ts";
+import { readKeyChain, writeKeyChain } from "../../node/remote/key-chain.ts";
+import {
+  backupsPrefix,
+  dataKey,
+  keyChainKey,
+  newestPointKey,
+  ownerKey,
+  reservePrefix,
+} from "../../node/remote/layout.ts";
 import { advanceMark, objectToCopy, readMarks } from "../../node/remote/marks.ts";
+import { decodeNewestPoint, encodeNewestPoint } from "../../node/remote/newest-point.ts";
 import { claimOwner, type Owner, readOwner } from "../../node/remote/owner.ts";
 import { markerOf, noFolderKey } from "../../node/storage/system/folder-marker.ts";
 import { deposit, founding, id, nodes, TestCatalog } from "../catalog/support/fixture.ts";
@@ -131,4 +141,40 @@ test("Pins: the fingerprint of a backup", () => {
 test("Pins: the names of a standby's newest point and of a folder's marker", () => {
   pins.text("name of the newest point", newestPointKey);
   pins.text("marker of a folder", markerOf({ ...noFolderKey, secretAccessKey: "ab".repeat(16) }) ?? "");
+});
+
+test("Pins: a mirror's owner", async () => {
+  const store = new MemoryRemote();
+  const self: Owner = { clusterId, keys, excludesOldReleases: true, mirrorId: 12 };
+  await claimOwner(store, { self, found: undefined }, fixedRandom, signal);
+
+  pins.bytes("owner of a mirror", await bytesOf(store.get(ownerKey, undefined, signal)));
+  assert.deepEqual(await readOwner(store, newestKey(keys), signal), self);
+});
+
+test("Pins: the key chain after two rotations, and its name", async () => {
+  const store = new MemoryRemote();
+  const rotated = [1, 2, 3].map((number) => ({ number, key: Buffer.alloc(32, number) }));
+  await writeKeyChain(store, rotated, fixedRandom, signal);
+
+  pins.text("name of the key chain", keyChainKey);
+  pins.bytes("key chain", await bytesOf(store.get(keyChainKey, undefined, signal)));
+  assert.deepEqual(await readKeyChain(store, newestKey(rotated), signal), rotated);
+});
+
+test("Pins: a standby's newest point, whole and lacking files", () => {
+  for (const lacksFiles of [false, true]) {
+    const point = { at: new Date(1000), lacksFiles };
+    const text = pins.text(
+      lacksFiles ? "newest point that lacks files" : "newest point",
+      encodeNewestPoint(point).toString(),
+    );
+    assert.deepEqual(decodeNewestPoint(Buffer.from(text)), point);
+  }
+});
+
+test("Pins: the header with a lender's space", () => {
+  const space = { freeBytes: 1, totalBytes: 2 };
+  pins.text("name of the space header", spaceHeader);
+  assert.deepEqual(parseSpace(pins.text("space of a lender", formatSpace(space))), space);
 });

@@ -7,11 +7,13 @@ import type { TarEntry } from "../../client/tar/read.ts";
 import { parsePreconditions } from "../../node/api/headers/entity-tags.ts";
 import { parseArchiveEntry } from "../../node/api/http/batch/parse-archive-entry.ts";
 import { systemClock } from "../../node/base/clock.ts";
+import { linkIdOf } from "../../node/catalog/model/key-names.ts";
 import { parseFileName } from "../../node/catalog/model/names.ts";
 import type { BatchContext } from "../../node/service/batch/types.ts";
 import { contextForFile } from "../../node/service/batch/unbatched.ts";
 import { createMarkedBucket } from "../../node/service/folders/legacy-buckets.ts";
 import { BatchIdempotency } from "../../node/service/request/batch-idempotency.ts";
+import { hashSecret } from "../../node/service/request/grant.ts";
 import type { RequestIdempotency } from "../../node/service/request/idempotency.ts";
 import { type DepositUploadOptions, depositUpload } from "../../node/service/uploads/deposit-upload.ts";
 import { uploadInfo as uploadInfoSchema } from "../../node/storage/uploads/upload-record.ts";
@@ -271,4 +273,30 @@ test("Pins: the ids of changes to a history and a standby, and of a revert to a 
         "confirmed":{"destroyedNames":["b/d"],"publishedNames":["b/e"],"upTo":5}}`,
     ],
   ]);
+});
+
+test("Pins: the ids of changes to mirrors and to a protection, and of ending a folder link", (t) => {
+  useLevel(t, 10);
+  const mirror = `"address":"https://store.test/bucket/mirror","region":"r","addressing":"path",
+    "credentials":{"accessKeyId":"id","secretAccessKey":"secret"},"maxBytesPerSecond":1000000,"copyEverySeconds":600,
+    "warnAfterSeconds":86400`;
+  return pinAll([
+    [
+      "POST /v1/cluster/remotes (protected)",
+      `{"name":"far",${remote},"standby":true,"protect":true,"historySeconds":604800}`,
+    ],
+    ["PATCH /v1/cluster/remotes/far (protected)", `{${remote},"historySeconds":604800,"standby":true,"protect":true}`],
+    ["POST /v1/cluster/mirrors", `{"name":"near",${mirror}}`],
+    ["PATCH /v1/cluster/mirrors/near", `{${mirror}}`],
+    ["DELETE /v1/cluster/mirrors/near"],
+    ["DELETE /v1/cluster/mirrors/near?deleteObjects=true"],
+    ["POST /v1/cluster/mirrors/near/promote", '{"standby":true,"acceptDataLoss":false}'],
+    ["POST /v1/cluster/mirrors/near/cancel"],
+    ["DELETE /v1/folder-links/link-0123456789"],
+  ]);
+});
+
+test("Pins: the id and the secret of a folder link, which a retry derives again", async () => {
+  await pinAll([["POST /v1/folder-links", '{"kind":"view","folder":"b/"}']]);
+  pins.text("public id of a link", linkIdOf(hashSecret(bob)));
 });

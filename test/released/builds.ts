@@ -23,6 +23,7 @@ export const releases = {
   "0.7.0": "5fe67eb0",
   "0.8.0": "b5163293",
   "0.9.0": "6e8a4d8e9",
+  "0.10.0": "e05e610c5",
 } as const;
 export type Release = keyof typeof releases;
 export const lastRelease = Object.keys(releases).at(-1) as Release;

@@ -4,8 +4,7 @@
  *
  *   level   used by                               rules
  *   1       the first release (stores no level)   the original rules
- *   2 to 9  releases 0.2.0 to 0.9.0               plus those that `featureLevels` lists for the level
- *   10      not released yet                      likewise
+ *   2 to 10 releases 0.2.0 to 0.10.0              plus those that `featureLevels` lists for the level
  *
  * A node applies each entry by the cluster's level at that entry, never by its own build. Nodes that are upgraded at
  * different positions in the log therefore still reach the same catalog. The rules of a released level never change; a

@@ -20,6 +20,7 @@ import type { CommandId } from "../../../node/base/ids.ts";
 import type { CatalogView } from "../../../node/catalog/model/types.ts";
 import { levelKey } from "../../../node/catalog/tables/keys.ts";
 import { BackupMemory } from "../../../node/maintenance/remote-backup/backup-memory.ts";
+import type { RegisterClientContext } from "../../../node/service/access/authentication.ts";
 import * as members from "../../../node/service/cluster/members.ts";
 import { setStoreSettings } from "../../../node/service/cluster/store-settings.ts";
 import { policyChange } from "../../../node/service/folders/bucket-policies.ts";
@@ -71,6 +72,7 @@ export async function change(...parameters: readonly (Context | undefined)[]): P
 const real = {
   replication: { catalog, barrier: async () => undefined, members: () => [] },
   clusterKeys: testKeys,
+  clock: systemClock,
 } as unknown as ServiceOptions;
 
 const service = {
@@ -82,6 +84,13 @@ const service = {
   storedDeposit: change,
   editClient: change,
   removeKey: change,
+  folderLinks: {
+    // A new link has no command id. Its credentials make a retry create the same link.
+    create(_grant: unknown, _link: unknown, { credentials }: RegisterClientContext): never {
+      throw new LookedUp(`${credentials?.clientId} ${credentials?.secret}`);
+    },
+    end: change,
+  },
   users: { add: change, set: change, remove: change },
   groups: { set: change, remove: change },
   policies: {

@@ -68,4 +68,5 @@ deposito mc admin user svcacct ls store ""
   "0.7.0": since060 + withTwoFolders + withPolicies,
   "0.8.0": since060 + withTwoFolders + aboveTwoFolders + withPolicies,
   "0.9.0": since060 + withTwoFolders + aboveTwoFolders + withPolicies,
+  "0.10.0": since060 + withTwoFolders + aboveTwoFolders + withPolicies,
 };
