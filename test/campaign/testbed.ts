@@ -4,6 +4,7 @@ import { cpSync } from "node:fs";
 import { join } from "node:path";
 import { Cluster } from "../support/cluster.ts";
 import type { ClusterOptions } from "../support/cluster-options.ts";
+import { quickElections } from "../support/cluster-options.ts";
 import { preloading } from "../support/preloads.ts";
 import { openSmallDisk, type SmallDisk } from "../support/small-disk.ts";
 import { LogReader } from "./audits/log-audit.ts";
@@ -61,7 +62,7 @@ export async function openTestbed(
     nodes,
     proxied: true,
     environment: preloading("quick-collection"),
-    config: { repair: campaignRepair },
+    config: { ...quickElections, repair: campaignRepair },
     ...options,
     mapNodes: (defaults) =>
       defaults.map((node, index) => {

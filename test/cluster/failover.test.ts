@@ -3,12 +3,13 @@ import { test } from "node:test";
 import { measureFailoverGap } from "../campaign/failover.ts";
 import { depositForPauses, pauseLeader } from "../campaign/paused-leader.ts";
 import { startCluster } from "../support/cluster.ts";
+import { quickElections } from "../support/cluster-options.ts";
 import { DepositLoad } from "../support/deposit-load.ts";
 
 const nodes = ["n1", "n2", "n3"] as const;
 
 test("Failover", async (t) => {
-  const cluster = await startCluster(t);
+  const cluster = await startCluster(t, { config: quickElections });
   const client = await cluster.registerClient();
 
   await t.test(

@@ -9,14 +9,14 @@ import { NamePool } from "../linearizability/name-pool.ts";
 import { Recorder } from "../linearizability/recorder.ts";
 import { type Cluster, startCluster } from "../support/cluster.ts";
 import type { ClusterMember } from "../support/cluster-member.ts";
+import { quickElections } from "../support/cluster-options.ts";
 import { pick, seededRandom } from "../support/seeded-random.ts";
+import { testSeed as seed } from "../support/test-seed.ts";
 import { until } from "../support/until.ts";
-
-const seed = Number(process.env["DEPOSITO_TEST_SEED"] ?? Date.now() % 1_000_000);
 
 test("Library: three real nodes, one of which is paused", async (t) => {
   t.diagnostic(`seed ${seed}`);
-  const cluster = await startCluster(t);
+  const cluster = await startCluster(t, { config: quickElections });
   await t.test("a get and a put are served by the other nodes without waiting for a timeout or a backoff", () =>
     assertFailsOver(cluster),
   );

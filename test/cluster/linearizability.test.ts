@@ -4,8 +4,8 @@ import { allFaults } from "../campaign/faults/all-faults.ts";
 import { FaultCoverage } from "../campaign/faults/fault-coverage.ts";
 import { runRound } from "../campaign/round.ts";
 import { openTestbed } from "../campaign/testbed.ts";
+import { testSeed as seed } from "../support/test-seed.ts";
 
-const seed = Number(process.env["DEPOSITO_TEST_SEED"] ?? Date.now() % 1_000_000);
 const durationMs = 20_000;
 /**
  * With some seeds most of a round has no majority, which proves little. Rounds repeat until this many operations got a

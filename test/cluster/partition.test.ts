@@ -3,6 +3,7 @@ import { test } from "node:test";
 import type { ApiClient } from "../support/api-client.ts";
 import { type Cluster, startCluster } from "../support/cluster.ts";
 import type { ClusterMember } from "../support/cluster-member.ts";
+import { quickElections } from "../support/cluster-options.ts";
 import { bothDirections, type Direction } from "../support/peer-network.ts";
 
 // test/raft/partition.test.ts shows in virtual time that such partitions cause no election, and which node leads.
@@ -25,7 +26,7 @@ const cuts: Readonly<Record<string, (leader: string, follower: string, third: st
 };
 
 test("Partition: deposits continue, and the node that was cut off lists them all afterwards, when", async (t) => {
-  const cluster = await startCluster(t, { proxied: true });
+  const cluster = await startCluster(t, { proxied: true, config: quickElections });
   await cluster.waitConnected();
   const client = await cluster.registerClient();
   for (const [where, directionsOf] of Object.entries(cuts))

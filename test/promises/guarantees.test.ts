@@ -6,10 +6,12 @@ import { runClients } from "../linearizability/clients.ts";
 import { NamePool } from "../linearizability/name-pool.ts";
 import { Recorder } from "../linearizability/recorder.ts";
 import { startCluster } from "../support/cluster.ts";
+import { quickElections } from "../support/cluster-options.ts";
 import { DepositLoad } from "../support/deposit-load.ts";
 import { headerBytes } from "../support/encoded-replica.ts";
 import { fileLimitBytes, limitFileSize, whyNoFileSizeLimit } from "../support/file-size-limit.ts";
 import { flipReplicaByte, locateByDigest } from "../support/replicas-on-disk.ts";
+import { testSeed as seed } from "../support/test-seed.ts";
 
 // Checks each guarantee in README.md once, on the same three real nodes. test/cluster/ covers each in more depth.
 
@@ -18,14 +20,13 @@ const nodes = ["n1", "n2", "n3"];
 const operationLimitMs = 5000;
 
 test("Guarantees", async (t) => {
-  const cluster = await startCluster(t);
+  const cluster = await startCluster(t, { config: quickElections });
   const client = await cluster.registerClient();
   const load = new DepositLoad({ client, nodes, writers: 1, replicas: 2, sizeBytes: 2000 });
   t.after(() => load.stop());
   const recorder = new Recorder(client, operationLimitMs);
   const names = new NamePool({ prefix: "shared", activeNames: 4, maxOperations: 400, maxUnknown: 12 });
   const end = new AbortController();
-  const seed = Date.now() % 1_000_000;
   const clients = runClients({ recorder, names, tag: "p", count: 3, nodes: () => nodes, seed, end: end.signal });
   t.after(async () => {
     end.abort();

@@ -27,10 +27,13 @@ export const hangTimeoutMs = 180_000;
 
 /**
  * Fast enough for tests, but slow enough for two busy cores, where a node that stalls for seconds must not count as
- * away.
+ * away, and a leader that stalls for a second must not lose its place.
  */
 export const testTimings = {
-  raft: { heartbeatMs: 40, electionTimeoutMs: 400 },
+  raft: { heartbeatMs: 40, electionTimeoutMs: 2000 },
   repair: { graceMs: 30_000, scrubIntervalHours: 168, maxMiBPerSecond: 256 },
   limits: { maxFileBytes: 1_099_511_627_776, uploadIdleMs: 10_000, minFreeBytes: 1 << 20 },
 };
+
+/** For the `config` of a test whose subject is failover, so that it sees many elections in little time. */
+export const quickElections = { raft: { heartbeatMs: 40, electionTimeoutMs: 400 } };

@@ -5,13 +5,18 @@ import { DepositoClient, OperatorClient } from "../../../client/index.ts";
 import { InProcessServer, root, rootVariables } from "../../server/in-process-server.ts";
 import type { ApiClient } from "../../support/api-client.ts";
 import type { Cluster } from "../../support/cluster.ts";
-import { testTimings } from "../../support/cluster-options.ts";
+import { quickElections, testTimings } from "../../support/cluster-options.ts";
 import type { Testbed } from "../testbed.ts";
 
 export const minFreeBytes = 64 << 20;
 export const claimsOptions = {
   encryption: true,
-  config: { autoEncryption: true, repair: testTimings.repair, limits: { ...testTimings.limits, minFreeBytes } },
+  config: {
+    ...quickElections,
+    autoEncryption: true,
+    repair: testTimings.repair,
+    limits: { ...testTimings.limits, minFreeBytes },
+  },
 };
 
 const remote = "store";
