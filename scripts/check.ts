@@ -1,10 +1,12 @@
-/** `npm run check`: runs all static checks: types, lint, import layers, formatting, dead code and test/tidy.test.ts. */
+/** `npm run check`: runs all static checks. */
 
 import { spawnSync } from "node:child_process";
+import { existsSync } from "node:fs";
 import { fileURLToPath } from "node:url";
-import { exitWithUsage, readOptions } from "./options.ts";
+import { changedFiles } from "./changed-files.ts";
+import { readOptions } from "./options.ts";
 
-const usage = `npm run check [-- --since REV]: types, lint, layers, format, dead code, tidiness
+const usage = `npm run check [-- --since REV]: types, lint, layers, format, dead code, dense functions, tidiness
 
   --since REV   lints and checks the format of only the files changed since REV, and skips dead code; takes seconds
 `;
@@ -25,6 +27,7 @@ const checks: readonly Check[] = [
   { name: "types of the console's tests", command: typesOf("test/console/tsconfig.json") },
   ...(changed?.length === 0 ? [] : fileChecks(changed ?? [])),
   ...(changed === undefined ? [{ name: "dead code (knip)", command: ["knip", "--no-progress"] } as const] : []),
+  { name: "dense functions", command: ["node", "scripts/dense-functions.ts"] },
   { name: "tidiness (test/tidy.test.ts)", command: ["node", "--test", "--test-reporter=dot", "test/tidy.test.ts"] },
 ];
 
@@ -58,14 +61,6 @@ function fileChecks(files: readonly string[]): readonly Check[] {
   ];
 }
 
-function filesSince(revision: string): readonly string[] {
-  const git = (...args: readonly string[]) => {
-    const { status, stdout, stderr } = spawnSync("git", args, { cwd: root, encoding: "utf8" });
-    return status === 0 ? stdout.split("\n") : exitWithUsage(usage, stderr);
-  };
-  const files = [
-    ...git("diff", "--name-only", "--diff-filter=d", "--merge-base", revision),
-    ...git("ls-files", "--others", "--exclude-standard"),
-  ];
-  return files.filter((file) => /\.(ts|tsx|mjs)$/.test(file));
+function filesSince(commit: string): readonly string[] {
+  return changedFiles(usage, root, commit).filter((file) => /\.(ts|tsx|mjs)$/.test(file) && existsSync(root + file));
 }
