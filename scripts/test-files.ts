@@ -9,7 +9,7 @@ import { after, suite } from "node:test";
 import { setImmediate } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
 import { reportStalls } from "./test-stalls.ts";
-import { recordTime } from "./test-times.ts";
+import { loading, recordTime } from "./test-times.ts";
 
 /** To select tests by title, the runner must know all titles before it starts. */
 const loadsAllFirst = process.execArgv.some((option) => option.startsWith("--test-name-pattern"));
@@ -24,6 +24,7 @@ for (const file of process.argv.slice(2)) {
     // The runner finds a test's suite through the chain of promises, so await one that was made inside this suite.
     await new Promise((resume) => void earlier.then(resume));
     await import(pathToFileURL(resolve(file)).href).finally(loaded.resolve);
+    recordTime(loading);
     after(() => recordTime(file));
   });
   previous = loadsAllFirst ? loaded.promise : ended;

@@ -9,7 +9,7 @@ interface Group {
   readonly filesPerProcess: number;
 }
 
-/** A file belongs to the first group that matches. Groups start in this order, so that short ones fill the end. */
+/** A file belongs to the first group that matches. */
 const groups: readonly Group[] = [
   // These take minutes each, much of it waiting.
   {
@@ -33,7 +33,7 @@ const groups: readonly Group[] = [
   { files: /^/, filesPerProcess: Number.POSITIVE_INFINITY },
 ];
 
-/** Returns the files of each process, in the order in which the processes should start. */
+/** Returns the files of each process. */
 export function groupByProcess(files: readonly string[]): readonly (readonly string[])[] {
   const byGroup = Map.groupBy(files, (file) => groups.find((group) => group.files.test(file)));
   return groups.flatMap((group) => {

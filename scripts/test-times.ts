@@ -4,10 +4,12 @@ import { appendFileSync, existsSync, readFileSync } from "node:fs";
 
 export interface FileTime {
   readonly file: string;
-  /** Includes loading the modules that no earlier file of its process has loaded. */
   readonly processorSeconds: number;
   readonly elapsedSeconds: number;
 }
+
+/** Stands for a file while it loads. Otherwise the first file of a process would seem costly for loading the product. */
+export const loading = "(loading)";
 
 /** Names the file to append to. */
 export const timesVariable = "DEPOSITO_TEST_TIMES";

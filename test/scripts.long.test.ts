@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
-import { spawnSync } from "node:child_process";
-import { readFileSync, writeFileSync } from "node:fs";
+import { execFileSync, spawnSync } from "node:child_process";
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
+import { lacks } from "./support/needs.ts";
 import { temporaryFolder } from "./support/serve.ts";
 
 const root = join(import.meta.dirname, "..");
@@ -56,4 +57,66 @@ test("Scripts: npm test fails if a test ends its process with code 0, and names 
     env,
   });
   assert.deepEqual([status, stderr], [1, `✖ the process exited before these files finished: ${file}\n`]);
+});
+
+test("Scripts: npm test repeats each failed file alone, and fails although one then passes", (t) => {
+  const folder = temporaryFolder(t);
+  const bodies = {
+    "a-untidy": "globalThis.leftOver = true;",
+    "b-neighbour": "if (globalThis.leftOver) throw new Error('left over');",
+    "c-broken": "throw new Error('broken');",
+  };
+  for (const [name, body] of Object.entries(bodies))
+    writeFileSync(join(folder, `${name}.test.ts`), `import { test } from "node:test"; test("it", () => { ${body} });`);
+  const env = { ...process.env, NODE_TEST_CONTEXT: undefined };
+  const run = (...args: string[]) =>
+    spawnSync(process.execPath, ["scripts/test.ts", folder, ...args], { cwd: root, encoding: "utf8", env });
+
+  assert.deepEqual(run().stdout.match(/^✖ repeated alone.*/gm), [
+    `✖ repeated alone, ${folder}/b-neighbour.test.ts passes, so it is flaky or needs a neighbour`,
+    `✖ repeated alone, ${folder}/c-broken.test.ts fails again`,
+  ]);
+  assert.equal(run("--except", join(folder, "c-broken.test.ts")).status, 1);
+});
+
+test("Scripts: npm run release refuses a commit that has not passed every part of the tests", {
+  skip: lacks("git"),
+}, () => {
+  // No run with such a variable counts, so all parts are missing whatever this checkout has passed.
+  const env = { ...process.env, DEPOSITO_TEST_SEED: "1" };
+  const { status, stderr } = spawnSync(process.execPath, ["scripts/release.ts"], { cwd: root, encoding: "utf8", env });
+  assert.equal(status, 1);
+  assert.match(stderr, /has not passed these parts of the tests: quick, gate-1, .*, console-3\. Run \.ci\/run --all\./);
+});
+
+test("Scripts: the list of dense functions follows a shrinking function, and never grows", {
+  skip: lacks("git"),
+}, (t) => {
+  const cwd = temporaryFolder(t);
+  const list = join(cwd, "scripts/dense-functions.tsv");
+  mkdirSync(join(cwd, "scripts"));
+  const write = (name: string, complexity: number) =>
+    writeFileSync(
+      join(cwd, `${name}.ts`),
+      `function ${name}(x) { return ${Array(complexity).fill("x").join(" ?? ")}; }`,
+    );
+  const env = { ...process.env, PATH: `${join(root, "node_modules/.bin")}:${process.env["PATH"]}` };
+  const check = (...args: string[]) =>
+    spawnSync(process.execPath, [join(root, "scripts/dense-functions.ts"), ...args], { cwd, env }).status;
+  write("old", 25);
+  write("plain", 20);
+  writeFileSync(list, "old.ts\told\t25\n");
+  const commit = "git init -q && git add . && git -c user.name=test -c user.email=test@example.com commit -qm list";
+  execFileSync("sh", ["-c", commit], { cwd });
+  assert.equal(check(), 0);
+
+  write("old", 23);
+  assert.deepEqual([check(), check("--update"), check()], [1, 0, 0]);
+  write("old", 24);
+  assert.equal(check("--update"), 1);
+
+  write("old", 23);
+  write("plain", 21);
+  writeFileSync(list, "old.ts\told\t23\nplain.ts\tplain\t21\n");
+  assert.equal(check(), 1);
 });

@@ -2,13 +2,13 @@
  * Decides when each test file runs.
  *
  * - `quick` runs in `npm test`, and so in the gate.
- * - `gate` has the slow files that `.ci/run` adds for every merge: those that this file and `tiers-costly.ts` list.
+ * - `gate` has the slow files that `.ci/run` adds for every merge: those that this file lists, and the costly ones.
  * - `nightly` has all other slow files, which `.ci/run --all` adds.
  */
 
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { costlyFiles } from "./tiers-costly.ts";
+import { recordedTimes } from "./recorded-times.ts";
 
 export type Tier = "quick" | "gate" | "nightly";
 
@@ -53,10 +53,15 @@ const layerTests: readonly string[] = [
 ];
 
 /** The patterns of the gate's slow files. */
-export const gatePatterns: readonly string[] = [
-  ...[...Object.values(realTests).flat(), ...layerTests].map((pattern) => `test/${pattern}`),
-  ...costlyFiles,
-];
+export const gatePatterns: readonly string[] = [...Object.values(realTests).flat(), ...layerTests].map(
+  (pattern) => `test/${pattern}`,
+);
+
+/** A file whose recorded processor time reaches this is too costly for a first look, so the gate runs it. */
+const costlySeconds = 1.5;
+
+/** These show what deposito is for, so they stay in `npm test` whatever they cost. */
+const mainTests = /^test\/promises\//;
 
 const root = join(import.meta.dirname, "..");
 const slowFile = /^test\/cluster\/|\.long\.test\.ts$|\.browser\.ts$/;
@@ -65,12 +70,18 @@ const slowFile = /^test\/cluster\/|\.long\.test\.ts$|\.browser\.ts$/;
 export function filesOfTiers(tiers: readonly Tier[], kind: "test" | "browser"): string[] {
   const gate = new Set(globSync(gatePatterns, { cwd: root }));
   const tierOf = (file: string): Tier => {
-    if (gate.has(file)) return "gate";
-    return slowFile.test(file) ? "nightly" : "quick";
+    if (slowFile.test(file)) return gate.has(file) ? "gate" : "nightly";
+    const isCostly = (recordedTimes.get(file)?.processorSeconds ?? 0) >= costlySeconds;
+    return isCostly && !mainTests.test(file) ? "gate" : "quick";
   };
   return globSync(`test/**/*.${kind}.ts`, { cwd: root })
     .filter((file) => tiers.includes(tierOf(file)))
     .sort();
+}
+
+/** How long a file takes beside others. For a file without a record, this is a guess from its name. */
+export function expectedSeconds(file: string): number {
+  return recordedTimes.get(file)?.elapsedSeconds ?? (slowFile.test(file) ? 30 : 0.2);
 }
 
 /** The files that the soak runs on a stalling disk: the quick ones and the costly ones. */

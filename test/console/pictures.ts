@@ -1,6 +1,6 @@
 /**
  * Takes the screenshots of the README and the guide, on real servers. This is not a test; run it with
- * `npm run test:console -- --pictures`.
+ * `npm run test:console -- test/console/pictures.ts`.
  */
 
 import { randomBytes } from "node:crypto";
