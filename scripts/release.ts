@@ -13,7 +13,7 @@ import { exitWithUsage, readOptions } from "./options.ts";
 import { packBoth, run } from "./packages.ts";
 
 const usage = `npm run release: builds the release files into release/, and prints how to publish them
-  --draft              builds even with uncommitted changes or without a changelog entry, for local use
+  --draft              builds even with uncommitted changes, no changelog entry or missing tests, for local use
   --architecture NAME  builds only the archive for ${architectures.join(" or ")}
 `;
 const { values } = readOptions(usage, {
@@ -55,6 +55,10 @@ function findBlockers(): readonly string[] {
   const found: string[] = [];
   const changes = run(root, "git", "status", "--porcelain");
   if (changes !== "") found.push(`Commit these changes first:\n${changes.trimEnd()}`);
+  const missing = run(root, join(root, ".ci", "run"), "--list", "missing")
+    .trim()
+    .replaceAll("\n", ", ");
+  if (missing !== "") found.push(`This commit has not passed these parts of the tests: ${missing}. Run .ci/run --all.`);
   const hasEntry = readFileSync(join(root, "CHANGELOG.md"), "utf8").includes(`\n## ${version} (`);
   if (!hasEntry) found.push(`CHANGELOG.md has no "## ${version} (DATE)" for the version in package.json.`);
   return found;

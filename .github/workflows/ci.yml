@@ -61,6 +61,14 @@ jobs:
         env:
           PART: ${{ matrix.part }}
           SEED: ${{ inputs.seed }}
+      # `npm run release` needs the record of every part. A run with a seed leaves none.
+      - uses: actions/upload-artifact@v4
+        if: inputs.parts == 'all' && !inputs.seed
+        with:
+          name: passed-${{ matrix.part }}
+          path: ci-passed/
+          if-no-files-found: error
+          overwrite: true
 
   # One result for a branch rule to require. A skipped job would count as passed.
   test:

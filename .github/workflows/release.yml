@@ -33,6 +33,12 @@ jobs:
           node-version: 26
           package-manager-cache: false
 
+      - uses: actions/download-artifact@v4
+        with:
+          pattern: passed-*
+          merge-multiple: true
+          path: ci-passed/
+
       - name: Compare the tag with package.json
         run: |
           version=$(node --print 'require("./package.json").version')
