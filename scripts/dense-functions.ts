@@ -1,7 +1,9 @@
 /**
  * Limits the cyclomatic complexity of functions. A `switch` counts as one branch, however many cases it has.
  *
- * `dense-functions.tsv` lists the functions that were above the limit when it was introduced. The list may only shrink.
+ * `dense-functions.tsv` lists the functions that were above the limit when it was introduced. The list may only shrink,
+ * so not even a revert brings an entry back.
+ *
  * After simplifying or renaming such a function, run `node scripts/run.mjs dense-functions --update`.
  */
 
@@ -26,7 +28,10 @@ function measure(): readonly string[] {
   const config = join(folder, "oxlint.json");
   const rules = { complexity: ["error", { max: maxComplexity, variant: "modified" }] };
   writeFileSync(config, JSON.stringify({ categories: { correctness: "off" }, rules }));
-  const { stdout } = spawnSync("oxlint", ["--config", config, "--format", "json"], { encoding: "utf8" });
+  const oxlint = join(import.meta.dirname, "..", "node_modules", ".bin", "oxlint");
+  const { stdout } = spawnSync(process.execPath, [oxlint, "--config", config, "--format", "json"], {
+    encoding: "utf8",
+  });
   rmSync(folder, { recursive: true });
   const { diagnostics } = JSON.parse(stdout) as { diagnostics: readonly { filename: string; message: string }[] };
   const lines = diagnostics.map(({ filename, message }) => {

@@ -53,7 +53,7 @@ and the archives.
 
 function findBlockers(): readonly string[] {
   const found: string[] = [];
-  const changes = run(root, "git", "status", "--porcelain");
+  const changes = run(root, "git", "status", "--porcelain", "--untracked-files=normal");
   if (changes !== "") found.push(`Commit these changes first:\n${changes.trimEnd()}`);
   const missing = run(root, join(root, ".ci", "run"), "--list", "missing")
     .trim()

@@ -94,7 +94,8 @@ function chooseTiers(): readonly Tier[] {
 
 function filesOf(argument: string): string[] {
   const isFolder = statSync(new URL(argument, `file://${root}`), { throwIfNoEntry: false })?.isDirectory() === true;
-  const files = globSync(isFolder ? `${argument.replace(/\/$/, "")}/**/*.${kind}.ts` : argument, { cwd: root });
+  const kinds = values.since === undefined ? kind : "{test,browser}";
+  const files = globSync(isFolder ? `${argument.replace(/\/$/, "")}/**/*.${kinds}.ts` : argument, { cwd: root });
   if (files.length === 0) exitWithUsage(usage, `No test file matches ${argument}.`);
   return files;
 }
@@ -148,7 +149,9 @@ async function runFiles(processes: readonly (readonly string[])[]): Promise<numb
 async function main(): Promise<number> {
   const chosen = chooseFiles();
   if (chosen.length === 0 && values.since !== undefined) {
-    process.stderr.write(`No change since ${values.since} affects a slow test.\n`);
+    process.stderr.write(
+      `No change since ${values.since} affects a slow test${positionals.length > 0 ? " among those named" : ""}.\n`,
+    );
     return 0;
   }
   const leftOut = new Set(values.except.flatMap(filesOf));

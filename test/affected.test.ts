@@ -24,6 +24,10 @@ test("Affected tests: a change selects its own suites, in Node and in Chromium, 
   assert.ok(!affected.includes("test/helm/chart.long.test.ts"));
 });
 
+test("Affected tests: a test that imports the changed file is selected, whatever the table says", () => {
+  assert.ok(affectedFiles(["node/remote/s3/s3-store.ts"]).includes("test/service/remotes/try-store.long.test.ts"));
+});
+
 test("Affected tests: a file that the table does not know selects every slow test", () => {
   assert.deepEqual(affectedFiles(["node/new-layer/file.ts"]), slow);
 });

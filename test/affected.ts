@@ -2,7 +2,8 @@
  * Decides which slow tests `npm test -- --since COMMIT` runs.
  *
  * A spawned node loads the whole product, so imports cannot tell which tests a change in the product affects. The table
- * below names the suites whose subject a folder is. A change in `test/` affects the tests that import the changed file.
+ * below names the suites whose subject a folder is, and the tests that import the file itself are added. A change in
+ * `test/` affects the tests that import the changed file, directly or not.
  */
 
 import { globSync, readFileSync } from "node:fs";
@@ -79,7 +80,8 @@ export function affectedFiles(changed: readonly string[]): readonly string[] {
   const importers = importersInTests();
   const patterns = changed.flatMap((path): readonly string[] => {
     const matching = rows.filter(([pattern]) => matchesGlob(path, pattern));
-    if (matching.length > 0) return matching.flatMap(([, suites]) => suites.map((suite) => `test/${suite}`));
+    const suites = matching.flatMap(([, suites]) => suites.map((suite) => `test/${suite}`));
+    if (matching.length > 0) return [...suites, ...(importers.get(path) ?? [])];
     return path.startsWith("test/") ? testsThatUse(path, importers) : ["test/**"];
   });
   const affected = new Set(globSync([...new Set(patterns)], { cwd: root }));

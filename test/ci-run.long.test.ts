@@ -202,6 +202,14 @@ test("CI: a pass is not recorded if files change before or during it, or a varia
   passes();
   fake("bin/npm", "rm -f edited");
   write("edited", "");
+  assert.equal(run(["--all"]).status, 2);
   passes();
   assert.deepEqual(missing(), partsOf(t, "all"));
+});
+
+test("CI: a part that began on changed files is not recorded, although the change is undone", { skip }, (t) => {
+  const npm = 'case "$*" in *1/2) touch edited ;; *2/2) rm edited ;; esac';
+  const { run, missing } = checkout(t, { "bin/npm": npm });
+  assert.equal(run([]).status, 0);
+  assert.deepEqual(missing().slice(0, 3), ["gate-1", "gate-2", "nightly-1"]);
 });

@@ -79,14 +79,14 @@ test("Scripts: npm test repeats each failed file alone, and fails although one t
   assert.equal(run("--except", join(folder, "c-broken.test.ts")).status, 1);
 });
 
-test("Scripts: npm run release refuses a commit that has not passed every part of the tests", {
-  skip: lacks("git"),
-}, () => {
-  // No run with such a variable counts, so all parts are missing whatever this checkout has passed.
-  const env = { ...process.env, DEPOSITO_TEST_SEED: "1" };
+test("Scripts: npm run release refuses a commit that has not passed every part of the tests", (t) => {
+  // With this git, the checkout is clean, and at a commit that has passed nothing.
+  const bin = temporaryFolder(t);
+  writeFileSync(join(bin, "git"), '#!/bin/sh\n[ "$1" = status ] || echo untested\n', { mode: 0o700 });
+  const env = { ...process.env, PATH: `${bin}:${process.env["PATH"]}` };
   const { status, stderr } = spawnSync(process.execPath, ["scripts/release.ts"], { cwd: root, encoding: "utf8", env });
   assert.equal(status, 1);
-  assert.match(stderr, /has not passed these parts of the tests: quick, gate-1, .*, console-3\. Run \.ci\/run --all\./);
+  assert.match(stderr, /^This commit has not passed these parts of the tests: quick, gate-1, .*, console-3\. Run /);
 });
 
 test("Scripts: the list of dense functions follows a shrinking function, and never grows", {
@@ -100,9 +100,8 @@ test("Scripts: the list of dense functions follows a shrinking function, and nev
       join(cwd, `${name}.ts`),
       `function ${name}(x) { return ${Array(complexity).fill("x").join(" ?? ")}; }`,
     );
-  const env = { ...process.env, PATH: `${join(root, "node_modules/.bin")}:${process.env["PATH"]}` };
   const check = (...args: string[]) =>
-    spawnSync(process.execPath, [join(root, "scripts/dense-functions.ts"), ...args], { cwd, env }).status;
+    spawnSync(process.execPath, [join(root, "scripts/dense-functions.ts"), ...args], { cwd }).status;
   write("old", 25);
   write("plain", 20);
   writeFileSync(list, "old.ts\told\t25\n");
