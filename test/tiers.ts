@@ -58,10 +58,21 @@ export const gatePatterns: readonly string[] = [...Object.values(realTests).flat
 );
 
 /** A file whose recorded processor time reaches this is too costly for a first look, so the gate runs it. */
-const costlySeconds = 1.5;
+const costlySeconds = 1;
 
-/** These show what deposito is for, so they stay in `npm test` whatever they cost. */
-const mainTests = /^test\/promises\//;
+/** The guarantees, and the main tests of the layers. They stay in `npm test` whatever they cost. */
+const mainTests: readonly string[] = [
+  "promises/guarantees",
+  "service/deposit/deposit",
+  "consensus/replicated-catalog",
+  "storage/blobs/blob-store",
+  "storage/catalog/catalog-store",
+  "storage/log/log-store",
+  "maintenance/leader/repair",
+  "backup/backup",
+  "image/lint",
+  "soak/soak",
+].map((name) => `test/${name}.test.ts`);
 
 const root = join(import.meta.dirname, "..");
 const slowFile = /^test\/cluster\/|\.long\.test\.ts$|\.browser\.ts$/;
@@ -72,7 +83,7 @@ export function filesOfTiers(tiers: readonly Tier[], kind: "test" | "browser"): 
   const tierOf = (file: string): Tier => {
     if (slowFile.test(file)) return gate.has(file) ? "gate" : "nightly";
     const isCostly = (recordedTimes.get(file)?.processorSeconds ?? 0) >= costlySeconds;
-    return isCostly && !mainTests.test(file) ? "gate" : "quick";
+    return isCostly && !mainTests.includes(file) ? "gate" : "quick";
   };
   return globSync(`test/**/*.${kind}.ts`, { cwd: root })
     .filter((file) => tiers.includes(tierOf(file)))
