@@ -11,7 +11,7 @@ import { join, matchesGlob, posix } from "node:path";
 import { filesOfTiers } from "./tiers.ts";
 
 const faults = ["simulator/**", "cluster/{failover,partition,rejoin,linearizability,snapshot-kill}.*"];
-const storedData = ["cluster/{released-data,upgrade}.*", "released/{backups,rolling-,unfinished-}*"];
+const storedData = ["pins/**", "cluster/{released-data,upgrade}.*", "released/{backups,rolling-,unfinished-}*"];
 const meaning = ["model/**", "{service,api}/**", "released/sequences*"];
 const disks = [
   "cluster/{*disk*,*damage*,*lost-*,log-write-failure*,data-directory-*,small-files*,large-file*}",
@@ -37,6 +37,7 @@ const examples = ["manual/**", "cluster/{manual-examples,tour,encrypted-recipes}
 
 /** Every row whose pattern matches a changed file applies. A file that no row matches affects all slow tests. */
 export const suitesByPath: Readonly<Record<string, readonly string[]>> = {
+  "node/base/**": ["base/**", "**"], // every layer builds on it
   "node/{raft,consensus}/**": ["{raft,consensus}/**", ...faults, ...members, ...storedData],
   "node/peers/**": ["peers/**", "cluster/{peer-encryption,tls,large-file}.*", ...faults, ...storedData],
   "node/catalog/**": ["{catalog,maintenance}/**", ...meaning, ...faults, ...storedData],
