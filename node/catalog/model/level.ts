@@ -5,6 +5,7 @@
  *   level   used by                               rules
  *   1       the first release (stores no level)   the original rules
  *   2 to 10 releases 0.2.0 to 0.10.0              plus those that `featureLevels` lists for the level
+ *   11      not released yet                      likewise
  *
  * A node applies each entry by the cluster's level at that entry, never by its own build. Nodes that are upgraded at
  * different positions in the log therefore still reach the same catalog. The rules of a released level never change; a
@@ -17,7 +18,7 @@ export const firstLevel = 1;
  * The highest level that this build supports. A new cluster starts at this level if all its seeds support it, and the
  * leader raises older clusters to it.
  */
-export const currentLevel = 10;
+export const currentLevel = 11;
 
 /**
  * The level at which each rule or feature takes effect. Code asks `hasFeature`, and the layouts of commands and rows
