@@ -8,6 +8,7 @@ import { isOnThisMachine } from "../client/base/this-machine.ts";
 import {
   type BatchingClient,
   type ConnectionOptions,
+  type Consequence,
   DepositoClient,
   DepositoProblem,
   NodesUnreachable,
@@ -22,6 +23,7 @@ import type { LocalServer } from "../node/server/server.ts";
 import { CommandError } from "./errors/command-error.ts";
 import { type Failure, isAboutOption, toFailure } from "./errors/failure.ts";
 import type { LocalServers } from "./local/local-server.ts";
+import { requireConsent } from "./output/confirm.ts";
 import { Output } from "./output/output.ts";
 import { trustCaCertificates } from "./profile/certificate-authority.ts";
 import { addJoinedNodes, pruneRemovedNodes } from "./profile/node-discovery.ts";
@@ -38,6 +40,7 @@ export interface CommonOptions extends ProfileSelection {
   readonly retryTimeout?: number;
   readonly json?: boolean;
   readonly quiet?: boolean;
+  readonly force?: boolean;
   /** In bytes per second. */
   readonly limitRate?: number;
 }
@@ -56,6 +59,8 @@ export class Session {
   /** Endpoints for which a retry has already been reported. */
   readonly #reportedEndpoints = new Set<string>();
   readonly #partialPrefixes = new Set<string>();
+  /** Once this has failed, every later question of the command fails too. */
+  #lastQuestion: Promise<void> = Promise.resolve();
   #hasUnreachableNode = false;
   #profile: Profile | undefined;
   /** Set if the command may use a server on this machine. */
@@ -87,6 +92,10 @@ export class Session {
       isJson: options.json === true,
       isQuiet: options.quiet === true,
     });
+  }
+
+  get isForced(): boolean {
+    return this.#options.force === true;
   }
 
   /** The URLs of the nodes that this command uses. */
@@ -324,7 +333,19 @@ export class Session {
       endpoints: this.#unreachableNodes.reachableFirst(endpoints),
       fetch: this.#fetch,
       retry: { timeoutMs, onRetry: (retry) => this.#reportRetry(retry) },
+      confirm: (consequences) => this.#confirm(consequences),
     };
+  }
+
+  /** Asks one question at a time, because a command may have several requests under way. */
+  #confirm(consequences: readonly Consequence[]): Promise<true | "all"> {
+    this.#lastQuestion = this.#lastQuestion.then(async () => {
+      const { consequenceText } = await import("../client/display/consequences/texts.ts");
+      const lines = consequences.map((each) => consequenceText(each, this.output.texts.locale));
+      await requireConsent(this, lines);
+      if (this.isForced) for (const line of lines) this.output.note(line);
+    });
+    return this.#lastQuestion.then(() => (this.isForced ? "all" : true));
   }
 
   /** The error to throw if no cluster or no client is configured. */

@@ -3,6 +3,7 @@
  * `DepositoProblem`.
  */
 
+import type { Consequence } from "./wire/consequence.ts";
 import type { ProblemDocument } from "./wire.ts";
 
 /** The constructor arguments of `DepositoProblem`. */
@@ -44,6 +45,19 @@ export class DepositoProblem extends Error {
     this.requestId = fields.requestId;
     this.endpoint = fields.endpoint;
     this.retryAfterSeconds = fields.retryAfterSeconds;
+  }
+}
+
+/** The request has consequences that nobody has accepted, so nothing was changed. See the option `confirm`. */
+export class ConsentRequired extends DepositoProblem {
+  readonly consequences: readonly Consequence[];
+  /** The value of the header `Deposito-Consent` that accepts these consequences. */
+  readonly consent: string;
+
+  constructor(fields: ProblemFields, consequences: readonly Consequence[], consent: string) {
+    super({ ...fields, detail: ["Nothing was changed.", ...consequences.map(({ message }) => message)].join(" ") });
+    this.consequences = consequences;
+    this.consent = consent;
   }
 }
 
@@ -103,13 +117,9 @@ export async function readProblem(response: Response, endpoint: string): Promise
   const text = await response.text().catch(() => ""); // if the body breaks off, the status is still useful
   const document = readDocument(response, text);
   if (document === undefined) return unexpectedResponse(response, endpoint, "without a problem document");
-  const { type, title, detail } = document;
-  return new DepositoProblem({
-    ...problemFieldsOf(response, endpoint),
-    slug: type.replace(problemTypePrefix, ""),
-    title,
-    detail,
-  });
+  const { type, title, detail, consequences = [], consent } = document;
+  const fields = { ...problemFieldsOf(response, endpoint), slug: type.replace(problemTypePrefix, ""), title, detail };
+  return consent === undefined ? new DepositoProblem(fields) : new ConsentRequired(fields, consequences, consent);
 }
 
 const unexpectedSlug = "unexpected-answer";

@@ -37,7 +37,7 @@ export {
 } from "./deposito-client.ts";
 export type { ArchiveOptions } from "./download/archive.ts";
 export type { ByteRange, GetOptions, Retrieval } from "./download/retrieval.ts";
-export { DepositoProblem, DigestMismatch, NodesUnreachable } from "./errors.ts";
+export { ConsentRequired, DepositoProblem, DigestMismatch, NodesUnreachable } from "./errors.ts";
 export type { ClusterEvent, WatchEvent } from "./operations/cluster-events.ts";
 export type { CopyOptions } from "./operations/copy.ts";
 export type { FolderLinks } from "./operations/folder-links.ts";
@@ -97,6 +97,7 @@ export type {
   VersioningEdit,
   VersioningPlan,
 } from "./wire/bucket.ts";
+export type { Consequence } from "./wire/consequence.ts";
 export type { EncryptionKeyChangeJson, EncryptionKeysJson } from "./wire/encryption-keys.ts";
 export type {
   CreatedFolderLink,

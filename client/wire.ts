@@ -6,6 +6,7 @@
 
 import { z } from "zod";
 import { author } from "./wire/author.ts";
+import { consequences } from "./wire/consequence.ts";
 import { failureCost, healthProblem, writes } from "./wire/health.ts";
 import { nextPage, pageQuery, pageSize } from "./wire/list-page.ts";
 import { backupStatus, mirrorStatus, remoteStatus } from "./wire/remote-status.ts";
@@ -47,6 +48,8 @@ export const problemDocument = z
     status: z.int(),
     detail: z.string().meta({ description: "What went wrong with this request" }),
     instance: z.string().meta({ description: "The request id, as in X-Request-Id" }),
+    consequences,
+    consent: z.string().optional().meta({ description: "The `Deposito-Consent` that accepts `consequences`" }),
   })
   .meta({ id: "Problem" });
 export type ProblemDocument = z.infer<typeof problemDocument>;

@@ -451,6 +451,11 @@ export const english = {
   benchStarted: (parallel: number, size: string, seconds: number) =>
     `${parallel} concurrent requests, ${size} per file, ${seconds} s per operation`,
 
+  consent: {
+    question: "Go ahead?",
+    needsForce: "nothing was changed; to accept this, add --force",
+    declined: "cancelled",
+  },
   interrupted: "interrupted",
   uploadPaused: (name: string) =>
     `the node keeps the partial upload of ${name} for a day; run the same command to resume`,

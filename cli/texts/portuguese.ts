@@ -453,6 +453,11 @@ export const portuguese: Texts = {
   benchStarted: (parallel, size, seconds) =>
     `${parallel} requisições simultâneas, ${size} por arquivo, ${seconds} s por operação`,
 
+  consent: {
+    question: "Continuar?",
+    needsForce: "nada foi alterado; para aceitar isso, acrescente --force",
+    declined: "cancelado",
+  },
   interrupted: "interrompido",
   uploadPaused: (name) => `o nó mantém o upload parcial de ${name} por um dia; repita o comando para retomar`,
   partialDownloadKept: (name, kept, size) =>

@@ -5,6 +5,7 @@
 
 import { orAborted, sleep } from "../base/abortable.ts";
 import {
+  ConsentRequired,
   CorsRefusal,
   DepositoProblem,
   NodesUnreachable,
@@ -16,6 +17,7 @@ import { fetchTransport } from "../transport/fetch.ts";
 import { platformTransport } from "../transport/platform.ts";
 import { isStreamed, type OutgoingRequest, type Transport } from "../transport/request.ts";
 import type { OnActivity } from "../upload/keep-alive-stream.ts";
+import type { Consequence } from "../wire/consequence.ts";
 import { isOutcomeUnknown, isPermanent, networkError } from "./classify-error.ts";
 import { Endpoints } from "./endpoints.ts";
 import { newIdempotencyKey } from "./idempotency-key.ts";
@@ -31,7 +33,15 @@ export interface ConnectionOptions {
   /** Replaces the runtime's `fetch`. */
   readonly fetch?: typeof globalThis.fetch | undefined;
   readonly retry?: RetryOptions | undefined;
+  /**
+   * Decides on a call that would destroy, open or give up more than it names. `true` accepts what is listed, and the
+   * function is asked again if the list has grown meanwhile. `"all"` accepts that too. Otherwise, and without this
+   * option, the call throws `ConsentRequired`.
+   */
+  readonly confirm?: ((consequences: readonly Consequence[]) => Answer | Promise<Answer>) | undefined;
 }
+
+type Answer = boolean | "all";
 
 /** Options of a call that can be aborted. An aborted call throws the signal's reason. */
 export interface Abortable {
@@ -69,12 +79,16 @@ const largeBytes = 64 * 1024;
 /** A healthy node responds to a probe within this time. */
 const probeTimeoutMs = 1000;
 
+/** On a store in use, the consequences can grow during every question. */
+const maxQuestions = 5;
+
 /** Sends each request to one node after another until a node responds or the retry timeout expires. */
 export class Connection {
   readonly #endpoints: Endpoints;
   readonly #authorization: string | undefined;
   readonly #transport: Transport;
   readonly #retry: RetryOptions;
+  readonly #confirm: ConnectionOptions["confirm"];
   /** Probes in flight, by endpoint. */
   readonly #probes = new Map<string, Promise<boolean>>();
 
@@ -83,6 +97,7 @@ export class Connection {
     this.#authorization = authorization;
     this.#transport = options.fetch === undefined ? platformTransport() : fetchTransport(options.fetch);
     this.#retry = options.retry ?? {};
+    this.#confirm = options.confirm;
     retrySettingsOf(this.#retry); // refuses conflicting names at once; each call reads the options again
   }
 
@@ -92,6 +107,19 @@ export class Connection {
    * @throws {DepositoProblem} a refusal; {NodesUnreachable}; the signal's reason.
    */
   async request<T>(request: RequestOptions, read: (open: OpenResponse) => Promise<T>): Promise<T> {
+    for (let questions = 0, next = request; ; questions++)
+      try {
+        return await this.#requestWithRetries(next, read);
+      } catch (error) {
+        if (!(error instanceof ConsentRequired) || questions === maxQuestions) throw error;
+        const answer = await orAborted(Promise.resolve(this.#confirm?.(error.consequences)), request.signal);
+        if (answer !== true && answer !== "all") throw error;
+        const consent = answer === "all" ? "*" : error.consent;
+        next = { ...request, headers: { ...request.headers, "deposito-consent": consent } };
+      }
+  }
+
+  async #requestWithRetries<T>(request: RequestOptions, read: (open: OpenResponse) => Promise<T>): Promise<T> {
     const retryPolicy = this.retryPolicy(request.limitMs);
     let mayHaveHappened = false;
     let key: string | undefined;

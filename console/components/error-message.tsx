@@ -3,7 +3,7 @@
 import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
 import { isOverQuota } from "../../client/display/over-quota.ts";
 import { isUnexpected, UploadCutOff } from "../../client/errors.ts";
-import { DepositoProblem, DigestMismatch, NodesUnreachable } from "../../client/index.ts";
+import { ConsentRequired, DepositoProblem, DigestMismatch, NodesUnreachable } from "../../client/index.ts";
 import { baseUrl } from "../state/base-url.ts";
 import { PartialFolder } from "../state/files/partial-folder.ts";
 import { text } from "../text/text.ts";
@@ -14,9 +14,9 @@ interface ErrorMessageProps {
   readonly message?: string | undefined;
 }
 
-/** Renders nothing if `error` is undefined. */
+/** Renders nothing if `error` is undefined, or if the user has just declined the request's consequences. */
 export function ErrorMessage({ error, message }: ErrorMessageProps) {
-  if (error === undefined) return null;
+  if (error === undefined || error instanceof ConsentRequired) return null;
   const { requestId, helpLink } = text.value;
   if (message !== undefined || !(error instanceof DepositoProblem) || isOverQuota(error) || isTooLargeForProxy(error)) {
     return (

@@ -10,6 +10,7 @@ import { SetUpBackupDialog } from "../backup/set-up-dialog.tsx";
 import { BucketsView } from "../buckets/buckets-view.tsx";
 import { ClusterView } from "../cluster/cluster-view.tsx";
 import { ProblemBanner } from "../cluster/problems.tsx";
+import { ConsentDialog } from "../components/consent-dialog.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
 import { BatchTray } from "../files/actions/batch-tray.tsx";
 import { DepositTray } from "../files/actions/deposit-tray.tsx";
@@ -96,6 +97,7 @@ export function App() {
       </main>
       {isHelpOpen.value && <ShortcutsDialog />}
       <SetUpBackupDialog />
+      <ConsentDialog />
     </>
   );
 }

@@ -16,6 +16,7 @@ import {
   type RetryOptions,
 } from "../../client/index.ts";
 import { baseUrl } from "./base-url.ts";
+import { confirm } from "./consent.ts";
 import { guestLink } from "./guest/credentials.ts";
 
 export interface ClientCredentials {
@@ -87,7 +88,7 @@ export const client = computed(() => {
   const credentials = session.value.client;
   return credentials === undefined
     ? undefined
-    : new DepositoClient({ endpoints: endpoints.value, ...credentials, retry });
+    : new DepositoClient({ endpoints: endpoints.value, ...credentials, retry, confirm });
 });
 
 /** Like `client`, but with the library's longer default retry limit, for file transfers. */
@@ -98,13 +99,13 @@ export function newTransferClient(retryOptions: RetryOptions): DepositoClient | 
   const credentials = session.value.client;
   return credentials === undefined
     ? undefined
-    : new DepositoClient({ endpoints: endpoints.value, ...credentials, retry: retryOptions });
+    : new DepositoClient({ endpoints: endpoints.value, ...credentials, retry: retryOptions, confirm });
 }
 
 export const operator = computed(() => {
   const { adminToken, client: key, isRoot = false } = session.value;
   const credentials = adminToken === undefined ? isRoot && key : { adminToken };
-  return credentials ? new OperatorClient({ endpoints: endpoints.value, ...credentials, retry }) : undefined;
+  return credentials ? new OperatorClient({ endpoints: endpoints.value, ...credentials, retry, confirm }) : undefined;
 });
 
 /** The client that polls the cluster status. It uses the admin token if an operator is signed in. */

@@ -37,6 +37,7 @@ export type ProblemCode =
   | "webhook-unknown"
   | "webhook-unusable"
   | "provider-unusable" // the identity provider is down, or its responses are not what OpenID prescribes
+  | "consent-required"
   | "name-taken"
   | "limit-reached"
   | "already-a-member"

@@ -14,12 +14,14 @@
 
 import { z } from "zod";
 import { invariant } from "../../base/invariant.ts";
+import type { Consent } from "../../service/request/consent.ts";
 import type { Grant } from "../../service/request/grant.ts";
 import type { OptimisticGrant } from "../../service/types.ts";
 import type { Exchange } from "../exchange.ts";
 import { sendCompressedJson, sendEmpty, sendJson } from "../response.ts";
 import { sendCompressedLongJson, type WithLongLists } from "../transfer/long-json.ts";
 import { sendJsonWithKeepAlive } from "../transfer/slow-response.ts";
+import { consentHeader, consentOf } from "./consent.ts";
 import { type JsonBodyOptions, readJson } from "./json-body.ts";
 import { jsonResponse } from "./openapi/common-schemas.ts";
 import type { PathParameter } from "./path-parameters.ts";
@@ -92,12 +94,20 @@ class Declaration<Input extends Call> {
 
   /** Documents the problems beyond those that the path, the authentication rule and a JSON body imply. */
   problems(...problems: readonly ProblemCode[]): Declaration<Input> {
-    return this.#document({ problems });
+    return this.#document({ problems: [...(this.#base.doc.problems ?? []), ...problems] });
   }
 
   /** Only documents the headers. The handler reads them, usually through `requestContextOf`. */
   headers(headers: z.ZodObject): Declaration<Input> {
-    return this.#documentRequest({ headers });
+    const earlier = this.#base.doc.request?.headers;
+    return this.#documentRequest({ headers: earlier instanceof z.ZodObject ? earlier.extend(headers.shape) : headers });
+  }
+
+  /** For a route whose operation can have consequences. The handler passes `consent` on to that operation. */
+  consent(): Declaration<Input & { readonly consent: Consent }> {
+    return this.problems("consent-required", "invalid-header")
+      .headers(consentHeader)
+      .read(({ exchange }) => ({ consent: consentOf(exchange.request) }));
   }
 
   /** See `RouteBase.replacesSecret`. */

@@ -16,6 +16,7 @@ import type { Outcome } from "../../catalog/model/types.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
 import type { Replication, Requester } from "../../consensus/types.ts";
 import type { RequestContext } from "../types.ts";
+import type { Consent } from "./consent.ts";
 import type { Grant } from "./grant.ts";
 import type { RequestIdempotency } from "./idempotency.ts";
 import { proposeAs } from "./propose.ts";
@@ -37,6 +38,7 @@ export interface MembershipContext extends Pick<Requester, "isAborted"> {
   readonly isOwnRequest?: boolean;
   /** The operator is root or an administrator, and has not sent the admin token. */
   readonly isByPassword?: boolean;
+  readonly consent?: Consent;
 }
 
 /**

@@ -30,6 +30,7 @@ const contract: Readonly<Record<number, readonly ProblemCode[]>> = {
     "already-a-member",
     "last-voter",
     "upload-conflict",
+    "consent-required",
     "name-taken",
     "limit-reached",
     "bucket-not-empty",

@@ -1,9 +1,11 @@
 /** Builds problem documents (RFC 9457), the JSON bodies of the HTTP API's error responses. */
 
 import type { ProblemDocument } from "../../../../client/wire.ts";
+import { ConsentRequired, consentToken } from "../../../service/request/consent.ts";
 import type { ApiResponse } from "../../exchange.ts";
 import { guestDetail, guestTitle } from "../../guest-answers.ts";
 import type { RawErrorResponse } from "../../server/parser-errors.ts";
+import { consequencesJson } from "../consent.ts";
 import { type ProblemCode, problems } from "./problems.ts";
 
 /** The media type of problem documents (RFC 9457). */
@@ -22,6 +24,12 @@ export function problemFor(
   error: unknown,
 ): ProblemDocument {
   const document = problemDocument(code, message, requestId);
+  if (error instanceof ConsentRequired && !isGuest)
+    return {
+      ...document,
+      consequences: consequencesJson(error.consequences),
+      consent: consentToken(error.consequences),
+    };
   if (!isGuest) return document;
   return {
     ...document,

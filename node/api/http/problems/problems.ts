@@ -113,6 +113,11 @@ export const problems: Readonly<Record<ProblemCode, Problem>> = {
     "The file is encrypted with a customer's key",
     "Read it through S3, with the key that it was uploaded with (SSE-C).",
   ),
+  "consent-required": permanent(
+    409,
+    "The request has consequences",
+    "Nothing was changed. Read `consequences`. To accept them, repeat the request with the value of `consent` in the header Deposito-Consent.",
+  ),
   "name-taken": permanent(
     409,
     "The name is taken",
