@@ -1,7 +1,7 @@
 /** The types and the layouts of the commands about remotes. `apply/decide-remotes.ts` and `decide-objects.ts` decide them. */
 
-import type { BlobId, ClusterId, LogIndex } from "../../base/ids.ts";
-import { flagOf } from "../codec/fields.ts";
+import type { BlobId, ClientId, ClusterId, LogIndex } from "../../base/ids.ts";
+import { flagOf, idOf, uuidField } from "../codec/fields.ts";
 import { bool, choice, type Field, integer, logIndex, optional, repeated, rowOf, verbatim } from "../codec/layouts.ts";
 import { OptionalFields } from "../codec/optional-fields.ts";
 import { featureLevels } from "../model/level.ts";
@@ -76,6 +76,11 @@ interface LateObjects {
   readonly objects: readonly Pick<RemoteObject, "remoteId" | "objectId">[];
 }
 
+export interface RuledFolder {
+  readonly clientId: ClientId;
+  readonly folder: string;
+}
+
 interface OfRemote {
   readonly remoteId: RemoteId;
 }
@@ -121,21 +126,28 @@ export type RemoteCommand =
       readonly historyMs?: number | undefined;
       readonly standby?: StandbyState | "none" | undefined;
       readonly state?: "active" | "draining" | undefined;
+      /** With `draining`: nothing is deleted on the remote. */
+      readonly isDetaching?: true | undefined;
       readonly isProtected?: boolean | undefined;
       /** The time from which a change of a protected backup waits. */
       readonly at?: WallMs | undefined;
     } & OfRemote &
       ByOperator)
   /**
-   * Removes a remote that has no files and no objects. The rules that name a draining remote do not hold this up, since
-   * only clients can change them, and they have no effect. With `acceptLoss`, a remote that has files or objects becomes
-   * `lost`; the leader then clears those and proposes this command again. While a backup is protected, a drained
-   * remote becomes `lost` too, so that its objects stay.
+   * Removes a remote that has no files and no objects. The rules that name a draining remote do not hold this up:
+   * `assign-remote` removes them afterwards. With `acceptLoss`, a remote that has files or objects becomes `lost`; the
+   * leader then clears those and proposes this command again. A drained remote that is to keep its objects becomes
+   * `lost` too.
    */
   | ({ readonly type: "forget-remote"; readonly acceptLoss: boolean; readonly at?: WallMs | undefined } & OfRemote &
       ByOperator)
   /** Makes each file's remote replica agree with the rules as they are when the command is applied. */
-  | { readonly type: "assign-remote"; readonly blobIds: readonly BlobId[] }
+  | {
+      readonly type: "assign-remote";
+      readonly blobIds: readonly BlobId[];
+      /** First, each of these folders loses its remote rule if that names a remote which is gone. */
+      readonly folders?: readonly RuledFolder[] | undefined;
+    }
   /** Ends the scan that was due since `dueSince`. Ignored if a later change has made another one due. */
   | { readonly type: "finish-remote-scan"; readonly dueSince: LogIndex }
   /** Creates an object's row before its first byte is sent. Repeating it adds `uploadId` or `blobId` to the row. */
@@ -231,6 +243,12 @@ const blobIds = repeated(blobId);
 const objectIds = repeated(objectId);
 const checkedBlobs = repeated(rowOf<CheckedBlob>({ blobId, objectId }));
 const backupAt = rowOf<Pick<RemoteBackup, "id" | "at">>({ id: remoteText, at });
+const removalExtra = <T>(number: number, field: Field<T>) => ({
+  number,
+  level: featureLevels.harmlessRemovals,
+  ...field,
+});
+const ruledFolders = repeated(rowOf<RuledFolder>({ clientId: { write: uuidField, read: idOf }, folder: remoteText }));
 const settingsChange = new OptionalFields<RemoteSettingsChange>({
   maxBytesPerSecond: extra(1, integer),
   scrubRequestsPerDay: extra(2, integer),
@@ -277,6 +295,7 @@ export const remoteCommandLayouts = {
       standby: { number: 16, level: featureLevels.standby, ...choice(["none", ...standbyStates] as const) },
       isProtected: protectionExtra(17, bool),
       at: protectionExtra(18, at),
+      isDetaching: removalExtra(19, verbatim(flagOf)),
     },
   },
   "forget-remote": {
@@ -284,7 +303,7 @@ export const remoteCommandLayouts = {
     fields: { remoteId, acceptLoss: bool },
     extras: { storesResponse, at: protectionExtra(2, at) },
   },
-  "assign-remote": { level, fields: { blobIds } },
+  "assign-remote": { level, fields: { blobIds }, extras: { folders: removalExtra(1, ruledFolders) } },
   "finish-remote-scan": { level, fields: { dueSince: logIndex } },
   "begin-object": {
     level,

@@ -249,6 +249,10 @@ export const featureLevels = {
   authors: 10,
   /** A move stores the time of a file that has no `sourceModifiedAt` as that attribute (`apply/decide-edit.ts`). */
   datedMoves: 10,
+  /** A removal can leave a remote's objects, and the rules that name a remote go with it. */
+  harmlessRemovals: 11,
+  /** A backup for which nobody has chosen a history gets one when the cluster reaches this level. */
+  historyForOldBackups: 11,
 } as const satisfies Readonly<Record<string, number>>;
 
 export type Feature = keyof typeof featureLevels;
