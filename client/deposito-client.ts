@@ -178,7 +178,7 @@ export class DepositoClient extends ClusterView {
 
   /**
    * Creates a key that is limited by folder, rights or time: `{ can: "read", folder: "photos/" }`. Its secret is not
-   * shown again. A `write` key without limits also administers, unless `admin` is false. A user gets a service account.
+   * shown again. Only a key with `admin` manages users, keys and rules. A user gets a service account.
    */
   addKey(key: KeyRequest, options: Abortable = {}): Promise<MadeKey> {
     return this.connection.requestJson(

@@ -411,7 +411,7 @@ const chosenKeyFields = {
   }),
   admin: z.boolean().optional().meta({
     description:
-      "Whether the key also manages users and keys, sets rules and publishes. Only a `write` key for all files without an expiry can, and it does unless this is false",
+      "Whether the key also manages users and keys, sets rules and publishes. Only a `write` key for all files without an expiry can. Default: false",
   }),
 };
 

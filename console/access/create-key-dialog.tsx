@@ -89,7 +89,7 @@ function readKeyForm(form: HTMLFormElement, rows: readonly RightRow[]): KeyReque
     label: label === "" ? null : label,
     keyId: fieldValue(form, "keyId") || undefined,
     endsAt: days === "" ? null : new Date(Date.now() + Number(days) * dayMs).toISOString(),
-    ...(new FormData(form).has("admin") ? { can: "write", admin: true } : { ...keyRightsOf(rows), admin: false }),
+    ...(new FormData(form).has("admin") ? { can: "write", admin: true } : keyRightsOf(rows)),
   };
 }
 

@@ -55,7 +55,7 @@ test("Backup guards: a program's opt-out is a warning until its step is taken, a
   const { server, operator, run, addBackup, backUp, restore } = await start(t);
   const owner = server.client();
   const key = { id: "program", secret: "the program's secret" };
-  await owner.addKey({ keyId: key.id, secret: key.secret, can: "write" });
+  await owner.addKey({ keyId: key.id, secret: key.secret, can: "write", admin: true });
   const program = server.client(key);
   const warnings = async () =>
     (await operator.cluster()).problems?.filter(({ code }) => code === "backup-opt-out") ?? [];

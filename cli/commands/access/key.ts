@@ -63,9 +63,8 @@ export function addKey(program: Command): void {
       .option("--expires <time>", "expire the key after this time, such as 12h or 30d", durationParser(maxDays))
       .option(
         "--admin",
-        "let the key manage users and keys, set rules and publish; the default for --can write without other limits",
-      )
-      .option("--no-admin", "do not let it"),
+        "also let the key manage users and keys, set rules and publish; needs --can write on all files",
+      ),
     {
       "--can": "always",
       "--folder": "always",
@@ -73,7 +72,6 @@ export function addKey(program: Command): void {
       "--secret-file": { needs: ["--id"] },
       "--expires": "always",
       "--admin": "always",
-      "--no-admin": "always",
     },
   ).run(async (session, label: string | undefined, options: AddOptions) => {
     const { can, folder: folders = [], id: keyId, secretFile, expires, admin } = options;
@@ -94,8 +92,6 @@ export function addKey(program: Command): void {
     if (secret === undefined) session.output.result(created, [created.keyId, created.secret]);
     else session.output.result({ ...created, secret: undefined }, created.keyId);
     await warnOfLeftBehind(session, folders);
-    const { keys } = session.output.texts;
-    if (admin === undefined && can === "write") session.output.note(isAdmin(created) ? keys.isAdmin : keys.isNotAdmin);
   });
   clusterCommand(
     key

@@ -75,7 +75,7 @@ const keyFields = [
 ] as const;
 type KeySettings = Pick<AccessKey, "label" | "can" | "folder" | "otherFolders" | "endsAt"> & ChosenCredentials;
 export interface NewKey extends KeySettings {
-  /** Whether the key has full access. By default, a key has it if nothing else limits it. */
+  /** Whether the key has full access. Only a key that writes all files and never expires can have it. */
   readonly isAdmin?: boolean | undefined;
   /** Takes the place of `can` and the folders, and makes the key a service account of the caller. */
   readonly byFolder?: PolicyFolders | undefined;
@@ -332,18 +332,22 @@ export async function requireRoomForKey(options: RoomOptions, grant: Grant): Pro
 
 type KeyFields = KeySettings & ServiceAccountFields & Pick<AccessKey, "isNotAdmin">;
 
-function fieldsOfNewKey(catalog: CatalogView, grant: Grant, { isAdmin, byFolder, ...given }: NewKey): KeyFields {
+function fieldsOfNewKey(
+  catalog: CatalogView,
+  grant: Grant,
+  { isAdmin = false, byFolder, ...given }: NewKey,
+): KeyFields {
   requireManagesKeys(grant);
   const key = { ...given, ...normalizeFolders(given) };
   if (byFolder !== undefined)
     return { ...key, ...usesRightsOnly, ...accountFields(catalog, grant, checkFolders(byFolder)) };
-  if (isAdmin === true) requireFullAccess(grant, "create an administrator's key");
+  if (isAdmin) requireFullAccess(grant, "create an administrator's key");
   // An administrator's keys are service accounts too, so that a demotion also takes their rights.
-  if (grant.key?.isUser && isAdmin !== true) {
+  if (grant.key?.isUser && !isAdmin) {
     const rights = checkRights(foldersOf(key).map((prefix) => ({ prefix, actions: presetActions[key.can] })));
     return { ...key, ...usesRightsOnly, otherFolders: undefined, parent: grant.keyId, rights };
   }
-  if (isAdmin === undefined || isAdmin === isFullAccess(key)) return key;
+  if (isAdmin === isFullAccess(key)) return key;
   if (isAdmin)
     throw new DepositoError(
       "invalid-body",

@@ -27,7 +27,7 @@ test("Root key: it is a client and an operator, and the keys that it creates are
   assert.equal(account.root, true);
   assert.equal((await asOperator.client(account.clientId)).files, 1);
   await http.post("/v1/clients").set({ authorization }).expect(201);
-  const { keyId, secret } = await asClient.addKey({ can: "write" });
+  const { keyId, secret } = await asClient.addKey({ can: "write", admin: true });
   assert.equal((await new DepositoClient({ ...options, clientId: keyId, secret }).account()).root, undefined);
   const ownSecret = (await asOperator.replaceSecret(account.clientId)).secret;
   for (const { method, path } of routes.filter(({ auth }) => auth === "operator"))

@@ -69,7 +69,8 @@ export class Account {
   async #addKey(kind: KeyKind): Promise<Credentials> {
     if (kind === "user") return await this.#addUser();
     if (kind === "temporary") return await this.#assumeRole();
-    const rights = kind === "folder" ? { can: "write", folder: `${this.bucket}/folder/` } : { can: kind };
+    const rights =
+      kind === "folder" ? { can: "write", folder: `${this.bucket}/folder/` } : { can: kind, admin: kind === "write" };
     const { keyId = "", secret = "" } = await this.setUpJson("POST /v1/keys", rights);
     return { type: "key", id: keyId, secret };
   }

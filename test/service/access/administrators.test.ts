@@ -39,7 +39,7 @@ function signInPerson(subject: string, policyNames: readonly string[]): Promise<
 }
 
 async function addKey(by: Grant): Promise<Grant> {
-  const { key, secret } = await service.addKey(by, allFiles);
+  const { key, secret } = await service.addKey(by, { ...allFiles, isAdmin: by.key?.isUser !== true });
   return await signIn(key.keyId, secret);
 }
 

@@ -35,12 +35,12 @@ async function newUser(name: string): Promise<Grant> {
   return await service.authenticate({ clientId: name, secret: password });
 }
 
-test("Keys: a key that is no administrator writes everything, and neither manages nor publishes", async () => {
-  const key = await newKey(owner, { isAdmin: false });
+test("Keys: by default, a key that writes everything neither manages nor publishes", async () => {
+  const key = await newKey(owner);
   assert.deepEqual(key.rights, [{ prefix: "", actions: presetActions.write }]);
   await assert.rejects(users.add(key, { name: "eve", password }), forbidden);
   await assert.rejects(service.addKey(key, writer), forbidden);
-  assert.equal((await newKey(owner)).hasFullAccess, true);
+  assert.equal((await newKey(owner, { isAdmin: true })).hasFullAccess, true);
   await assert.rejects(newKey(owner, { isAdmin: true, folder: "docs/" }), { code: "invalid-body" });
 });
 
@@ -159,7 +159,7 @@ test("Keys: at a user's limit, a new key takes the place of the one that has bee
 });
 
 test("Keys: a service account ends with the key that is its parent", async () => {
-  const admin = await newKey(owner, { id: "second-admin" });
+  const admin = await newKey(owner, { id: "second-admin", isAdmin: true });
   const { secret } = await users.addServiceAccount(admin, { parent: "second-admin", id: "job" });
   const job = await service.authenticate({ clientId: "job", secret });
   assert.equal((await service.keys(owner)).find(({ name }) => name === "job")?.parentKey, "second-admin");
@@ -177,7 +177,7 @@ test("Keys: the last places are kept for the owner", async (t) => {
 test("Keys: at level 5, released requests work as before, and new ones wait for the upgrade", async () => {
   const old = await InProcessCluster.start({ nodes: 1, level: 5 });
   const { service: before } = old.node(0);
-  const { key, secret } = await before.addKey(old.grant, writer);
+  const { key, secret } = await before.addKey(old.grant, { ...writer, isAdmin: true });
   const admin = await before.authenticate({ clientId: key.keyId, secret });
   assert.equal((await before.users.addServiceAccount(admin, { parent: key.keyId })).key.parent, old.grant.clientId);
   await before.addKey(old.grant, { ...writer, can: "read", isAdmin: false });
@@ -185,7 +185,7 @@ test("Keys: at level 5, released requests work as before, and new ones wait for 
   await before.users.addServiceAccount(old.grant, { parent: "anna", id: "job" });
   const anna = await before.authenticate({ clientId: "anna", secret: password });
   for (const attempt of [
-    () => before.addKey(old.grant, { ...writer, isAdmin: false }),
+    () => before.addKey(old.grant, writer),
     () => before.addKey(anna, writer),
     () => before.removeKey(anna, "job"),
     () => before.groups.set(old.grant, "staff", {}),

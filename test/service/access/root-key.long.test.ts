@@ -6,7 +6,7 @@ import { InProcessCluster } from "../../support/in-process-cluster.ts";
 const clusterSecret = "a cluster secret of enough length for these tests";
 const admin = { id: "minioadmin", secret: "first password" };
 const login = ({ id, secret }: typeof admin) => ({ clientId: id, secret });
-const fullRights = { label: undefined, can: "write", folder: "", endsAt: undefined } as const;
+const fullRights = { label: undefined, can: "write", folder: "", endsAt: undefined, isAdmin: true } as const;
 
 test("Root key: nodes that start at once get one client and one key", async (t) => {
   const { nodes } = await InProcessCluster.start({ nodes: 3, clusterSecret }, t);

@@ -111,6 +111,7 @@ class MultipartClient {
         can: "write",
         folder: "",
         endsAt: undefined,
+        isAdmin: true,
       });
       return new SimulatedClient(this.#world, this.#random, { clientId: key.keyId, secret });
     });

@@ -148,6 +148,7 @@ test("Chosen keys: only a chosen id and a second folder need level 4", async () 
     if (command.type === "add-key") levels.push(levelOfCommand({ ...command, madeBy: undefined }));
     return propose();
   };
-  for (const key of [{ keyId: "app" }, { folders: ["a/", "b/"] }, { folders: ["a/"] }, {}]) await addKey(key);
+  for (const key of [{ keyId: "app", admin: true }, { folders: ["a/", "b/"] }, { folders: ["a/"] }, { admin: true }])
+    await addKey(key);
   assert.deepEqual(levels, [4, 4, 3, 3]);
 });

@@ -498,7 +498,7 @@ test("Keys: only an unrestricted key manages keys, a restricted key lists only i
     assert.equal(await statusOf("DELETE", `/v1/keys/${as.clientId}`, as), 403);
     assert.equal(await statusOf("POST", "/v1/clients/me/secret", as), 403);
   }
-  const unrestricted = await makeKey({ can: "write" });
+  const unrestricted = await makeKey({ can: "write", admin: true });
   const made = await makeKey({ can: "read", label: "phone" }, unrestricted);
   assert.equal(await statusOf("POST", "/v1/clients/me/secret", unrestricted), 403);
   const { keys } = JSON.parse((await api.request("GET", "/v1/keys", { as: unrestricted })).bytes.toString());

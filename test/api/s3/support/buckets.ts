@@ -56,7 +56,13 @@ export async function openBuckets(level?: number, nodes = 1) {
       return response.resume().statusCode;
     },
     async key(can: Permission, folder = "") {
-      const { key, secret } = await service.addKey(cluster.grant, { label: undefined, can, folder, endsAt: undefined });
+      const { key, secret } = await service.addKey(cluster.grant, {
+        label: undefined,
+        can,
+        folder,
+        endsAt: undefined,
+        isAdmin: can === "write" && !folder,
+      });
       return { clientId: key.keyId, secret };
     },
     listBuckets: async () => elements((await s3.request("GET", "/")).text, "Name"),

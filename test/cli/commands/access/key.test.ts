@@ -18,10 +18,10 @@ test("Command line: key ls shows that a service account is disabled", async () =
   assert.match((await run(["key", "ls"])).stdout, /^job +- +write /m);
 });
 
-test("Command line: key add says whether it made an administrator's key, and key ls shows it", async () => {
+test("Command line: only --admin makes an administrator's key, and key ls shows it", async () => {
   const { run } = await startCliUser();
-  assert.match((await run(["key", "add", "first", "--can", "write"])).stderr, /is an administrator's.*--no-admin/);
-  assert.equal((await run(["key", "add", "second", "--can", "write", "--no-admin"])).stderr, "");
+  await run(["key", "add", "first", "--can", "write", "--admin"]);
+  await run(["key", "add", "second", "--can", "write"]);
   assert.match((await run(["key", "ls"])).stdout, /first +write, admin .*\n.*second +write +-/);
 });
 
