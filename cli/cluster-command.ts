@@ -2,7 +2,6 @@
 
 import type { Command } from "commander";
 import { withCommonOptions } from "./options/common-options.ts";
-import { warnOfMinutes } from "./options/deleting-period.ts";
 import type { OptionRules } from "./options/option-rules.ts";
 import { inSession, type Session } from "./session.ts";
 import type { Texts } from "./texts/texts.ts";
@@ -19,7 +18,6 @@ export function clusterCommand(command: Command, rules: OptionRules = {}) {
       command.action((...args: Args) =>
         inSession(command.opts(), (session) => {
           if (hints !== undefined) session.useHints(hints(session.output.texts));
-          warnOfMinutes(session, command);
           return action(session, ...args);
         }),
       );

@@ -2,7 +2,7 @@
 
 import { z } from "zod";
 import { sizeText } from "../../client/display/sizes.ts";
-import { keepDecimalPoint, parseSize, sizeAdvice } from "../../client/display/typed-size.ts";
+import { parseSize, sizeAdvice } from "../../client/display/typed-size.ts";
 import { callAdmin, readAdmin } from "./admin-call.ts";
 import { bucketOf } from "./aliases.ts";
 import { type Call, type McCommands, McError } from "./command.ts";
@@ -27,7 +27,7 @@ export const quotaCommands: McCommands = {
 
 async function set(call: Call, flag: string): Promise<void> {
   const typed = call.valueOf(flag) ?? "";
-  const quota = parseQuota(keepDecimalPoint(`--${flag}`, typed, (warning) => call.warn(warning)));
+  const quota = parseQuota(typed);
   if (quota === undefined) throw new McError(`--${flag} needs a size, such as ${sizeAdvice(typed, "500MB or 2GiB")}`);
   const bucket = await put(call, { quota, quotatype: "hard" });
   call.print(`Successfully set bucket quota of ${sizeText(quota, "en")} on \`${bucket}\``, {

@@ -8,7 +8,7 @@ import type { ImportFlags } from "../../node/server/flags.ts";
 import * as node from "../../node/server/server.ts";
 import { CommandError } from "../errors/command-error.ts";
 import { localFetch } from "../local/local-operator.ts";
-import { canPrompt, confirm } from "../output/confirm.ts";
+import { requireConsent } from "../output/confirm.ts";
 import { inSession, type Session } from "../session.ts";
 import { withMinioOptions } from "./server-command.ts";
 
@@ -38,7 +38,7 @@ export function importMinio(
     }
   };
   // Both are safe to kill at any point.
-  return inSession({ json: flags.json === true }, run, { isInterruptible: false });
+  return inSession({ json: flags.json === true, force: flags.force === true }, run, { isInterruptible: false });
 }
 
 async function report(
@@ -72,15 +72,13 @@ async function remove(
   if (operands.length === 0)
     throw new CommandError("usage", "name the server's directories, as in: deposito import /data --remove-minio");
   const isDryRun = flags.dryRun === true;
-  if (!isDryRun && flags.force !== true && !canPrompt(session))
-    throw new CommandError("usage", session.output.texts.joining.resetNeedsForce);
   const settings = { ...(await readSettings(operands, flags)), directories: operands };
   const { rootKey } = settings;
   return await removeMinio(settings, {
     isDryRun,
     acceptsLoss: flags.acceptDataLoss === true,
     print,
-    confirm: async (question) => flags.force === true || (await confirm(session, question)),
+    confirm: (loss) => requireConsent(session, [loss]),
     connect: (server) => {
       if (rootKey === undefined)
         throw new CommandError(

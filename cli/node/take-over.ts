@@ -5,8 +5,7 @@ import { counted } from "../../client/display/counted.ts";
 import { ageText } from "../../client/display/format.ts";
 import { shellQuote } from "../../client/display/shell-quote.ts";
 import * as node from "../../node/server/server.ts";
-import { CommandError } from "../errors/command-error.ts";
-import { canPrompt } from "../output/confirm.ts";
+import { canPrompt, requireConsent } from "../output/confirm.ts";
 import type { Output } from "../output/output.ts";
 import { loadCaCertificates } from "../profile/certificate-authority.ts";
 import { textsFor } from "../texts/texts.ts";
@@ -158,11 +157,9 @@ async function confirmTakeOver(
   const isLossless = isHandedOver(backup) && lost.count + neededRemotes.length === 0;
   // A script may give the key only to the service that it starts afterwards.
   if (force === true || (isLossless && (missingKey === undefined || !canPrompt({ output })))) return false;
-  if (!canPrompt({ output })) throw new CommandError("usage", "nothing was changed", "to accept that, add --force");
-  const { confirm } = await textsFor({}).prompts();
-  const subject = missingKey === undefined ? "Take over" : "Take over without the encryption key";
-  const message = standby === undefined ? `${subject}?` : `${subject}, and stop the old server?`;
-  if (!(await confirm({ message, default: false }, { signal })))
-    throw new CommandError("failed", "nothing was changed");
+  const start = `This starts a new server${missingKey === undefined ? "" : " without the encryption key"}`;
+  await requireConsent({ output, signal, isForced: false }, [
+    standby === undefined ? `${start}.` : `${start}, and stops the old one.`,
+  ]);
   return true;
 }

@@ -1,7 +1,7 @@
 /** The command-line options and value parsers that several commands share. */
 
 import { type Command, InvalidArgumentError, Option } from "commander";
-import { keepDecimalPoint, parseSize, sizeAdvice } from "../../client/display/typed-size.ts";
+import { parseSize, sizeAdvice } from "../../client/display/typed-size.ts";
 import type { ByteRange } from "../../client/index.ts";
 import { type OptionRules, withOptionRules } from "./option-rules.ts";
 
@@ -107,8 +107,7 @@ export function parseEntityTag(text: string): string {
 
 /** Parses a size in bytes, with an optional unit. */
 export function parseByteSize(text: string): number {
-  // Options are parsed before the session and its output exist.
-  const size = parseSize(keepDecimalPoint("the size", text, (warning) => process.stderr.write(`${warning}\n`)));
+  const size = parseSize(text);
   if (size === undefined) throw new InvalidArgumentError(`Write it as ${sizeAdvice(text, "4096, 64KiB or 1GiB")}.`);
   return size;
 }

@@ -24,8 +24,7 @@ export function parseTimeSpan(text: string): TimeSpan {
 
 /** The start of the given month, day, minute or second, for what lies before it or has happened since. */
 export function parseTime(text: string): Date {
-  // Scripts rely on a month that starts in UTC.
-  return parseTimeSpan(text.replace(/^\d{4}-\d\d$/, "$&-01Z")).start;
+  return parseTimeSpan(text.replace(/^\d{4}-\d\d$/, "$&-01")).start;
 }
 
 /** The end of the given day, minute or second, because lists cut off the rest of a time. */

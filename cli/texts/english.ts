@@ -248,13 +248,8 @@ export const english = {
     `would abort ${count === 1 ? "1 unfinished upload" : `${count} unfinished uploads`}`,
   wouldExpireEarlier: "a parent folder's rule would take over, and delete files or abort uploads earlier",
   versionsNotCounted: "may permanently delete versions or abort uploads: this node is too old to count them",
-  meansMinutes: (count: number) =>
-    count === 1
-      ? "1m is 1 minute; for 1 month write 30d"
-      : `${count}m is ${count} minutes; for ${count} months write ${30 * count}d`,
   lockStays: "a folder's lock, and the S3 versioning that comes with it, can never be turned off",
   complianceBindsAll: "until a compliance lock ends, nobody can erase the file: neither you nor an operator",
-  confirmRules: "Change the rules?",
   versionsDeletedPermanently: (count: number) =>
     `${count === 1 ? "1 version" : `${count} versions`} would be deleted permanently.`,
   wouldRevert: (name: string, version: string, replaced?: string) =>

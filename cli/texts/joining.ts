@@ -22,8 +22,6 @@ export const englishJoining = {
   holdsNode: (directory: string, node: string, cluster: string) =>
     `${directory} holds the node ${node} of the cluster ${cluster}.`,
   resetRisk: "Files that have no replica elsewhere will be lost.",
-  confirmReset: "Delete it all for good?",
-  resetNeedsForce: "there is no terminal to confirm on: add --force",
   hasMinioFiles:
     "MinIO's files stay. A new store there imports their old objects, users and public policies again. To join a cluster, move them away.",
   wasReset: (directory: string) => `${directory} has no data of deposito any more.`,
@@ -66,8 +64,6 @@ export const portugueseJoining: typeof englishJoining = {
   holdsNoServer: (directory) => `${directory} não contém um servidor.`,
   holdsNode: (directory, node, cluster) => `${directory} contém o nó ${node} do cluster ${cluster}.`,
   resetRisk: "Arquivos sem réplica em outro lugar serão perdidos.",
-  confirmReset: "Apagar tudo definitivamente?",
-  resetNeedsForce: "não há terminal para confirmar: acrescente --force",
   hasMinioFiles:
     "Os arquivos do MinIO ficam. Um novo armazenamento ali importa de novo os objetos, usuários e políticas públicas antigos. Para entrar em um cluster, mova-os para outro lugar.",
   wasReset: (directory) => `${directory} não tem mais dados do deposito.`,

@@ -250,13 +250,8 @@ export const portuguese: Texts = {
     "a regra de uma pasta acima passaria a valer, e excluiria arquivos ou cancelaria uploads mais cedo",
   versionsNotCounted:
     "pode excluir versões permanentemente ou cancelar uploads: este nó é antigo demais para contá-los",
-  meansMinutes: (count) =>
-    count === 1
-      ? "1m é 1 minuto; para 1 mês, use 30d"
-      : `${count}m são ${count} minutos; para ${count} meses, use ${30 * count}d`,
   lockStays: "o bloqueio de uma pasta, e o versionamento S3 que o acompanha, nunca podem ser desativados",
   complianceBindsAll: "até o fim de um bloqueio compliance, ninguém pode apagar o arquivo: nem você, nem um operador",
-  confirmRules: "Alterar as regras?",
   versionsDeletedPermanently: (count) =>
     `${count === 1 ? "1 versão seria excluída" : `${count} versões seriam excluídas`} permanentemente.`,
   wouldRevert: (name, version, replaced) =>

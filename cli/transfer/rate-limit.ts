@@ -5,7 +5,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { InvalidArgumentError } from "commander";
 import { openSource } from "../../client/base/source.ts";
-import { keepDecimalPoint, parseSize, sizeAdvice } from "../../client/display/typed-size.ts";
+import { parseSize, sizeAdvice } from "../../client/display/typed-size.ts";
 import type { Source } from "../../client/index.ts";
 
 export interface RateOptions {
@@ -20,9 +20,7 @@ export const limitRate = [
 ] as const;
 
 function parseRate(text: string): number {
-  // Options are parsed before the session and its output exist.
-  const warn = (warning: string) => process.stderr.write(`${warning}\n`);
-  const bytes = parseSize(keepDecimalPoint("--limit-rate", text, warn)) ?? 0;
+  const bytes = parseSize(text) ?? 0;
   if (bytes > 0) return bytes;
   throw new InvalidArgumentError(`Write it as ${sizeAdvice(text, "500KiB or 2MiB")}.`);
 }

@@ -29,8 +29,8 @@ export function twoReadings(text: string): readonly [string, string] | undefined
 }
 
 /**
- * Scripts and services rely on `1.500GB` being one and a half. Returns the text in a form with that one meaning, and
- * warns if it had another.
+ * For the settings of a server, which must keep starting with `1.500GB` as one and a half. Returns the text in a form
+ * with that one meaning, and warns if it had another.
  */
 export function keepDecimalPoint(setting: string, text: string, warn: (warning: string) => void): string {
   const [thousands, decimal] = twoReadings(text) ?? [];

@@ -190,12 +190,12 @@ test("deposito import --remove-minio: it asks, checks again, and keeps the certi
   const answer = async (reply: string, meanwhile?: () => Promise<void>) => {
     const environment = { ...rootVariables, DEPOSITO_PROFILES: "none", LC_ALL: "C" };
     const terminal = Terminal.open(t, ["import", "data", "--remove-minio"], { environment, folder: machine.folder });
-    await terminal.waitFor(/Compare and delete MinIO's files/);
+    await terminal.waitFor(/compares and deletes MinIO's files/);
     await meanwhile?.();
     terminal.enter(reply);
     return [await terminal.exited, readdirSync(machine.path("data")).includes("plain")];
   };
-  assert.deepEqual(await answer("n"), [1, true]);
+  assert.deepEqual(await answer("n"), [5, true]);
   assert.deepEqual(await answer("y", async () => (await startRealMinio(t, directories)).stop()), [1, true]);
   assert.deepEqual(await answer("y"), [0, false]);
   assert.deepEqual(readdirSync(machine.path("data/certs")).sort(), ["private.key", "public.crt"]);

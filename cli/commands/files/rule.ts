@@ -8,15 +8,15 @@ import { type Command, InvalidArgumentError, Option } from "commander";
 import { noRemote } from "../../../client/base/remote-address.ts";
 import { acceptedEdit, effectsOf, isRisky, type RuleEffect, removalOf } from "../../../client/display/folder-rules.ts";
 import { problemsOf, type ShownProblem } from "../../../client/display/problem-list.ts";
-import type { FolderRulesJson, RulesEdit, RulesPlanJson } from "../../../client/index.ts";
+import type { FolderRulesJson, RulesEdit } from "../../../client/index.ts";
 import { readAll, ruleList, rulesAround } from "../../../client/operations/lists.ts";
 import { clusterCommand } from "../../cluster-command.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import { integerParser, toFolderPrefix } from "../../options/common-options.ts";
-import { minutesWarnings } from "../../options/deleting-period.ts";
+import { DeletingPeriod, withClearUnit } from "../../options/deleting-period.ts";
 import { durationParser, periodAdvice } from "../../options/duration.ts";
 import { type SearchOptions, searchOption } from "../../options/search-option.ts";
-import { canPrompt, confirm } from "../../output/confirm.ts";
+import { canPrompt, requireConsent } from "../../output/confirm.ts";
 import { problemLines } from "../../output/problem-lines.ts";
 import { daySeconds, describeEffect, onRequest, rulesTable } from "../../output/rules.ts";
 import type { CommonOptions, Session } from "../../session.ts";
@@ -30,8 +30,8 @@ interface SetOptions extends ChangeOptions {
   readonly replicas?: number;
   /** Alternating ages and actions, such as `["30d", "delete"]`. */
   readonly after?: readonly string[];
-  readonly versions?: string;
-  readonly uploads?: string;
+  readonly versions?: number;
+  readonly uploads?: number;
   readonly remote?: string;
   readonly encryption?: RulesEdit["encryption"];
   readonly lock?: Lock;
@@ -41,17 +41,13 @@ type Lock = NonNullable<RulesEdit["lock"]>;
 
 const maxDays = 36_500;
 const parseDays = (text: string): number => durationParser(maxDays)(text) / daySeconds;
-const parseOptionalDays = (text: string | undefined) =>
-  text === undefined ? undefined : text === "0" ? 0 : parseDays(text);
-/** Returns the text unparsed, because its unit may need a warning later. */
-const validateDuration = (text: string): string => {
-  parseOptionalDays(text);
-  return text;
-};
+const parseDaysOrZero = (text: string): number => (text === "0" ? 0 : parseDays(text));
 const dryRun = ["--dry-run", "only show the immediate effect"] as const;
-const force = ["-f, --force", "skip the confirmation before deleting data or setting a lock"] as const;
+const force = ["-f, --force", "accept the effects without a question"] as const;
 /** Printed after a change, even a forced one: files lie only on a remote, or existing files stay unencrypted. */
 const lastingEffects = new Set<RuleEffect["type"]>(["cold-rule", "only-on-remote", "stay-plain"]);
+/** The risks that the command's own words do not name, as `--after 30d delete` does. A script must accept these. */
+const unnamedRisks = new Set<RuleEffect["type"]>(["earlier-expiry", "only-on-remote"]);
 /** The kinds that `rule remove` takes, and their fields in the HTTP API. */
 const kinds = {
   replicas: "replicas",
@@ -81,7 +77,7 @@ export function addRule(program: Command): void {
           "  deposito rule set backups/ --replicas 3 --after 30d replicas=2 --after 365d delete --versions 7d\n" +
           "  deposito rule set photos/ --remote offsite --after 30d replicas=1\n" +
           "  deposito rule set vault/ --lock compliance=30d\n" +
-          "Rules do not change a replica count that was set explicitly. Time units are s, m (minutes), h and d.",
+          "Rules do not change a replica count that was set explicitly. Time units are s, min, h and d.",
       )
       .option("-r, --replicas <count>", "the replica count of files without an explicit count", integerParser(1))
       .addOption(
@@ -90,15 +86,19 @@ export function addRule(program: Command): void {
           "an age and the action for files unchanged that long: replicas=<count> or delete",
         ),
       )
-      .option(
-        "--versions <time>",
-        "keep replaced and deleted files for this long, such as 7d; 0 keeps none. This sets the trash period or, while S3 versioning is enabled, how long S3 versions stay",
-        validateDuration,
+      .addOption(
+        new DeletingPeriod(
+          "--versions <time>",
+          "keep replaced and deleted files for this long, such as 7d; 0 keeps none. This sets the trash period or, while S3 versioning is enabled, how long S3 versions stay",
+          parseDaysOrZero,
+        ),
       )
-      .option(
-        "--uploads <time>",
-        "abort unfinished S3 multipart uploads at this age; 0 sets no age. Idle ones still end as deposito bucket show says",
-        validateDuration,
+      .addOption(
+        new DeletingPeriod(
+          "--uploads <time>",
+          "abort unfinished S3 multipart uploads at this age; 0 sets no age. Idle ones still end as deposito bucket show says",
+          parseDaysOrZero,
+        ),
       )
       .option(
         "--remote <name>",
@@ -173,9 +173,9 @@ export function addRule(program: Command): void {
 
 async function set(session: Session, folder: string, options: SetOptions): Promise<void> {
   const { replicas, after = [], versions, uploads, remote, encryption, lock } = options;
-  const times = { keepVersionsDays: parseOptionalDays(versions), endUploadsAfterDays: parseOptionalDays(uploads) };
+  const times = { keepVersionsDays: versions, endUploadsAfterDays: uploads };
   const { texts } = session.output;
-  const warnings = minutesWarnings(texts, [...after, versions, uploads]);
+  const warnings: string[] = [];
   if (lock !== undefined) warnings.push(texts.lockStays);
   if (lock?.retention?.mode === "compliance") warnings.push(texts.complianceBindsAll);
   await change(
@@ -210,7 +210,10 @@ async function remove(
   await change(session, removalOf(existing, prefix, names.length === 0 ? undefined : fields), options);
 }
 
-/** On a terminal, a change that deletes data, leaves files only on a remote or has `warnings` needs a confirmation. */
+/**
+ * A change needs consent if it has `warnings` or an unnamed risk. A terminal is also asked about the deletions that the
+ * command names.
+ */
 async function change(
   session: Session,
   edit: RulesEdit,
@@ -218,46 +221,49 @@ async function change(
   warnings: readonly string[] = [],
 ): Promise<void> {
   const { output, signal } = session;
-  const { rules } = session.client();
-  for (const warning of warnings) output.note(warning);
-  if (!needsPlanFirst(session, edit, options)) return applyAndReport(session, edit);
+  const isDryRun = options.dryRun === true;
+  const isAsked = canPrompt(session) && !session.isForced;
+  if (isDryRun || session.isForced) for (const warning of warnings) output.note(warning);
+  const needsExisting = !isDryRun && (!output.isJson || changesPlacement(edit));
+  const existing = needsExisting ? (await rulesAround(session.client(), [edit.folder], { signal })).folders : [];
+  // A plan is the node's dry run. It scans the whole folder, so it is requested only if something depends on it.
+  if (!isDryRun && !isAsked && !mayHaveUnnamedEffects(edit, existing)) {
+    if (warnings.length > 0) await requireConsent(session, warnings);
+    return await applyAndReport(session, edit, existing, []);
+  }
 
-  const plan = await rules.plan(edit, { signal });
+  const plan = await session.client().rules.plan(edit, { signal });
   const effects = effectsOf(plan, edit);
   const lines = effects.map((effect) => describeEffect(effect, output));
-  if (lines.length === 0) lines.push(output.texts.wouldAffectNone(plan.files));
-  if (options.dryRun === true) return output.result({ folder: edit.folder, ...plan }, lines);
-  const mustAsk = options.force !== true && (warnings.length > 0 || effects.some(isRisky));
-  if (mustAsk && !(await confirm(session, [...lines, output.texts.confirmRules].join("\n")))) return;
-  await applyAndReport(session, acceptedEdit(edit, plan), plan);
-}
-
-/** A plan is the node's dry run. It scans the whole folder, so it is requested only if something depends on it. */
-function needsPlanFirst(session: Session, edit: RulesEdit, options: ChangeOptions): boolean {
-  if (options.dryRun === true) return true;
-  if (options.force !== true) return canPrompt(session);
-  // Removing an expiry may put a parent's shorter one in force. `--force` accepts that if the plan reports it.
-  return edit.deleteAfterDays === null || edit.endUploadsAfterDays === null;
+  if (isDryRun)
+    return output.result(
+      { folder: edit.folder, ...plan },
+      lines.length > 0 ? lines : [output.texts.wouldAffectNone(plan.files)],
+    );
+  const hasRisk = effects.some((effect) => (isAsked ? isRisky(effect) : unnamedRisks.has(effect.type)));
+  if (warnings.length > 0 || hasRisk) await requireConsent(session, [...warnings, ...lines]);
+  await applyAndReport(session, acceptedEdit(edit, plan), existing, effects);
 }
 
 /**
  * Sends the edit, and prints the folder's new rules and the `lastingEffects`. Everything else is read before the edit
  * is sent: a read that failed afterwards would make a successful change look like a failed one.
  */
-async function applyAndReport(session: Session, edit: RulesEdit, knownPlan?: RulesPlanJson): Promise<void> {
+async function applyAndReport(
+  session: Session,
+  edit: RulesEdit,
+  existing: readonly FolderRulesJson[],
+  effects: readonly RuleEffect[],
+): Promise<void> {
   const { output, signal } = session;
   const { rules } = session.client();
-  const needsExisting = !output.isJson || changesPlacement(edit);
-  const existing = needsExisting ? (await rulesAround(session.client(), [edit.folder], { signal })).folders : [];
-  const plan = knownPlan ?? (mayHaveLastingEffects(edit, existing) ? await rules.plan(edit, { signal }) : undefined);
   const pause = await readPause(session, edit);
 
   const changed = await rules.set(edit, { signal });
   // The response omits an unchanged lock and the filtered rules, but the table shows them.
   const { lock, filtered } = existing.find(({ folder }) => folder === edit.folder) ?? {};
   output.result(changed, await rulesTable([{ lock, filtered, ...changed }], output));
-  for (const effect of plan === undefined ? [] : effectsOf(plan, edit))
-    if (lastingEffects.has(effect.type)) output.note(describeEffect(effect, output));
+  for (const effect of effects) if (lastingEffects.has(effect.type)) output.note(describeEffect(effect, output));
   if (pause !== undefined) for (const line of problemLines(pause, output, process.stderr)) output.note(line);
 }
 
@@ -279,8 +285,11 @@ function changesPlacement({ replicas, later, remote }: RulesEdit): boolean {
   return replicas !== undefined || later !== undefined || remote !== undefined;
 }
 
-/** Any folder's remote counts: with a remote on `/`, `--replicas 1` on `photos/` leaves the photos only there. */
-function mayHaveLastingEffects(edit: RulesEdit, existing: readonly FolderRulesJson[]): boolean {
+/** Whether the edit may have `unnamedRisks` or `lastingEffects`. */
+function mayHaveUnnamedEffects(edit: RulesEdit, existing: readonly FolderRulesJson[]): boolean {
+  // Removing an expiry may put a parent's shorter one in force.
+  if (edit.deleteAfterDays === null || edit.endUploadsAfterDays === null) return true;
+  // Any folder's remote counts: with a remote on `/`, `--replicas 1` on `photos/` leaves the photos only there.
   const hasRemote = [edit, ...existing].some(({ remote }) => (remote ?? noRemote) !== noRemote);
   return (changesPlacement(edit) && hasRemote) || Boolean(edit.encryption);
 }
@@ -308,9 +317,10 @@ function parseAfterRules(after: readonly string[]): Partial<RulesEdit> {
 /** Returns undefined if the age or the action is invalid. */
 function parseAfterRule(age: string, action: string): Partial<RulesEdit> | undefined {
   try {
-    if (action === "delete") return { deleteAfterDays: parseDays(age) };
+    const afterDays = parseDays(withClearUnit(age));
+    if (action === "delete") return { deleteAfterDays: afterDays };
     const [, replicas = ""] = /^replicas=(.*)$/.exec(action) ?? [];
-    return { later: { afterDays: parseDays(age), replicas: integerParser(1)(replicas) } };
+    return { later: { afterDays, replicas: integerParser(1)(replicas) } };
   } catch (error) {
     if (error instanceof InvalidArgumentError) return undefined;
     throw error;

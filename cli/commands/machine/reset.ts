@@ -6,7 +6,7 @@ import { DepositoError } from "../../../node/base/errors.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import { jsonOption } from "../../options/common-options.ts";
 import { withOptionRules } from "../../options/option-rules.ts";
-import { canPrompt, confirm } from "../../output/confirm.ts";
+import { requireConsent } from "../../output/confirm.ts";
 import { inSession, type Session } from "../../session.ts";
 
 interface ResetOptions {
@@ -28,7 +28,7 @@ export function addReset(program: Command): void {
     .option(...jsonOption);
   withOptionRules(command, { "--cluster": "always", "--force": "always", "--json": "always" }).action(
     (directories: string[], options: ResetOptions) =>
-      inSession({ json: options.json === true }, (session) =>
+      inSession({ json: options.json === true, force: options.force === true }, (session) =>
         reset(session, directories, options).catch((error: unknown) => {
           throw error instanceof DepositoError ? new CommandError("failed", error.message) : error;
         }),
@@ -36,11 +36,7 @@ export function addReset(program: Command): void {
   );
 }
 
-async function reset(
-  session: Session,
-  directories: readonly string[],
-  { cluster, force }: ResetOptions,
-): Promise<void> {
+async function reset(session: Session, directories: readonly string[], { cluster }: ResetOptions): Promise<void> {
   const { output } = session;
   const texts = output.texts.joining;
   const { findServerDirectory, findsMinioFiles, resetDirectory } = await import("../../../node/server/server.ts");
@@ -65,11 +61,7 @@ async function reset(
     throw new CommandError("usage", held, texts.severalClusters);
   for (const other of found.filter((server) => !servers.includes(server)))
     output.note(`${describe(other)} ${texts.isKept}`);
-  if (force !== true) {
-    const lines = [...servers.map(describe), texts.resetRisk];
-    if (!canPrompt(session)) throw new CommandError("usage", lines, texts.resetNeedsForce);
-    if (!(await confirm(session, [...lines, texts.confirmReset].join("\n")))) return;
-  }
+  await requireConsent(session, [...servers.map(describe), texts.resetRisk]);
   for (const server of servers) {
     await resetDirectory(server);
     output.note(texts.wasReset(server.layout.root));

@@ -18,7 +18,8 @@ export interface RemoveOptions {
   readonly isDryRun: boolean;
   readonly acceptsLoss: boolean;
   readonly connect: (server: LocalServer) => RunningServer;
-  readonly confirm: (question: string) => Promise<boolean>;
+  /** Throws unless the user accepts the loss. */
+  readonly confirm: (loss: string) => Promise<void>;
   readonly print: (lines: readonly string[]) => void;
 }
 
@@ -55,8 +56,8 @@ export async function removeMinio(settings: ServerSettings, options: RemoveOptio
   if (interrupted !== undefined) print(["An earlier removal was interrupted after its comparison."]);
   const what = `MinIO's files in ${disks.join(", ")}`;
   // Asked first, because the comparison would go stale while the question waits.
-  const question = `${interrupted === undefined ? "Compare and delete" : "Delete"} ${what}? MinIO cannot start on them again.`;
-  if (!options.isDryRun && !(await options.confirm(question))) return false;
+  const loss = `This ${interrupted === undefined ? "compares and deletes" : "deletes"} ${what}. MinIO cannot start on them again.`;
+  if (!options.isDryRun) await options.confirm(loss);
   const buckets = interrupted ?? (await compare(settings, server, disks, options));
   // The comparison may have taken hours.
   await findServer(directories);

@@ -72,13 +72,12 @@ const times: Forms<string> = {
     "6mo",
     "1y",
   ),
-  "1M": ["1m", "30d"],
+  "1M": ["1min", "30d"],
 };
 
 /** In seconds. */
 const periods: Forms<number> = {
   "90s": 90,
-  "1m": 60,
   "12h": 43_200,
   ...all([], "1M", "6mo", "1y", "1a", "1w", "1,5h", "1,000s", "1.000d", "1:30", "7", "7 dias", "-1h"),
 };
@@ -88,8 +87,7 @@ const sizes: Forms<number> = {
   ...all(2 ** 29, "0.500GB", "0,500GB"),
   // A script has computed these.
   "858993459.2": 858_993_459,
-  "1.125GiB": 1.125 * 2 ** 30,
-  ...all(2 ** 20, "1.000MB", "1.000 MB"),
+  "1.1250GiB": 1.125 * 2 ** 30,
   "1,000MB": ["1000MB", "1MB"],
   ...all([], "1.5", "0,4", "1.000", "1.000.000", "1,000.5MB", "1 000MB", "5Go", "10Mbit", "1e9", "-1G", "0.0001K"),
 };
@@ -181,9 +179,9 @@ test("Typed values: no option misreads a time", (t) => {
   }
 });
 
-test("Typed values: a month bounds --before and --changed-since at its start in UTC, and is no state for --as-of", () => {
+test("Typed values: a month bounds --before and --changed-since at its local start, and is no state for --as-of", () => {
   for (const found of ofKind("time")) {
-    const month = found.option.long === "--as-of" ? ["2025-12-01", "2025-12-31"] : "2025-12-01T00:00Z";
+    const month = found.option.long === "--as-of" ? ["2025-12-01", "2025-12-31"] : "2025-12-01T00:00-03:00";
     check(found.name, { "2025-12": month, "2025-13": [] }, (text) => Number(parserOf(found)(text)), Date.parse);
   }
 });
@@ -205,27 +203,18 @@ test("Typed values: a date and yesterday are whole local days, whose end every -
 test("Typed values: no option misreads a period", () => {
   for (const found of ofKind("period")) {
     const parse = parserOf(found);
-    // `rule set` keeps the text for its own warning. The others count in milliseconds, seconds or days.
-    const hour = parse("1h");
-    if (hour === "1h")
-      check(
-        found.name,
-        periods,
-        (text) => parse(text) === text,
-        () => true,
-      );
-    else {
-      assert.ok([3_600_000, 3600, 1 / 24].includes(Number(hour)), found.name);
-      check(found.name, periods, (text) => Math.round((3600 * Number(parse(text))) / Number(hour)));
-    }
+    // Options count in milliseconds, seconds or days.
+    const hour = Number(parse("1h"));
+    assert.ok([3_600_000, 3600, 1 / 24].includes(hour), found.name);
+    const minutes = found.option instanceof DeletingPeriod ? { "6m": ["6min", "180d"], "6min": 360 } : { "6m": 360 };
+    check<number>(found.name, { ...periods, ...minutes }, (text) => Math.round((3600 * Number(parse(text))) / hour));
   }
   for (const found of ofKind("count")) check(found.name, counts, parserOf(found));
 });
 
-test("Typed values: no option or variable misreads a size", (t) => {
+test("Typed values: no option or variable misreads a size, and only a server keeps starting with 1.000MB", () => {
   const warnings: string[] = [];
   const warn = (warning: string) => warnings.push(warning) > 0;
-  t.mock.method(process.stderr, "write", warn);
   const readers: Record<string, (text: string) => unknown> = {
     // The server reads the quota of `lend`, which the menu passes too.
     "lend --quota": (text) => parseQuota(text, warn),
@@ -235,17 +224,20 @@ test("Typed values: no option or variable misreads a size", (t) => {
       return limit?.sizeBytes;
     },
   };
-  for (const found of ofKind("size")) readers[found.name] ??= parserOf(found);
+  const refused = { "1.125GiB": ["1125GiB", "1.1250GiB"], ...all(["1000MB", "1MB"], "1.000MB", "1.000 MB") };
+  for (const found of ofKind("size"))
+    if (!(found.name in readers)) check<number>(found.name, { ...sizes, ...refused }, parserOf(found));
   for (const [name, read] of Object.entries(readers)) {
-    check(name, sizes, read);
+    check(name, { ...sizes, "1.125GiB": 1.125 * 2 ** 30, ...all(2 ** 20, "1.000MB", "1.000 MB") }, read);
     assert.equal(warnings.length, 3, name);
     assert.match(warnings.splice(0)[1] ?? "", /1\.000MB, which is read as 1MB, not as 1000MB/, name);
   }
 });
 
-test("Typed values: each period either warns about minutes, or deletes no more for being short", () => {
-  const harmless =
-    /^(?:rule set .*|.* --(?:expires|copy-every|warn-after|backup-every|min-duration|as-of|changed-since))$/;
+test("Typed values: each period either refuses a bare m, or deletes no more for being short", () => {
+  const harmless = /^.* --(?:expires|copy-every|warn-after|backup-every|min-duration|as-of|changed-since)$/;
   for (const { name, option } of [...ofKind("period"), ...ofKind("time")])
     assert.notEqual(option instanceof DeletingPeriod, harmless.test(name), name);
+  const forget = options.find(({ name }) => name === "remote forget --before") ?? assert.fail();
+  check(forget.name, { "6m": ["6min", "180d"] }, parserOf(forget));
 });

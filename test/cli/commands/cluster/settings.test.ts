@@ -10,8 +10,6 @@ test("settings: an operator changes the period for idle uploads, and status name
   assert.match((await run(["settings"])).stdout, /aborted after 7 d without a part/);
   assert.notEqual((await run(["settings", "--idle-uploads", "1h"])).code, 0);
   assert.match((await runCommand(["settings", "--idle-uploads", "12h"], operator)).stdout, /after 12 h/);
-  const { stderr } = await runCommand(["settings", "--idle-uploads", "90m"], operator);
-  assert.match(stderr, /^90m is 90 minutes; for 90 months write 2700d$/m);
   await runCommand(["settings", "--idle-uploads", "0"], operator);
   assert.doesNotMatch((await run(["status"])).stdout, /multipart/);
   api.service.statusScript = (status) => ({ ...status, uploads: { uploads: 2, parts: 3, bytes: 5e6 } });

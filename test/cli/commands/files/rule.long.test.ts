@@ -25,7 +25,7 @@ test("rule: a dry run counts the versions that a change would delete, now or soo
   const planned = async (line: string) => (await run(["rule", ...line.split(" "), "--dry-run"])).stdout;
   for (const line of ["set docs --versions 1s", "set docs --versions 0"])
     assert.equal(await planned(line), "would permanently delete 2 versions, 8 B\n", line);
-  assert.equal(await planned("set docs --versions 6m"), "2 versions would expire sooner than they do now\n");
+  assert.equal(await planned("set docs --versions 6min"), "2 versions would expire sooner than they do now\n");
   for (const line of ["set docs --versions 30d", "remove docs", "remove docs versions"])
     assert.equal(await planned(line), "none of the 2 files would change now\n", line);
   assert.deepEqual(await days(), [7, 7]);
@@ -36,7 +36,7 @@ test("rule: a removal after which files would expire earlier needs a confirmatio
   await client.rules.set({ folder: "", deleteAfterDays: 1 });
   for (const folder of ["asked/", "forced/"]) await client.rules.set({ folder, deleteAfterDays: 365 });
   const refused = await run(["rule", "remove", "forced"]);
-  assert.match(refused.stderr, /earlier, after 1 day.*--force/);
+  assert.match(refused.stderr, /would take over.*--force/s);
   assert.equal((await client.rules.list()).length, 3);
   assert.equal((await run(["rule", "remove", "forced", "--force"])).code, 0);
   const terminal = Terminal.open(t, ["rule", "remove", "asked"], { environment, folder: temporaryFolder(t) });
@@ -46,26 +46,28 @@ test("rule: a removal after which files would expire earlier needs a confirmatio
   assert.deepEqual([await terminal.exited, (await client.rules.list()).length], [0, 1]);
 });
 
-test("rule: a duration in m is shown as minutes", async () => {
-  const { run } = await startCliUser();
-  const { code, stdout, stderr } = await run(["rule", "set", "docs", "--versions", "6m", "--uploads", "90s"]);
-  assert.equal(code, 0);
-  assert.match(stdout, / 6 min +90 s/);
-  assert.match(stderr, /^6m is 6 minutes; for 6 months write 180d\n$/);
+test("rule: minutes are written min, because a bare m may mean months", async () => {
+  const { run, client } = await startCliUser();
+  for (const line of ["--after 6m delete", "--versions 6m", "--uploads 6m"]) {
+    const { code, stderr } = await run(["rule", "set", "docs", ...line.split(" ")]);
+    assert.equal(code, 2, line);
+    assert.match(stderr, /6min \(minutes\) or 180d \(months\)/, line);
+  }
+  assert.deepEqual(await client.rules.list(), []);
+  assert.match((await run(["rule", "set", "docs", "--versions", "6min", "--uploads", "90s"])).stdout, / 6 min +90 s/);
 });
 
-test("rule: on a terminal it asks before a change that deletes data or has a duration in m", async (t) => {
-  const { environment, days, client } = await startWithVersions();
+test("rule: on a terminal it asks before a change that deletes data", async (t) => {
+  const { environment, days } = await startWithVersions();
   const answerPrompt = async (line: string, warning: string, typed: string) => {
     const terminal = Terminal.open(t, ["rule", ...line.split(" ")], { environment, folder: temporaryFolder(t) });
     await terminal.waitFor(warning);
     await terminal.waitFor("(y/N)");
     terminal.enter(typed);
-    assert.equal(await terminal.exited, 0);
+    assert.equal(await terminal.exited, typed === "y" ? 0 : 5);
   };
   await answerPrompt("set docs --versions 0", "would permanently delete 2 versions", "n");
-  await answerPrompt("set empty --after 6m delete", "6m is 6 minutes", "n");
-  assert.equal((await client.rules.list()).length, 2);
+  assert.deepEqual(await days(), [7, 7]);
   await answerPrompt("set docs --versions 0", "would permanently delete 2 versions", "y");
   assert.deepEqual(await days(), [0, 7]);
 });
@@ -89,21 +91,22 @@ test("rule: a rule for a lifecycle prefix that is not a valid file name can be r
   assert.deepEqual([code, await client.rules.list()], [0, []], stderr);
 });
 
-test("rule: --lock warns, locks new files, and can be stopped but not removed", async () => {
+test("rule: --lock needs consent, locks new files, and can be stopped but not removed", async () => {
   const { run, client } = await startCliUser();
   const rule = (line: string) => run(["rule", ...line.split(" ")]);
   for (const lock of ["30d", "compliance=6m", "compliance=0d"])
     assert.equal((await rule(`set vault --lock ${lock}`)).code, 2, lock);
-  assert.match((await rule("set vault/inner --lock governance=1d")).stderr, /top-level folder/);
+  assert.match((await rule("set vault/inner --lock governance=1d --force")).stderr, /top-level folder/);
   assert.match((await rule("set vault --lock compliance=30d --dry-run")).stderr, /never be turned off\n.*nobody/);
+  assert.match((await rule("set vault --lock compliance=30d")).stderr, /never be turned off.*--force/s);
   assert.deepEqual(await client.rules.list(), []);
 
-  assert.match((await rule("set vault --lock compliance=30d")).stdout, / compliance 30 d/);
+  assert.match((await rule("set vault --lock compliance=30d --force")).stdout, / compliance 30 d/);
   assert.notEqual((await client.put("vault/during", "x")).lockedUntil, undefined);
   assert.match((await rule("remove vault lock")).stderr, /cannot be removed.*--lock on-request/s);
   assert.match((await rule("remove vault")).stdout, / compliance 30 d/);
 
-  assert.equal((await rule("set vault --lock on-request")).code, 0);
+  assert.equal((await rule("set vault --lock on-request --force")).code, 0);
   assert.equal((await client.put("vault/after", "x")).lockedUntil, undefined);
   assert.match((await rule("ls")).stdout, / on-request/);
 });
