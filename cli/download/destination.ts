@@ -22,8 +22,8 @@ export interface Destination {
    * downloaded file gets its modification time.
    */
   readonly attributesOf?: ((file: DatedFile) => FsAttributes) | undefined;
-  /** Never overwrite an existing local file whose bytes differ. */
-  readonly keepsExisting?: boolean | undefined;
+  /** Which local files with other bytes stay: all, or those that were modified after the stored file. Default: none. */
+  readonly keeps?: "all" | "newer" | undefined;
   /** The version to retrieve. Default: the current one. */
   readonly version?: number | undefined;
   /** The file's entry in a listing, which lets small files be downloaded in batches. */

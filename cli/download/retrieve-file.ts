@@ -8,7 +8,7 @@ import { resolve } from "node:path";
 import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import type { ByteRange, GetOptions, Progress, Retrieval } from "../../client/index.ts";
-import { attributesOfCopy, type DatedFile, type FsAttributes } from "../fs/fs-attributes.ts";
+import { attributesFromStats, attributesOfCopy, type DatedFile, type FsAttributes } from "../fs/fs-attributes.ts";
 import { hashFile } from "../fs/local-files.ts";
 import type { TransferProgress } from "../output/progress.ts";
 import type { Session } from "../session.ts";
@@ -72,7 +72,7 @@ async function toFile(download: Download): Promise<Retrieved> {
     request.range === undefined && stats?.isFile() === true
       ? { size: stats.size, sha256: await hashFile(resolve(path), session.signal, stats.size) } // `-` alone is standard input
       : undefined;
-  const mustKeepLocal = local !== undefined && download.keepsExisting === true;
+  const mustKeepLocal = local !== undefined && stats !== undefined && (await isKept(download, stats));
   // A partial file and a batch hold only the whole current version, and overwrite the local file.
   const mayTakeShortcut = request.range === undefined && version === undefined && !mustKeepLocal;
 
@@ -81,7 +81,24 @@ async function toFile(download: Download): Promise<Retrieved> {
   // This command fetched the listing, so the entry was current at some point during the command.
   if (local !== undefined && listed?.sha256 === local.sha256) return await keepLocal(download, local, listed);
   const batched = mayTakeShortcut ? await retrieveInBatch(download, local) : undefined;
-  return batched ?? (await retrieveAlone(download, local));
+  return batched ?? (await retrieveAlone(download, local, mustKeepLocal));
+}
+
+/** Whether the local file stays if its bytes differ. An empty one, as from `mktemp`, holds no edit. */
+async function isKept(download: Download, stats: Stats): Promise<boolean> {
+  if (download.keeps !== "newer") return download.keeps === "all";
+  if (stats.size === 0) return false;
+  const { modifiedMs: storedMs = 0 } = attributesOfCopy(download.listed ?? (await readDates(download)));
+  return (attributesFromStats(stats).modifiedMs ?? 0) > storedMs;
+}
+
+/** Prefers the record, because a header has the time only in seconds. */
+async function readDates({ session, name, version }: Download): Promise<DatedFile> {
+  const { signal } = session;
+  if (version === undefined) return await session.client().stat(name, { signal });
+  const retrieval = await session.client().get(name, { version, signal });
+  await retrieval.stream.cancel();
+  return retrieval;
 }
 
 /** Undefined if no interrupted command has left a partial file that can be completed. */
@@ -115,7 +132,11 @@ async function retrieveInBatch(download: Download, local: Content | undefined): 
   return { size, sha256, isNew: true };
 }
 
-async function retrieveAlone(download: Download, local: Content | undefined): Promise<Retrieved> {
+async function retrieveAlone(
+  download: Download,
+  local: Content | undefined,
+  mustKeepLocal: boolean,
+): Promise<Retrieved> {
   const { session, name, path, request, attributesOf = modifiedTimeOnly, writer } = download;
   // A 304 response lacks the time and permissions, so match no digest if they are needed.
   const known = download.attributesOf === undefined ? local?.sha256 : undefined;
@@ -124,7 +145,7 @@ async function retrieveAlone(download: Download, local: Content | undefined): Pr
     await retrieval?.stream.cancel();
     return await keepLocal(download, local ?? { size: 0, sha256: "" }, retrieval ?? {});
   }
-  if (local !== undefined && download.keepsExisting === true) {
+  if (local !== undefined && mustKeepLocal) {
     await retrieval.stream.cancel();
     return { ...local, isNew: false, isSkipped: true };
   }

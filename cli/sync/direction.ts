@@ -8,7 +8,7 @@ import type { SyncPair } from "./list-files.ts";
 
 /**
  * What a sync did to a file. `recounted`: only its replica count changed. `same`: its bytes and replica count are
- * unchanged, though its time or permissions may have been updated. `newer`: `--update` left its other bytes alone.
+ * unchanged, though its time or permissions may have been updated. `newer`: it has other bytes and a later time, and stays.
  */
 export type SyncOutcome = "copied" | "recounted" | "same" | "newer";
 

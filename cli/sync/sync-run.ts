@@ -4,6 +4,7 @@
  */
 
 import type { ReportedLinks } from "../download/download-target.ts";
+import { CommandError } from "../errors/command-error.ts";
 import type { TransferProgress } from "../output/progress.ts";
 import type { Session } from "../session.ts";
 import { AdaptiveConcurrency, concurrencyFor } from "../transfer/adaptive-concurrency.ts";
@@ -14,8 +15,8 @@ import type { SyncPair } from "./list-files.ts";
 
 interface RunOptions {
   readonly dryRun: boolean;
-  /** `--update` */
-  readonly keepsNewer: boolean;
+  /** What happens to a file with other bytes that is newer at the destination. */
+  readonly onNewer: "refuse" | "skip" | "replace";
   readonly parallel: number | undefined;
   readonly links: ReportedLinks;
 }
@@ -87,23 +88,21 @@ export class SyncRun {
 
   async #syncFile(pair: SyncPair, work: RequiredWork, transfer: TransferProgress): Promise<SyncOutcome> {
     const { output, signal } = this.#session;
-    const { dryRun, keepsNewer } = this.#options;
+    const { dryRun, onNewer } = this.#options;
     const direction = this.#direction;
     const texts = output.texts.syncNewer;
     const name = direction.nameOf(pair);
-    const isNewer = work === "bytes" && direction.isNewerAtDestination(pair);
-    const isEdited = isNewer && !(await hasSameBytes(pair, signal));
-    if (keepsNewer && isEdited) {
-      if (dryRun) output.result({ name, would: "keep" }, `${texts.wouldKeep}  ${name}`);
+    const isNewer = onNewer !== "replace" && work === "bytes" && direction.isNewerAtDestination(pair);
+    if (isNewer && !(await hasSameBytes(pair, signal))) {
+      if (onNewer === "refuse")
+        this.#session.fail(new CommandError("conflict", texts.refused(name), texts.refusedHint));
+      else if (dryRun) output.result({ name, would: "keep" }, `${texts.wouldKeep}  ${name}`);
       else output.result({ name, outcome: "kept" }, `${texts.kept}  ${name}`);
       return "newer";
     }
     // Setting the time back would let an edit from between the two times replace this file later.
-    if (keepsNewer && isNewer && !direction.needsReplicas(pair)) return "same";
-    const outcome = await (dryRun ? this.#predict(pair, work) : direction.apply(pair, work, transfer));
-    if (isEdited && outcome === "copied")
-      output.warning({ warning: "replacesNewer", name }, (dryRun ? texts.wouldReplace : texts.replaced)(name));
-    return outcome;
+    if (onNewer === "skip" && isNewer && !direction.needsReplicas(pair)) return "same";
+    return await (dryRun ? this.#predict(pair, work) : direction.apply(pair, work, transfer));
   }
 
   async #count(pair: SyncPair, action: () => Promise<SyncOutcome | Removal>): Promise<void> {

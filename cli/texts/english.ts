@@ -86,9 +86,9 @@ export const english = {
   syncNewer: {
     kept: "kept newer",
     wouldKeep: "would keep newer",
-    replaced: (name: string) => `${name} was newer than the file that replaced it; --update keeps newer files`,
-    wouldReplace: (name: string) => `${name} is newer than the file that would replace it; --update keeps newer files`,
-    changed: (name: string) => `${name} changed during the sync, so --update left it alone`,
+    refused: (name: string) => `${name} is newer than the file that would replace it, and was kept`,
+    refusedHint: "add --update to skip newer files, or --force to replace them",
+    changed: (name: string) => `${name} changed during the sync, and was kept`,
     changedHint: "repeat the command to compare it again",
   },
   syncCounts: {
@@ -117,8 +117,8 @@ export const english = {
     deposit:
       "no node can read the data: upload the file again with deposito put. If deposito status --jobs shows that a disk cannot be read, fix that first, and the file returns",
   },
-  confirmReplacing: (paths: readonly string[]) =>
-    `${paths.length === 1 ? "This local file has different content" : `These ${paths.length} local files have different content`}: ${paths.slice(0, 5).join(", ")}${paths.length > 5 ? ", …" : ""}. Replace ${paths.length === 1 ? "it" : "them"}?`,
+  willReplace: (paths: readonly string[]) =>
+    `${paths.length === 1 ? "This local file has different content" : `These ${paths.length} local files have different content`}: ${paths.slice(0, 5).join(", ")}${paths.length > 5 ? ", …" : ""}. ${paths.length === 1 ? "It" : "They"} will be replaced.`,
   confirmRemoval: (prefix: string, count: number, file?: string) =>
     `Remove ${file === undefined ? "" : `the file ${file} and `}${count === 1 ? "the file" : `all ${count} files`} under ${prefix}?`,
   confirmClientRemoval: (client: string, files: number, size: string) =>

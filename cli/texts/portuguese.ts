@@ -87,9 +87,9 @@ export const portuguese: Texts = {
   syncNewer: {
     kept: "mais recente, mantido",
     wouldKeep: "manteria o mais recente",
-    replaced: (name) => `${name} era mais recente que o arquivo que o substituiu; --update mantém os mais recentes`,
-    wouldReplace: (name) => `${name} é mais recente que o arquivo que o substituiria; --update mantém os mais recentes`,
-    changed: (name) => `${name} mudou durante a sincronização, então --update não o substituiu`,
+    refused: (name) => `${name} é mais recente que o arquivo que o substituiria, e foi mantido`,
+    refusedHint: "acrescente --update para pular os mais recentes, ou --force para substituí-los",
+    changed: (name) => `${name} mudou durante a sincronização, e foi mantido`,
     changedHint: "repita o comando para compará-lo de novo",
   },
   syncCounts: {
@@ -119,8 +119,8 @@ export const portuguese: Texts = {
     deposit:
       "nenhum nó consegue ler os dados: envie o arquivo novamente com deposito put. Se deposito status --jobs mostrar que um disco não pode ser lido, corrija isso antes, e o arquivo volta",
   },
-  confirmReplacing: (paths) =>
-    `${paths.length === 1 ? "Este arquivo local tem conteúdo diferente" : `Estes ${paths.length} arquivos locais têm conteúdo diferente`}: ${paths.slice(0, 5).join(", ")}${paths.length > 5 ? ", …" : ""}. ${paths.length === 1 ? "Substituí-lo" : "Substituí-los"}?`,
+  willReplace: (paths) =>
+    `${paths.length === 1 ? "Este arquivo local tem conteúdo diferente" : `Estes ${paths.length} arquivos locais têm conteúdo diferente`}: ${paths.slice(0, 5).join(", ")}${paths.length > 5 ? ", …" : ""}. ${paths.length === 1 ? "Ele será substituído" : "Eles serão substituídos"}.`,
   confirmRemoval: (prefix, count, file) =>
     `Remover ${file === undefined ? "" : `o arquivo ${file} e `}${count === 1 ? "o arquivo" : `os ${count} arquivos`} em ${prefix}?`,
   confirmClientRemoval: (client, files, size) =>

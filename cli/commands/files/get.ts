@@ -26,7 +26,7 @@ import {
 } from "../../options/common-options.ts";
 import { splitGetArguments } from "../../options/last-argument.ts";
 import { oneFile } from "../../options/option-rules.ts";
-import { canPrompt, confirm } from "../../output/confirm.ts";
+import { canPrompt, requireConsent } from "../../output/confirm.ts";
 import type { CommonOptions, Session } from "../../session.ts";
 import { listPrefix, type PrefixSummary, scanPrefix } from "../../stored-files/list-prefix.ts";
 import { withNameOfVersion, withResolvedName } from "../../stored-files/resolve-name.ts";
@@ -54,10 +54,11 @@ export function addGet(program: Command): void {
         "Downloads files into the current folder. A name that ends with / selects everything under it.\n" +
           "A single / or . selects all files, so `get .` is the reverse of `put .`.\n" +
           "After other names, a last one that is a folder only on this machine, such as ., is where the files go.\n" +
-          "A file appears under its name only once it is complete and verified. Identical local files are not downloaded again.",
+          "A file appears under its name only once it is complete and verified. Identical local files are not downloaded again.\n" +
+          "On a terminal, it asks before it overwrites a file. In a script, it overwrites older files, and fails for newer ones.",
       )
       .option("-o, --output <path>", "write to this file or folder, or - for standard output")
-      .option("-f, --force", "overwrite differing local files without asking (the default without a terminal)")
+      .option("-f, --force", "overwrite differing local files without asking, even newer ones")
       .option("--keep", "keep differing local files and report them")
       .option("--preserve", "also restore the files' original permissions")
       .option(...copyLinksOption)
@@ -128,7 +129,7 @@ async function get(session: Session, names: readonly string[], options: GetOptio
   const progress = await session.output.openProgress(count - compared.filter(isSkipped).length, totalBytes);
   const writer = new DownloadWriter();
   const concurrency = options.output === "-" ? 1 : (options.parallel ?? concurrencyFor(count, totalBytes));
-  const keepsExisting = options.keep === true || (options.force !== true && canPrompt(session));
+  const keeps = keptFiles(session, options);
   const skipped: Destination[] = [];
   const links = new ReportedLinks();
   const download = async (destination: Destination) => {
@@ -152,14 +153,24 @@ async function get(session: Session, names: readonly string[], options: GetOptio
   await inParallel(
     destinations(),
     concurrency,
-    (destination) => download({ ...destination, keepsExisting, attributesOf }),
+    (destination) => download({ ...destination, keeps, attributesOf }),
     ({ listed }) => listed?.size ?? 0,
   );
   if (skipped.length === 0) return;
   session.output.closeProgress();
-  if (options.keep === true) for (const { path } of skipped) session.fail(notOverwrittenError(path));
-  else if (await confirm(session, session.output.texts.confirmReplacing(skipped.map(({ path }) => path ?? ""))))
-    await inParallel(skipped, concurrency, (destination) => download({ ...destination, keepsExisting: false }));
+  const paths = skipped.map(({ path }) => path ?? "");
+  if (options.keep === true || keeps === "newer") {
+    for (const path of paths) session.fail(notOverwrittenError(path, keeps));
+    return;
+  }
+  await requireConsent(session, [session.output.texts.willReplace(paths)]);
+  await inParallel(skipped, concurrency, (destination) => download({ ...destination, keeps: undefined }));
+}
+
+/** The local files that the first pass keeps. A terminal is then asked about them. */
+function keptFiles(session: Session, { keep }: GetOptions): Destination["keeps"] {
+  if (session.isForced) return undefined;
+  return keep === true || canPrompt(session) ? "all" : "newer";
 }
 
 /**
@@ -172,9 +183,10 @@ function refuseForStandardOutput({ output, preserve, parallel = 1 }: GetOptions)
   if (parallel > 1) throw new CommandError("usage", "--parallel cannot be used with --output -");
 }
 
-function notOverwrittenError(path: string | undefined): CommandError {
+function notOverwrittenError(path: string, keeps: Destination["keeps"]): CommandError {
+  const reason = keeps === "newer" ? "is newer than the stored file" : "already exists with different content";
   const hint = "use --force to overwrite it, or --output to choose another path";
-  return new CommandError("conflict", `${path} already exists with different content and was not overwritten`, hint);
+  return new CommandError("conflict", `${path} ${reason} and was not overwritten`, hint);
 }
 
 function isFolder(name: string): boolean {

@@ -57,12 +57,13 @@ export function addSync(program: Command): void {
           "  deposito sync ./photos photos/     upload\n" +
           "  deposito sync photos/ ./photos     download\n" +
           "  deposito sync / ./all              download all files\n" +
-          "A sync goes one way: it also replaces a newer file, and names it, unless you pass --update.\n" +
+          "A sync goes one way: a file that is newer at the destination stays, and the command fails after it has copied the others.\n" +
           "Files with the same size and time count as unchanged. Files are deleted only with --delete, and never if any file " +
           "could not be read or copied, or if the source folder is empty (for example, because its disk is not mounted).",
       )
       .option("-n, --dry-run", "only show what would be done")
-      .option("-u, --update", "leave files alone that are newer at the destination; does not limit --delete")
+      .option("-u, --update", "skip files that are newer at the destination without an error; does not limit --delete")
+      .option("-f, --force", "also replace files that are newer at the destination")
       .option("--delete", "delete destination files that are not in the source")
       .option(
         "--max-delete <count>",
@@ -85,6 +86,7 @@ export function addSync(program: Command): void {
     {
       "--dry-run": "always",
       "--update": "always",
+      "--force": { conflicts: ["--update"] },
       "--delete": "always",
       "--max-delete": { needs: ["--delete"] },
       "--exclude": "always",
@@ -101,7 +103,8 @@ export function addSync(program: Command): void {
 
 async function sync(session: Session, from: string, to: string, options: SyncOptions): Promise<void> {
   const roots = parseSyncRoots(from, to, options);
-  const { copyLinks, skipLinks, dryRun = false, update: keepsNewer = false, replicas } = options;
+  const { copyLinks, skipLinks, dryRun = false, replicas } = options;
+  const keepsNewer = !session.isForced;
   const isExcluded = await compileExcludes(options.exclude, patternRoot(roots));
   const selection: FileSelection = { isExcluded, copyLinks, skipLinks, dryRun };
   const direction = roots.isUpload
@@ -133,13 +136,23 @@ async function sync(session: Session, from: string, to: string, options: SyncOpt
   // Downloads that are blocked by a file to be deleted run last, because deletions wait for all other transfers.
   const deferred = roots.isUpload || dryRun ? new Set<SyncPair>() : blockedUntilRemoval(compared, removed, wanted);
   const others = compared.filter((pair) => !deferred.has(pair));
-  const run = new SyncRun(session, direction, { dryRun, keepsNewer, parallel: options.parallel, links });
+  const run = new SyncRun(session, direction, {
+    dryRun,
+    onNewer: onNewerOf(options),
+    parallel: options.parallel,
+    links,
+  });
   run.skip(needs.get("nothing")?.length ?? 0);
   await run.apply(updated, "update");
   await run.apply(others, "bytes");
   await run.remove(removed);
   await run.apply([...deferred], "bytes");
   session.output.note(run.summary);
+}
+
+function onNewerOf({ force, update }: SyncOptions): "refuse" | "skip" | "replace" {
+  if (force === true) return "replace";
+  return update === true ? "skip" : "refuse";
 }
 
 /** Whether the listing is whole in the folders of these files, so that a name which it lacks does not exist. */

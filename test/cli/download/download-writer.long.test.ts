@@ -148,11 +148,11 @@ describe("Command line: no local file is lost or truncated, and no deposit mixes
     const { folder, run, read } = inFolder(t, { kept: "old" });
     writeFileSync(join(folder, "private"), "old", { mode: 0o600 });
     symlinkSync("private", join(folder, "link"));
-    assert.equal((await run("get", "secret", "-o", "link")).code, 0);
+    assert.equal((await run("get", "secret", "-o", "link", "--force")).code, 0);
     assert.deepEqual([readlinkSync(join(folder, "link")), read("private")], ["private", "new"]);
     assert.equal(statSync(join(folder, "private")).mode & 0o777, 0o600);
     chmodSync(join(folder, "kept"), 0o666); // more than the umask gives to new files
-    assert.equal((await run("get", "secret", "-o", "kept")).code, 0);
+    assert.equal((await run("get", "secret", "-o", "kept", "--force")).code, 0);
     assert.equal(statSync(join(folder, "kept")).mode & 0o777, 0o666);
     await promisify(execFile)("mkfifo", [join(folder, "pipe")]);
     const reader = promisify(execFile)("cat", [join(folder, "pipe")]);

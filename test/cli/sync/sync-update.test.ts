@@ -1,4 +1,4 @@
-/** Tests what `sync` does with a file that is newer at the destination, with and without `--update`. */
+/** Tests what `sync` does with a file that is newer at the destination, by default, with `--update` and with `--force`. */
 
 import assert from "node:assert/strict";
 import { statSync } from "node:fs";
@@ -46,23 +46,28 @@ test("Sync: --update keeps the newer file of each side, and copies one of equal 
   });
 });
 
-test("Sync: without --update, each newer file that is replaced is named, also by a dry run", async (t) => {
+test("Sync: a newer file stays and fails the run, also a dry one, unless --force replaces it", async (t) => {
   const { folder, sync, client } = await startInFolder(t);
   write(folder, { "here/theirs": "old", "here/touched": "same" });
   write(folder, { "here/mine": "new" }, later);
   await client.put("x/mine", "old", dated(longAgo));
   await client.put("x/theirs", "new");
   await client.put("x/touched", "same");
-  const named = async (...args: string[]) => {
-    const { code, stderr } = await sync(...args, "--json");
-    assert.equal(code, 0);
-    return stderr.match(/(?<="warning":"replacesNewer","name":")[^"]+/g);
+  const refused = async (...args: string[]) => {
+    const { code, stderr } = await sync(...args);
+    return [code, stderr.match(/\S+(?= is newer than the file that would replace it)/g)];
   };
-  assert.deepEqual(await named("x/", "./here", "-n"), ["here/mine"]);
-  assert.deepEqual(await named("./here", "x/", "-n"), ["x/theirs"]);
-  assert.deepEqual(await named("./here", "x/"), ["x/theirs"]);
+  assert.deepEqual(await refused("x/", "./here", "-n"), [5, ["here/mine"]]);
+  assert.deepEqual(await refused("./here", "x/", "-n"), [5, ["x/theirs"]]);
+  assert.deepEqual(await refused("./here", "x/"), [5, ["x/theirs"]]);
+  assert.equal(await (await client.get("x/mine")).text(), "new", "the others are copied");
+  assert.equal(await (await client.get("x/theirs")).text(), "new");
+  assert.deepEqual(await refused("./here", "x/", "--force"), [0, null]);
+
   write(folder, { "here/theirs": "edit" }, later);
-  assert.deepEqual(await named("x/", "./here"), ["here/theirs"]);
+  assert.deepEqual(await refused("x/", "./here"), [5, ["here/theirs"]]);
+  assert.equal(contentOf(folder)["here/theirs"], "edit");
+  assert.deepEqual(await refused("x/", "./here", "--force"), [0, null]);
   assert.equal(contentOf(folder)["here/theirs"], "old");
 });
 
@@ -79,7 +84,7 @@ for (const [from, to] of [
   ["./here", "x/"],
   ["x/", "./here"],
 ] as const)
-  test(`Sync: --update from ${from} keeps files that are edited or created after the comparison`, async (t) => {
+  test(`Sync: a run from ${from} keeps files that are edited or created after the comparison`, async (t) => {
     const { api, folder, client } = await startInFolder(t);
     const isUpload = to === "x/";
     const putThere = async (text: string, time: Date, ...names: string[]) => {
@@ -104,7 +109,7 @@ for (const [from, to] of [
       incoming.pipe(forwarded);
     });
     const environment = environmentOf([`http://127.0.0.1:${await listenOnFreePort(proxy)}`], api.client);
-    const { code, stderr } = await runCommand(["sync", from, to, "--update"], environment, { folder });
+    const { code, stderr } = await runCommand(["sync", from, to], environment, { folder });
     assert.equal(stderr.match(/changed during the sync/g)?.length, 2, stderr);
     assert.notEqual(code, 0);
     for (const name of ["edited", "created"]) {

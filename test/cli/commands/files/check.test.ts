@@ -27,7 +27,7 @@ for (const [kind, key, exitCode] of [
     assert.deepEqual(await check(bytes), [exitCode, "not-compared"]);
     assert.doesNotMatch((await run(["stat", name])).stdout, /sha256/);
 
-    const synced = await run(["sync", `${kind}/`, folder, "--delete", "--retry-timeout", "0"]);
+    const synced = await run(["sync", `${kind}/`, folder, "--delete", "--force", "--retry-timeout", "0"]);
     assert.notEqual(synced.code, 0);
     assert.match(synced.stderr, /lacks the key|customer's key/);
     assert.ok(readFileSync(path).equals(bytes));
