@@ -51,7 +51,15 @@ export async function startNodes(
     tls: { certificate: join(certsDir, "public.crt"), key: join(certsDir, "private.key") },
     peerEncryption: "on", // the default exempts loopback addresses
   };
-  const config = { cluster: "bench", secret, adminToken, defaultReplicas: replicas, nodes, ...encryption };
+  const config = {
+    cluster: "bench",
+    registration: "open",
+    secret,
+    adminToken,
+    defaultReplicas: replicas,
+    nodes,
+    ...encryption,
+  };
   writeFileSync(configFile, JSON.stringify(config));
   for (const { id } of nodes)
     processes.start(process.execPath, [builtCommand(checkout), "serve"], { config: configFile, node: id });

@@ -22,6 +22,7 @@ export type ClusterNode = Omit<NodeConfig, "id"> & { readonly id: string };
 export interface ClusterFile {
   readonly cluster: string;
   readonly registration?: "open" | "admin";
+  readonly metrics?: "open" | "admin";
   readonly corsOrigins?: readonly string[];
   readonly keepVersionsDays?: number;
   readonly repair?: { readonly graceMs?: number };
@@ -50,6 +51,9 @@ export function readClusterFile(path: string): ClusterFile {
 
 /** The version retention of new clusters, which protects against accidental deletion. */
 export const keepVersionsDays = 7;
+
+/** For nodes that listen only on this machine. */
+export const openAccess = { registration: "open", metrics: "open" } as const;
 
 /** Returns the local nodes n1 … nN. The number of voters is odd, to avoid ties, and at most seven. */
 export function localNodes(options: {
@@ -142,6 +146,7 @@ export function planCluster(root: string, options: StartOptions): ClusterPlan {
   const firstPort = basePort ?? 4001;
   const file: ClusterFile = {
     cluster: `${nodes ?? 3}-nodes`,
+    ...openAccess,
     ...(corsOrigins === undefined ? {} : { corsOrigins }),
     keepVersionsDays,
     repair: { graceMs: 5000 }, // shorter than the default, because somebody kills a node and waits for the repair

@@ -164,7 +164,7 @@ export class RunningCluster {
       if (credentials.secret !== remembered?.secret) save(credentials);
       return { credentials, isNew: false };
     }
-    const secrets = this.plan.file.registration === "admin" ? this.secrets : undefined;
+    const secrets = this.plan.file.registration === "open" ? undefined : this.secrets;
     const credentials = await registerClient(apiUrl(first), { label, secrets });
     save(credentials);
     return { credentials, isNew: true };

@@ -110,9 +110,9 @@ export const schema = z.strictObject({
   otherEncryptionKeyFile: z.string().min(1).optional(),
   /** True makes each start set the store to encrypt all new files. */
   autoEncryption: z.boolean().optional(),
-  registration: z.enum(["open", "admin"]).default("open"),
+  registration: z.enum(["open", "admin"]).default("admin"),
   /** Who may read a node's metrics. */
-  metrics: z.enum(["open", "admin"]).default("open"),
+  metrics: z.enum(["open", "admin"]).default("admin"),
   /** False turns the console off. The HTTP API is still served. */
   console: z.boolean().optional(),
   /** The URL at which a proxy serves the root of the API port, without a final slash. */

@@ -20,11 +20,8 @@ export interface ServerConfig {
   readonly self: NodeConfig & { readonly s3: PortSettings };
 }
 
-/**
- * A server is reachable from other machines by default, so it shows nothing to a caller without credentials. It often
- * runs behind a port mapping, which it cannot see.
- */
-const defaults = { registration: "admin", metrics: "admin", s3: { linksOnApiPort: true } } as const;
+/** A server often runs behind a port mapping, which it cannot see. */
+const defaults = { s3: { linksOnApiPort: true } } as const;
 
 /** Touches neither disk nor network. @throws {DepositoError} `config-invalid` */
 export function serverConfig(

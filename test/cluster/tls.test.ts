@@ -48,7 +48,10 @@ async function startSecured(t: TestContext) {
     s3: elsewhere({ port: port(6)(at) }),
   }));
   const configFile = join(folder, "cluster.json");
-  writeFileSync(configFile, JSON.stringify({ cluster: "test", ...testTimings, tls: files, nodes }));
+  writeFileSync(
+    configFile,
+    JSON.stringify({ cluster: "test", registration: "open", metrics: "open", ...testTimings, tls: files, nodes }),
+  );
   const secrets = newSecrets();
   for (const { id } of nodes) serve(t, { id, configFile, environment: { ...secrets } });
   const profiles = { DEPOSITO_PROFILES: join(folder, "profiles.json") };

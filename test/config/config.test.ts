@@ -53,7 +53,7 @@ describe("configuration", () => {
       uploadExpiryMs: 86_400_000,
       minFreeBytes: 2 ** 28,
     });
-    assert.equal(config.registration, "open");
+    assert.deepEqual([config.registration, config.metrics], ["admin", "admin"]);
     assert.equal(config.defaultReplicas, 2);
   });
 
@@ -239,7 +239,7 @@ describe("configuration", () => {
   });
 
   test("a node warns of open registration unless only its own machine can reach the API", () => {
-    const warningsOf = (api: object, settings: object = {}): string => {
+    const warningsOf = (api: object, settings: object = { registration: "open" }): string => {
       const config = load({ ...valid, ...settings, nodes: [{ ...valid.nodes[0], api: { port: 4001, ...api } }] });
       return config.nodes.flatMap((own) => startupWarnings(config, own)).join();
     };
@@ -251,7 +251,7 @@ describe("configuration", () => {
     ];
     for (const api of exposed) {
       assert.match(warningsOf(api), /registration is open.*"registration": "admin"/);
-      assert.doesNotMatch(warningsOf(api, { registration: "admin" }), /registration/);
+      assert.doesNotMatch(warningsOf(api, {}), /registration/);
     }
   });
 

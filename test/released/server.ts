@@ -37,7 +37,17 @@ export async function startBuild(
   const [configFile, logFile] = [join(folder, "cluster.json"), join(folder, "node.log")];
   const dataDir = (id: string) => join(folder, id);
   const nodes = localNodes({ count: 1, apiPort: () => http, peerPort: () => peer, s3Port: () => s3, dataDir });
-  writeFileSync(configFile, JSON.stringify({ cluster: "test", defaultReplicas: 1, nodes, ...options.config }));
+  writeFileSync(
+    configFile,
+    JSON.stringify({
+      cluster: "test",
+      registration: "open",
+      metrics: "open",
+      defaultReplicas: 1,
+      nodes,
+      ...options.config,
+    }),
+  );
   const environment = { ...newSecrets(), DEPOSITO_ENCRYPTION_KEY: testEncryptionKey, ...options.environment };
   const adminToken = environment.DEPOSITO_ADMIN_TOKEN;
 

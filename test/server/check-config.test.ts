@@ -106,7 +106,15 @@ test("check-config: exits with 0 for a valid file, and otherwise with 1 and the 
 test("check-config: warns if other machines can register clients", (t) => {
   const warningsAt = (host: string) =>
     checkConfig(
-      { config: saved(t, { cluster: "shop", ...secrets, defaultReplicas: 1, nodes: [nodeAt("n1", host)] }) },
+      {
+        config: saved(t, {
+          cluster: "shop",
+          registration: "open",
+          ...secrets,
+          defaultReplicas: 1,
+          nodes: [nodeAt("n1", host)],
+        }),
+      },
       {},
     ).warnings;
   assert.match(warningsAt("10.0.0.1").join(), /registration/);

@@ -95,7 +95,15 @@ export class InProcessServer {
       { id, dataDir: server.directory, api: { host: "127.0.0.1", port: server.ports.api }, peer: server.peer },
     ];
     const auditLog = join(server.folder, "audit.log");
-    server.#config = schema.parse({ cluster: "test", ...secrets, nodes, auditLog, ...settings });
+    server.#config = schema.parse({
+      cluster: "test",
+      registration: "open",
+      metrics: "open",
+      ...secrets,
+      nodes,
+      auditLog,
+      ...settings,
+    });
     return server;
   }
 

@@ -10,6 +10,7 @@ import {
   type ClusterNode,
   localNodes,
   newSecrets,
+  openAccess,
   type Secrets,
 } from "../../cli/local/cluster-file.ts";
 import { bearer } from "../../client/base/headers.ts";
@@ -91,7 +92,10 @@ export class Cluster {
     const reserved = local(count + spareNodes).slice(count);
     const secrets = options.secrets ?? newSecrets();
     const configFile = join(folder, "cluster.json");
-    writeFileSync(configFile, JSON.stringify({ cluster: "test", nodes, ...testTimings, ...options.config }, null, 2));
+    writeFileSync(
+      configFile,
+      JSON.stringify({ cluster: "test", ...openAccess, nodes, ...testTimings, ...options.config }, null, 2),
+    );
     mkdirSync(join(folder, "logs"));
     const peers = [...nodes, ...reserved].map(({ id, peer }) => ({ id, port: peer.port }));
     const network = options.proxied === true ? await PeerNetwork.open(peers) : undefined;

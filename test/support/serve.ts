@@ -64,6 +64,9 @@ export function temporaryFolder(scope: Scope): string {
 export function writeConfig(folder: string, nodes: readonly ClusterNode[], secrets: Secrets): string {
   const configFile = join(folder, `cluster-${nodes.map(({ api }) => api.port).join("-")}.json`);
   const { DEPOSITO_SECRET: secret, DEPOSITO_ADMIN_TOKEN: adminToken } = secrets;
-  writeFileSync(configFile, JSON.stringify({ cluster: "test", secret, adminToken, nodes }));
+  writeFileSync(
+    configFile,
+    JSON.stringify({ cluster: "test", registration: "open", metrics: "open", secret, adminToken, nodes }),
+  );
   return configFile;
 }

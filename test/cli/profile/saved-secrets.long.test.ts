@@ -28,7 +28,11 @@ describe("Secrets that are saved on this machine", async () => {
     });
     const apiPort = () => Number(new URL(proxy).port);
     const nodes = localNodes({ count: 1, apiPort, peerPort: () => 1, dataDir: () => dataDir });
-    const cluster = new RunningCluster({ configFile: "", dataDir, file: { cluster: "test", nodes } });
+    const cluster = new RunningCluster({
+      configFile: "",
+      dataDir,
+      file: { cluster: "test", registration: "open", nodes },
+    });
     const { credentials } = await cluster.client("first start");
     responsesToDrop = 1;
     assert.deepEqual(await cluster.client("second start"), { credentials, isNew: false });
