@@ -40,7 +40,7 @@ test("Chart: generated secrets outlive an upgrade and a reinstall; a new one res
   const namespace = await createNamespace("defaults");
   const secrets = async () => (await namespace.get<Data>("secrets", "store-deposito-secrets")).data;
   const template = async () => (await namespace.get<StatefulSet>("statefulsets", "store-deposito")).spec.template;
-  await namespace.apply({});
+  await namespace.apply({}, "--no-hooks");
   const [generated, installed] = [await secrets(), await template()];
   await admittedPods(namespace, 3);
   assert.deepEqual(Object.keys(generated), ["adminToken", "joinSecret", "rootPassword", "rootUser"]);
@@ -50,15 +50,15 @@ test("Chart: generated secrets outlive an upgrade and a reinstall; a new one res
   assert.deepEqual([await secrets(), await template()], [generated, installed]);
 
   await namespace.helm(["uninstall", "store"]);
-  await namespace.apply({});
+  await namespace.apply({}, "--no-hooks");
   assert.deepEqual(await secrets(), generated);
 
   for (const part of ["rootKey", "clusterSecrets"]) {
-    await namespace.apply({ [part]: { existingSecret: "store-deposito-secrets" } });
+    await namespace.apply({ [part]: { existingSecret: "store-deposito-secrets" } }, "--no-hooks");
     assert.deepEqual(await secrets(), generated);
   }
 
-  await namespace.apply({ rootKey: { password: "a new password" } });
+  await namespace.apply({ rootKey: { password: "a new password" } }, "--no-hooks");
   assert.deepEqual(await secrets(), { ...generated, rootPassword: btoa("a new password") });
   assert.notDeepEqual(await template(), installed);
 });
@@ -74,7 +74,9 @@ test("Chart: one pod runs the same command, and existing Secrets replace all gen
     disruptionBudget: false,
   };
 
-  const manifests = await namespace.apply(values).then(() => namespace.helm(["get", "manifest", "store"]));
+  const manifests = await namespace
+    .apply(values, "--no-hooks")
+    .then(() => namespace.helm(["get", "manifest", "store"]));
 
   assert.doesNotMatch(manifests, /kind: (?:Secret|PodDisruptionBudget|PersistentVolumeClaim)|affinity/i);
   const [pod] = await admittedPods(namespace, 1);
@@ -184,9 +186,10 @@ async function render(values: object): Promise<string> {
 }
 
 test("Chart: two renderings differ only if there is a set-up to repeat", { skip }, async () => {
-  assert.equal(await render({}), await render({}));
-  const values = { buckets: [{ name: "photos" }] };
-  assert.notEqual(await render(values), await render(values));
+  const none = { withdrawRemoved: false };
+  assert.equal(await render(none), await render(none));
+  for (const values of [{ ...none, buckets: [{ name: "photos" }] }, {}])
+    assert.notEqual(await render(values), await render(values));
 });
 
 test("Chart: with stableJobNames, nothing depends on chance, and only a Secret on a password", { skip }, async () => {

@@ -59,15 +59,19 @@ test("Chart: as a dependency, its values hold after an install, an upgrade and a
     await namespace.helm(["rollback", "shop", "--wait"]);
     assert.deepEqual(await accessTo(kubelet), first.access);
     await deploy(base);
-    assert.deepEqual(await accessTo(kubelet), first.access, "what is taken out of the values stays");
+    assert.deepEqual(await accessTo(kubelet), [], "what is taken out of the values is withdrawn");
   }),
 );
 
 test("Chart: a rollback withdraws what the values granted, and ends the hook of a failed upgrade", { skip }, (t) =>
   inNamespace(t, "withdrawn", async ({ namespace, kubelet }) => {
-    await namespace.apply({ ...base, withdrawRemoved: true });
-    await namespace.apply({ ...first.values, buckets: second.values.buckets });
-    await namespace.apply({ ...base, buckets: [{ name: "reports" }] }, "--wait", "--wait-for-jobs");
+    await namespace.apply(base);
+    await namespace.apply({ ...first.values, buckets: second.values.buckets, withdrawRemoved: false });
+    await namespace.apply(
+      { ...base, buckets: [{ name: "reports" }], withdrawRemoved: false },
+      "--wait",
+      "--wait-for-jobs",
+    );
     assert.deepEqual(await accessTo(kubelet), ["everyone reads", ...first.access]);
     for (const grant of ["public:reports", "user:app"])
       assert.match(kubelet.logs(), new RegExp(`warning: earlier values granted ${grant},`));
@@ -177,9 +181,11 @@ test(
 
 test("Chart: a store that is down can be rolled back, but not to fewer pods", { skip }, (t) =>
   inNamespace(t, "down", async ({ namespace, kubelet }) => {
+    // The set-up would wait for the store.
+    const idle = { ...base, withdrawRemoved: false };
     kubelet.unschedulable.add("deposito-0").add("deposito-1");
-    await namespace.apply(base);
-    await namespace.apply({ ...base, replicas: 2 });
+    await namespace.apply(idle);
+    await namespace.apply({ ...idle, replicas: 2 });
     await namespace.helm(["rollback", "store", "2"]);
 
     kubelet.unschedulable.delete("deposito-1");
@@ -190,7 +196,7 @@ test("Chart: a store that is down can be rolled back, but not to fewer pods", { 
 
     // The documented way out of `pending-rollback`.
     await namespace.helm(["rollback", "store", "3"]);
-    await namespace.apply({ ...base, replicas: 2 });
+    await namespace.apply({ ...idle, replicas: 2 });
   }),
 );
 

@@ -47,9 +47,9 @@ encryption:
 buckets: []
 policies: []
 users: []
-# Recommended. When a user or `public: true` leaves the values, disable that user or close that bucket. Nothing is deleted.
+# When a user or `public: true` leaves the values, disable that user or close that bucket. Nothing is deleted.
 # With false, what you take out stays as it is. A rollback follows the setting of the revision that it returns to.
-withdrawRemoved: false
+withdrawRemoved: true
 
 # Kubernetes refuses to change these for an existing StatefulSet.
 persistence:
