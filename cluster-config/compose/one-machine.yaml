@@ -1,6 +1,8 @@
 # Runs one deposito server, with S3 on port 9000 and the console on port 9001. There is no default password, so first
 # create secrets.env next to this file:
 #   (umask 077; printf 'DEPOSITO_ROOT_USER=admin\nDEPOSITO_ROOT_PASSWORD=%s\n' "$(openssl rand -hex 24)" > secrets.env)
+# Then create the store by hand, stop that run with Ctrl-C once it is ready, and start the container:
+#   docker compose --file one-machine.yaml run --rm deposito server /data
 #   docker compose --file one-machine.yaml up --wait
 # Before the first start, build the image in the root of the checkout, with the tag that `image:` names below:
 #   docker build --tag deposito:VERSION .
@@ -10,7 +12,8 @@ name: deposito
 services:
   deposito:
     image: deposito:0.10.0
-    command: [server, /data]
+    # With --existing, a disk that is not mounted is refused, and the start is repeated until it is.
+    command: [server, /data, --existing]
     env_file: secrets.env
     ports: ["9000:9000", "9001:9001"]
     volumes: ["data:/data"]

@@ -3,6 +3,9 @@
 # create secrets.env next to this file:
 #   (umask 077; printf 'DEPOSITO_ROOT_USER=admin\nDEPOSITO_ROOT_PASSWORD=%s\n' "$(openssl rand -hex 24)" > secrets.env)
 #   echo "DEPOSITO_JOIN_SECRET=$(openssl rand -hex 32)" >> secrets.env   # or the root password can add machines
+# Then let the first node create the store, stop that run with Ctrl-C once it is ready, and start everything:
+#   docker compose --file three-nodes.yaml up --detach node2 node3
+#   docker compose --file three-nodes.yaml run --rm --use-aliases node1 server 'http://node{1...3}:9000/data'
 #   docker compose --file three-nodes.yaml up --wait
 # Before the first start, build the image in the root of the checkout, with the tag that `image:` names below:
 #   docker build --tag deposito:VERSION .
@@ -12,7 +15,8 @@ name: deposito-cluster
 # settings.json trusts proxies at private addresses, so publish no port of a node itself.
 x-node: &node
   image: deposito:0.10.0
-  command: [server, --config, /etc/deposito/settings.json, "http://node{1...3}:9000/data"]
+  # With --existing, the nodes wait if all their disks are empty, as when none is mounted.
+  command: [server, --config, /etc/deposito/settings.json, "http://node{1...3}:9000/data", --existing]
   env_file: secrets.env
   networks: { default: { aliases: [nodes] } }
   healthcheck:

@@ -117,8 +117,27 @@ function addRecords(records: string, { hostname, networks }: ComposeService, nam
   };
 }
 
-test("Compose: the file for one machine gives a healthy server with the chosen key", { skip }, async (t) => {
-  const container = await startNode(t, servicesOf("one-machine.yaml")["deposito"] ?? assert.fail());
+/** Runs the command that the head of the compose file gives for the first start. Returns the volumes with the store. */
+async function createStore(t: TestContext, service: ComposeService, more: ContainerOptions = {}) {
+  const head = readFileSync(join(service.folder, more.host ? "three-nodes.yaml" : "one-machine.yaml"), "utf8");
+  const [, words = ""] = /^# .* run --rm .* (server .*)$/m.exec(head) ?? [];
+  const byHand = await startNode(t, { ...service, command: words.replaceAll("'", "").split(" ") }, more);
+  await until("it is ready", () => byHand.output().includes(" is ready"));
+  await byHand.stop();
+  return byHand.volumes;
+}
+
+test("Compose: the file for one machine refuses an empty volume, and serves a store with the chosen key", {
+  skip,
+}, async (t) => {
+  const service = servicesOf("one-machine.yaml")["deposito"] ?? assert.fail();
+  const unmounted = await startNode(t, service);
+  assert.notEqual((await unmounted.exited()).code, 0);
+  assert.match(unmounted.output(), /--existing forbids a new store/);
+
+  const container = await startNode(t, service, {
+    volumes: await createStore(t, service, { volumes: unmounted.volumes }),
+  });
   await container.healthy();
   await send(container, application, { method: "PUT", path: "" });
 });
@@ -141,7 +160,7 @@ test("Compose: the file for a lent disk refuses an empty folder, resumes a loan,
   await container.healthy();
   await until("it has announced itself", () => container.output().includes("http://spare.example.com:9700/lent"));
   const { secret } = JSON.parse((await container.exec("deposito", "lend", "/data", "--show", "--json")).output);
-  assert.deepEqual([byHand.output().includes(secret), container.output().includes(secret)], [true, false]);
+  assert.deepEqual([byHand.output().includes(secret), container.output().includes(secret)], [false, false]);
 });
 
 test("Compose: nginx starts with two of three nodes, takes a large signed upload, and follows the names of the nodes", {
@@ -152,8 +171,10 @@ test("Compose: nginx starts with two of three nodes, takes a large signed upload
   const names = ["nginx", ...Object.keys(services)];
   const hostOf = (name: string) => ({ network, name, names });
   const nodes: Container[] = [];
-  for (const service of Object.values(services))
-    nodes.push(await startNode(t, service, { host: hostOf(service.hostname) }));
+  const [first = assert.fail(), ...others] = Object.values(services);
+  for (const service of others) nodes.push(await startNode(t, service, { host: hostOf(service.hostname) }));
+  const host = hostOf(first.hostname);
+  nodes.unshift(await startNode(t, first, { host, volumes: await createStore(t, first, { host }) }));
   for (const node of nodes) await node.healthy();
   const records = temporaryFolder(t);
   const register = (name: string) => addRecords(records, services[name] ?? assert.fail(), names);
