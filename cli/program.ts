@@ -5,7 +5,7 @@
 
 import { styleText } from "node:util";
 import { Command, InvalidArgumentError } from "commander";
-import type { LendFlags, ServerFlags } from "../node/server/flags.ts";
+import { acceptUnsafeDiskOption, type LendFlags, type ServerFlags } from "../node/server/flags.ts";
 import type { CheckOptions, ServeOptions } from "../node/server/server.ts";
 import { exitWithError } from "./node/exit-with-error.ts";
 import type { HealthcheckOptions } from "./node/healthcheck.ts";
@@ -89,11 +89,18 @@ function addNodeCommands(program: Command): void {
       .requiredOption("--config <file>", "the cluster's configuration file")
       .requiredOption("--node <id>", "the id of the node to run")
       .option(...secretsOption)
+      .option(...acceptUnsafeDiskOption)
       .option(
         "--separate",
         "keep this cluster, although it stands in a member's place or a restored one has replaced it",
       ),
-    { "--config": "always", "--node": "always", "--secrets": "always", "--separate": "always" },
+    {
+      "--config": "always",
+      "--node": "always",
+      "--secrets": "always",
+      "--accept-unsafe-disk": "always",
+      "--separate": "always",
+    },
   ).action((options: ServeOptions) => runOrExit(async () => (await import("./node/commands.ts")).serve(options)));
   withOptionRules(
     program

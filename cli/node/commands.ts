@@ -28,7 +28,7 @@ export type RestoreOptions = ({ readonly from: string } | RemoteRestoreFlags) & 
   readonly replace: boolean;
 };
 
-const terminal: node.Terminal = { print, fail: exitWithError };
+const terminal: node.Terminal = { print, isInteractive: process.stdout.isTTY, fail: exitWithError };
 
 export function server(directories: readonly string[], flags: ServerFlags): Promise<void> {
   return node.server(directories, (words) => withMinioOptions(words, flags), terminal, importer);

@@ -1,7 +1,7 @@
 /** Declares `deposito lend`. The code that runs it is loaded on demand. */
 
 import type { Command } from "commander";
-import { lendAddresses } from "../../node/server/flags.ts";
+import { acceptUnsafeDiskOption, lendAddresses } from "../../node/server/flags.ts";
 import { withOptionRules } from "../options/option-rules.ts";
 
 /** Adds the arguments and options of `deposito lend` to `command`. */
@@ -11,6 +11,7 @@ export function declareLendCommand(command: Command): Command {
     .summary("lend disk space to a cluster, without joining it")
     .description(
       "Serves dir as one S3 bucket with one key, and prints the line with which a cluster's administrator adds it as a remote. " +
+        "If the output is no terminal, only --show and --json print that line, because it has the key. " +
         "The cluster stores only encrypted objects there, and this machine gets none of its secrets.",
     )
     .argument("<dir>", "the directory for the borrower's data")
@@ -20,8 +21,9 @@ export function declareLendCommand(command: Command): Command {
     .option("--peer-address <host:port>", "the node's internal port (default: 127.0.0.1, the S3 port plus 10000)")
     .option("--advertise <host>", "the name or address at which the cluster reaches this machine")
     .option("-S, --certs-dir <dir>", "serve TLS with public.crt and private.key from this directory")
+    .option(...acceptUnsafeDiskOption)
     .option("--new-key", "replace the borrower's key; the data stays")
-    .option("--hide-key", "do not print the key, for a service or a container whose output is logged")
+    .option("--hide-key", "do not print the key even on a terminal")
     .option("--show", "print the line that adds the remote again, and a standby's newest recovery point; start nothing")
     .option("--json", "print the address and the key as one line of JSON");
   return withOptionRules(command, {
@@ -31,6 +33,7 @@ export function declareLendCommand(command: Command): Command {
     "--peer-address": "always",
     "--advertise": "always",
     "--certs-dir": "always",
+    "--accept-unsafe-disk": { conflicts: ["--show"] },
     "--new-key": "always",
     "--hide-key": { conflicts: ["--show", "--json"] },
     "--show": {

@@ -2,7 +2,7 @@
 
 import { Command, Option } from "commander";
 import { DepositoError } from "../../node/base/errors.ts";
-import type { ServerFlags } from "../../node/server/flags.ts";
+import { acceptUnsafeDiskOption, type ServerFlags } from "../../node/server/flags.ts";
 import { withOptionRules } from "../options/option-rules.ts";
 
 /** Adds the arguments and options of `deposito server` to `command`. */
@@ -26,6 +26,7 @@ export function declareServerCommand(command: Command): Command {
     .option("--join <token>", "join the cluster that deposito invite made this token for; or set DEPOSITO_JOIN")
     .option("--existing", "never create a new cluster: refuse an empty directory, unless it can join one")
     .option("--separate", "keep this cluster, although it stands in a member's place or a restored one has replaced it")
+    .option(...acceptUnsafeDiskOption)
     .option("--import-skip <kinds>", "import MinIO's data without these kinds of problems; or set DEPOSITO_IMPORT_SKIP")
     .option("-S, --certs-dir <dir>", "serve TLS with public.crt and private.key from this directory")
     .option("--config <file>", "a JSON file with further settings, such as defaultReplicas")
@@ -46,6 +47,7 @@ export function declareServerCommand(command: Command): Command {
     "--join": "always",
     "--existing": "always",
     "--separate": "always",
+    "--accept-unsafe-disk": "always",
     "--import-skip": "always",
     "--certs-dir": "always",
     "--config": "always",

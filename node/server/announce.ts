@@ -1,10 +1,13 @@
 /** How `deposito server` announces itself. Lines for a person go to standard output, and the log to standard error. */
 
+import { writeFile } from "node:fs/promises";
+import { dirname } from "node:path";
 import { shellQuote } from "../../client/display/shell-quote.ts";
 import { baseUrlOf, isLoopback, isWildcardAddress } from "../base/addresses.ts";
 import type { Logger } from "../base/telemetry/logger.ts";
 import { version } from "../base/version.ts";
 import { listenAddress, type PortSettings } from "../config/port-settings.ts";
+import { syncFolder } from "../storage/system/atomic-file.ts";
 import type { ServerDirectory } from "./directory/server-directory.ts";
 import type { ServerConfig } from "./server-config.ts";
 import type { RootKey } from "./settings/root-key.ts";
@@ -87,6 +90,13 @@ export function generatedKeyLines({ id, secret }: RootKey, { output, isAnonymous
     "To replace it, restart with DEPOSITO_ROOT_USER and DEPOSITO_ROOT_PASSWORD set. The data stays.",
     "",
   ];
+}
+
+/** Keeps a generated root key out of a log. Returns the lines that say where it is, once the file is durable. */
+export async function saveGeneratedKey({ id, secret }: RootKey, path: string): Promise<readonly string[]> {
+  await writeFile(path, `DEPOSITO_ROOT_USER=${id}\nDEPOSITO_ROOT_PASSWORD=${secret}\n`, { mode: 0o600, flush: true });
+  await syncFolder(dirname(path));
+  return [`A root key was generated, and saved in ${path}. Copy it to a safe place, and delete that file.`, ""];
 }
 
 /** `localhost` comes first: in a container, the machine's own address is of no use to the reader. */

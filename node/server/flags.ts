@@ -11,6 +11,7 @@ export interface ServerFlags {
   readonly join?: string | undefined;
   readonly existing?: boolean | undefined;
   readonly separate?: boolean | undefined;
+  readonly acceptUnsafeDisk?: boolean | undefined;
   readonly importSkip?: string | undefined;
   readonly certsDir?: string | undefined;
   readonly config?: string | undefined;
@@ -23,12 +24,20 @@ export interface ServerFlags {
 /** Returns the typed flags, together with those among the words of `MINIO_OPTS`. */
 export type ReadFlags = (minioOptions: readonly string[]) => ServerFlags;
 
+export const acceptUnsafeDiskOption = [
+  "--accept-unsafe-disk",
+  "use a new directory on mergerfs, FAT or exFAT, where a power cut can lose files; first start only",
+] as const;
+
 /** These differ from the defaults of `deposito server`, so that one machine can run both. */
 export const lendAddresses = { address: ":9700", consoleAddress: "127.0.0.1:9701" } as const;
 
 /** The flags of `deposito lend`. */
 export interface LendFlags
-  extends Pick<ServerFlags, "address" | "consoleAddress" | "peerAddress" | "advertise" | "certsDir" | "json"> {
+  extends Pick<
+    ServerFlags,
+    "address" | "consoleAddress" | "peerAddress" | "advertise" | "certsDir" | "json" | "acceptUnsafeDisk"
+  > {
   readonly quota?: string | undefined;
   readonly newKey?: boolean | undefined;
   readonly hideKey?: boolean | undefined;

@@ -11,7 +11,7 @@ import { FailStop } from "../storage/disk/fail-stop.ts";
 import { layoutOf } from "../storage/disk/layout.ts";
 import type { DiskLock } from "../storage/disk/storage-disk.ts";
 import { peekHardState } from "../storage/log/hard-state-file.ts";
-import { fileSystemWarnings } from "../storage/system/mounts.ts";
+import { fileSystemWarnings, requireSafeFileSystem } from "../storage/system/mounts.ts";
 import { systemDisk } from "../storage/system/system-disk.ts";
 import { hiddenKeyAdvice } from "./announce.ts";
 import { explainOutdated, formerMemberRefusal, foundingRefusal } from "./changed-machine.ts";
@@ -66,6 +66,9 @@ export async function openServer(
   adjust: AdjustDirectory = async (planned) => planned,
 ): Promise<OpenServer> {
   const { layout, stored } = inspection;
+  // MinIO's data is a store that exists, and its set-up must keep starting.
+  if (stored === undefined && inspection.minio !== "unimported" && !settings.acceptsUnsafeDisk)
+    requireSafeFileSystem(layout.data);
   const network = await probeNetwork();
   const planned =
     stored === undefined

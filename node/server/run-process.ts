@@ -18,11 +18,13 @@ import type { ServerSettings } from "./settings/server-settings.ts";
 /** How the command shows things to the person who started it. The log does not go through it. */
 export interface Terminal {
   readonly print: (lines: readonly string[]) => void;
+  /** Whether a person reads what is printed. Otherwise it may go into a log, and must have no secret. */
+  readonly isInteractive?: boolean;
   /** Prints the error, and exits with its code. */
   readonly fail: (error: unknown) => never;
 }
 
-export type ProcessControl = Pick<NodeOptions, "stop" | "die"> & Pick<Terminal, "print">;
+export type ProcessControl = Pick<NodeOptions, "stop" | "die"> & Pick<Terminal, "print" | "isInteractive">;
 
 /** A signal counts as a second one only this long after the first. */
 const secondSignalMs = 1000;
@@ -47,7 +49,7 @@ export async function runNodeProcess(
 /** What a process needs before a node runs in it. */
 export function setUpNodeProcess(
   logger: Logger,
-  { print, fail }: Terminal,
+  { print, fail, isInteractive = false }: Terminal,
   memoryLimit: MemoryLimit | undefined,
   stop: AbortSignal,
 ): ProcessControl {
@@ -62,7 +64,7 @@ export function setUpNodeProcess(
     fail(error); // also prints to standard error, because the log may be on the failed disk
   };
   process.on("uncaughtException", die);
-  return { stop, die, print };
+  return { stop, die, print, isInteractive };
 }
 
 /** Fits the budgets and the garbage collector of this process to the limit. */

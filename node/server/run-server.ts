@@ -18,7 +18,7 @@ import type { Service } from "../service/service.ts";
 import type { NodeOptions } from "../startup/node-context.ts";
 import { FormerMemberError } from "../startup/store-meetings.ts";
 import { Repairs } from "../storage/repairs.ts";
-import { generatedKeyLines, logMinioReadyLine, type Readiness, readyLines } from "./announce.ts";
+import { generatedKeyLines, logMinioReadyLine, type Readiness, readyLines, saveGeneratedKey } from "./announce.ts";
 import { applyRootKey } from "./apply-root-key.ts";
 import { explainOutdated, formerMemberRefusal, unusedInvitationRefusal } from "./changed-machine.ts";
 import { createBuckets } from "./create-buckets.ts";
@@ -38,6 +38,8 @@ export interface RunOptions
   readonly logger: Logger;
   /** Shows lines to the person who started the server. */
   readonly print: (lines: readonly string[]) => void;
+  /** See `Terminal`. */
+  readonly isInteractive?: boolean;
   /** Replaces the preparation of the root key and the buckets. */
   readonly prepare?: NodeOptions["prepare"];
   /** Called once, when the ports have opened, instead of printing the addresses. */
@@ -214,8 +216,12 @@ class ServerStart {
   /** Waits for the ports, so that a start that fails on a port in use does not use up the one showing. */
   async #showGeneratedKey(): Promise<void> {
     if (this.#generated === undefined) return;
-    this.#options.print(generatedKeyLines(this.#generated, this.#server.settings));
+    const { settings, directory } = this.#server;
+    const { print, isInteractive = false } = this.#options;
+    const key = this.#generated;
     this.#generated = undefined;
+    const isShown = isInteractive || settings.output === "json" || settings.isAnonymous;
+    print(isShown ? generatedKeyLines(key, settings) : await saveGeneratedKey(key, directory.layout.rootKey));
     await this.#markRootKeyKnown();
   }
 

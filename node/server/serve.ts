@@ -1,5 +1,6 @@
 /** `deposito serve`: runs one node of a configuration file. */
 
+import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { DepositoError, hasCode } from "../base/errors.ts";
 import { createLogger, type Logger } from "../base/telemetry/logger.ts";
@@ -12,7 +13,8 @@ import { readNotifyVariable } from "../service/notifications/target.ts";
 import { systemEnvironment } from "../startup/environment.ts";
 import type { NodeOptions } from "../startup/node-context.ts";
 import { refuseForeignDirectory } from "../storage/data-directory.ts";
-import { fileSystemWarnings } from "../storage/system/mounts.ts";
+import { layoutOf } from "../storage/disk/layout.ts";
+import { fileSystemWarnings, requireSafeFileSystem } from "../storage/system/mounts.ts";
 import { makePrivate, privateUmask } from "../storage/system/private-folder.ts";
 import { systemDisk } from "../storage/system/system-disk.ts";
 import { applyRootKey } from "./apply-root-key.ts";
@@ -33,6 +35,7 @@ export interface NodeSelection {
 
 export interface ServeOptions extends NodeSelection {
   readonly separate?: boolean | undefined;
+  readonly acceptUnsafeDisk?: boolean | undefined;
 }
 
 /**
@@ -76,6 +79,8 @@ export async function serve(options: ServeOptions, terminal: Terminal): Promise<
     config.otherEncryptionKeyFile,
   ];
   for (const warning of await dropRoot(configuredJob(self, files))) logger.warn(warning);
+  if (options.acceptUnsafeDisk !== true && !existsSync(layoutOf(self.dataDir).hardState))
+    requireSafeFileSystem(self.dataDir);
   for (const warning of fileSystemWarnings(self.dataDir)) logger.warn(warning);
   await runNodeProcess(logger, terminal, memoryLimit, async ({ stop, die }) => {
     releaseMemoryWhenIdle(systemEnvironment.clock);

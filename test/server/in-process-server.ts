@@ -64,6 +64,8 @@ export class InProcessServer {
   /** The message with which the latest start has ended by itself. */
   failure: string | undefined;
   environment: Environment = { ...systemEnvironment, newMetrics: createMetrics };
+  /** Whether `run` and `start` print as to a terminal. */
+  isInteractive = true;
   #config: Config | undefined;
   #stop = new AbortController();
   #running: Promise<void> = Promise.resolve();
@@ -206,7 +208,12 @@ export class InProcessServer {
     const opened = await open().catch(fail);
     const ready = Promise.withResolvers<void>();
     const print = (lines: readonly string[]) => void this.printed.push(...lines);
-    this.#running = run(opened, { ...this.#newStart(), print, onReady: () => ready.resolve() })
+    this.#running = run(opened, {
+      ...this.#newStart(),
+      print,
+      isInteractive: this.isInteractive,
+      onReady: () => ready.resolve(),
+    })
       .catch(fail)
       .catch(ready.reject);
     await ready.promise;

@@ -4,6 +4,7 @@ import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync }
 import { createServer } from "node:net";
 import { join } from "node:path";
 import { test } from "node:test";
+import { parseEnv } from "node:util";
 import type { ClusterStatusJson } from "../../client/wire.ts";
 import { readServerDirectory } from "../../node/server/directory/server-directory.ts";
 import { useCheapKeyDerivation } from "../support/cheap-key-derivation.ts";
@@ -55,6 +56,18 @@ test("Server: after a restart with a new password the old one never works, and t
   await server.start({});
   assert.equal(server.printedKey, undefined);
   assert.deepEqual(await server.buckets(second), ["files"]);
+});
+
+test("Server: without a terminal, a generated key goes into a private file, and not into the output", async (t) => {
+  const server = await InProcessServer.create(t);
+  server.isInteractive = false;
+  await server.start({ DEPOSITO_BUCKETS: "files" });
+
+  const [, path = ""] = /saved in (\S+\.env)/.exec(server.printed.join("\n")) ?? [];
+  const { DEPOSITO_ROOT_USER: id = "", DEPOSITO_ROOT_PASSWORD: secret = "" } = parseEnv(readFileSync(path, "utf8"));
+  assert.deepEqual(await server.buckets({ id, secret }), ["files"]);
+  assert.equal(statSync(path).mode & 0o777, 0o600);
+  assert.ok(![...server.printed, ...server.log].join().includes(secret));
 });
 
 test("Server: a generated key is shown once, also with --quiet, and is stored nowhere in clear", async (t) => {

@@ -4,6 +4,7 @@
  *   DIR/.deposito/server.json      `ServerManifest`. Written after the secrets, and before the data.
  *   DIR/.deposito/secrets.env      DEPOSITO_SECRET and DEPOSITO_ADMIN_TOKEN, unless the environment gave them;
  *                                  in a lent directory, also the borrower's key
+ *   DIR/.deposito/root-key.env     a generated root key that no terminal could show; the server never reads it
  *   DIR/.deposito/last-start.json  `LastStart`
  *   DIR/.deposito/join-attempt     lets this directory redeem its invitation again (`join/join-with-token.ts`)
  *   DIR/.deposito/lock/            held by the process that uses the directory; has the spares (`spare-files.ts`)
@@ -19,7 +20,7 @@ import { join, resolve } from "node:path";
 export const stateFolder = ".deposito";
 
 export type ServerLayout = Readonly<
-  Record<"root" | "state" | "manifest" | "secrets" | "lastStart" | "lock" | "data" | "mountNote", string>
+  Record<"root" | "state" | "manifest" | "secrets" | "rootKey" | "lastStart" | "lock" | "data" | "mountNote", string>
 >;
 
 /** Returns absolute paths. */
@@ -31,6 +32,7 @@ export function serverLayout(directory: string): ServerLayout {
     state,
     manifest: join(state, "server.json"),
     secrets: join(state, "secrets.env"),
+    rootKey: join(state, "root-key.env"),
     lastStart: join(state, "last-start.json"),
     lock: join(state, "lock"),
     data: join(state, "data"),

@@ -43,11 +43,12 @@ export function runLoan(
 ): Promise<void> {
   const loan = loanOf(server.directory);
   invariant(loan !== undefined, () => `${server.directory.layout.root} was opened without a loan`);
-  const output = server.settings.output === "json" ? "json" : "text";
+  const textOutput = options.isInteractive === true && hideKey !== true ? "text" : "log";
+  const output = server.settings.output === "json" ? "json" : textOutput;
   return runServer(server, {
     ...options,
     prepare: (service) => prepareLoan(service, loan),
-    onReady: () => options.print(loanLines(loan, hideKey === true ? "log" : output)),
+    onReady: () => options.print(loanLines(loan, output)),
   });
 }
 

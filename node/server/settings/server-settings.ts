@@ -39,6 +39,7 @@ export interface ServerSettings {
   readonly join: string | undefined;
   readonly isExisting: boolean;
   readonly isSeparate: boolean;
+  readonly acceptsUnsafeDisk: boolean;
   /** The kinds of problems that an import of MinIO's data may leave out, as given. */
   readonly importSkip: string | undefined;
   readonly tls: CertificateFiles | undefined;
@@ -107,6 +108,7 @@ export function readServerSettings(
     join: flags.join ?? variables["DEPOSITO_JOIN"],
     isExisting: flags.existing === true,
     isSeparate: flags.separate === true,
+    acceptsUnsafeDisk: flags.acceptUnsafeDisk === true,
     importSkip: flags.importSkip ?? variables["DEPOSITO_IMPORT_SKIP"],
     tls: tls.files,
     authorities: tls.authorities,

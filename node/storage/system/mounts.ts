@@ -1,7 +1,8 @@
-/** Reads Linux's table of mounts, and warns of file systems that are known to lose synced data in a power cut. */
+/** Reads Linux's table of mounts, and finds the file systems that are known to lose synced data in a power cut. */
 
 import { existsSync, readFileSync, realpathSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
+import { DepositoError } from "../../base/errors.ts";
 import { layoutOf } from "../disk/layout.ts";
 
 export interface Mount {
@@ -41,6 +42,13 @@ export function fileSystemWarnings(dataDir: string, mounts = readMounts()): read
     if (unsafe === undefined) return [];
     return `${path} is ${unsafe.flaw}, so a power cut can lose acknowledged files in ${root}. ${unsafe.advice}`;
   });
+}
+
+/** For a data directory without a node. @throws {DepositoError} `config-invalid` if it would be on an unsafe mount */
+export function requireSafeFileSystem(dataDir: string, mounts = readMounts()): void {
+  const [flaw] = fileSystemWarnings(dataDir, mounts);
+  if (flaw !== undefined)
+    throw new DepositoError("config-invalid", `${flaw}. To start there anyway, add --accept-unsafe-disk`);
 }
 
 /** The innermost mount. Of several on one path, the last hides the others. */

@@ -18,10 +18,14 @@ function mountPool(mounts: PrivateMounts, cache: string): string {
 
 const skip = await whyNotMounted((mounts) => mountPool(mounts, "off"));
 
-test("File systems: on mergerfs, the server warns and starts", { skip }, async (t) => {
+test("File systems: on mergerfs, a new store needs a flag, and then starts with a warning", { skip }, async (t) => {
   await using mounts = await privateMounts();
   const server = await ServerProcess.create(t);
-  await server.start([join(mountPool(mounts, "partial"), "data")], { through: mounts.enter });
+  const [directory, options] = [join(mountPool(mounts, "partial"), "data"), { through: mounts.enter }];
+  await assert.rejects(server.start([directory], options), /is a mergerfs pool.*add --accept-unsafe-disk/);
+  await server.start([directory, "--accept-unsafe-disk"], options);
+  await server.stop();
+  await server.start([directory], options);
   assert.equal(await server.stop(), 0);
   assert.match(server.stderr, /is a mergerfs pool.*one directory on each underlying disk/);
 });
@@ -29,7 +33,7 @@ test("File systems: on mergerfs, the server warns and starts", { skip }, async (
 test("File systems: on mergerfs without a cache, a refusal names memory mapping", { skip }, async (t) => {
   await using mounts = await privateMounts();
   const server = await ServerProcess.create(t);
-  server.launch([join(mountPool(mounts, "off"), "data")], { through: mounts.enter });
+  server.launch([join(mountPool(mounts, "off"), "data"), "--accept-unsafe-disk"], { through: mounts.enter });
   // Whether such a pool can map files depends on the versions of mergerfs and the kernel.
   await server.until("it is ready or exits", () => !server.isRunning || server.stdout.includes(" is ready"));
   if ((await server.stop()) !== 0) assert.match(server.stderr, /does not support memory mapping/);

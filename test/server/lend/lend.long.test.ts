@@ -41,6 +41,24 @@ async function lend(server: InProcessServer, flags: LendFlags): Promise<RootKey>
   return { id, secret };
 }
 
+test("Lend: without a terminal, a start prints no key", async (t) => {
+  const server = await InProcessServer.create(t);
+  const printed: string[] = [];
+  await server.run(
+    () => open(server, { quota: "1GiB" }),
+    (opened, options) =>
+      runLoan(opened, {
+        ...options,
+        isInteractive: false,
+        print: (lines) => {
+          printed.push(...lines);
+          options.onReady();
+        },
+      }),
+  );
+  assert.match(printed.join("\n"), /^.* lends up to .*\nTo see the key, run: .* --show$/);
+});
+
 async function borrower(t: TestContext, quota: string) {
   const server = await InProcessServer.create(t);
   const key = await lend(server, { quota });
