@@ -12,7 +12,6 @@ import { englishFolderLinks } from "./folder-links.ts";
 import { englishFromBackup } from "./from-backup.ts";
 import { englishGroups } from "./groups.ts";
 import { englishJoining } from "./joining.ts";
-import { englishKeys } from "./keys.ts";
 import { englishLending } from "./lending.ts";
 import { englishLocal } from "./local.ts";
 import { englishMirrors } from "./mirrors.ts";
@@ -588,7 +587,6 @@ export const english = {
   policies: englishPolicies,
   optOutConfirmed: "The folder stays out of the backup, which keeps the locked files that it has.",
   encryptionKeys: englishEncryptionKeys,
-  keys: englishKeys,
   joining: englishJoining,
   nodePrune: {
     blobs: (count: number, size: string) =>

@@ -9,7 +9,6 @@ import { portugueseFolderLinks } from "./folder-links.ts";
 import { portugueseFromBackup } from "./from-backup.ts";
 import { portugueseGroups } from "./groups.ts";
 import { portugueseJoining } from "./joining.ts";
-import { portugueseKeys } from "./keys.ts";
 import { portugueseLending } from "./lending.ts";
 import { portugueseLocal } from "./local.ts";
 import { portugueseMirrors } from "./mirrors.ts";
@@ -586,7 +585,6 @@ export const portuguese: Texts = {
   policies: portuguesePolicies,
   optOutConfirmed: "A pasta fica fora do backup, que mantém os arquivos bloqueados que já tem.",
   encryptionKeys: portugueseEncryptionKeys,
-  keys: portugueseKeys,
   joining: portugueseJoining,
   nodePrune: {
     blobs: (count, size) => `${count === 1 ? "1 blob" : `${count.toLocaleString("pt")} blobs`} (${size})`,
