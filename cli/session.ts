@@ -337,11 +337,16 @@ export class Session {
     };
   }
 
+  /** One line for each consequence, in the user's language. */
+  async describe(consequences: readonly Consequence[]): Promise<readonly string[]> {
+    const { consequenceText } = await import("../client/display/consequences/texts.ts");
+    return consequences.map((each) => consequenceText(each, this.output.texts.locale));
+  }
+
   /** Asks one question at a time, because a command may have several requests under way. */
   #confirm(consequences: readonly Consequence[]): Promise<true | "all"> {
     this.#lastQuestion = this.#lastQuestion.then(async () => {
-      const { consequenceText } = await import("../client/display/consequences/texts.ts");
-      const lines = consequences.map((each) => consequenceText(each, this.output.texts.locale));
+      const lines = await this.describe(consequences);
       await requireConsent(this, lines);
       if (this.isForced) for (const line of lines) this.output.note(line);
     });

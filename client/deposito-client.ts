@@ -33,6 +33,7 @@ import { type FollowOptions, followCluster, type WatchEvent } from "./operations
 import { type CopyOptions, copyFile } from "./operations/copy.ts";
 import { changePassword, endSessions } from "./operations/credentials.ts";
 import { FolderLinks } from "./operations/folder-links.ts";
+import { Folders } from "./operations/folder-moves.ts";
 import { withHealth } from "./operations/legacy-records.ts";
 import { type CommonPrefix, sortedEntries } from "./operations/listing.ts";
 import { abilities, onNewerNode } from "./operations/newer-routes.ts";
@@ -129,6 +130,8 @@ export class DepositoClient extends ClusterView {
   readonly bucketConfig: BucketConfig;
   readonly versions: Versions;
   readonly space: Space;
+  /** Moves whole folders. */
+  readonly folders: Folders;
   readonly folderLinks: FolderLinks;
 
   constructor(options: ClientOptions) {
@@ -137,6 +140,7 @@ export class DepositoClient extends ClusterView {
     this.policies = new Policies(this.connection);
     this.rules = new Rules(this.connection);
     this.bucketConfig = new BucketConfig(this.connection);
+    this.folders = new Folders(this.connection);
     this.space = new Space(this.connection);
     this.folderLinks = new FolderLinks(this.connection);
     this.versions = new Versions(this.connection);

@@ -41,6 +41,7 @@ export { ConsentRequired, DepositoProblem, DigestMismatch, NodesUnreachable } fr
 export type { ClusterEvent, WatchEvent } from "./operations/cluster-events.ts";
 export type { CopyOptions } from "./operations/copy.ts";
 export type { FolderLinks } from "./operations/folder-links.ts";
+export type { FolderMove, FolderMoveOptions, Folders } from "./operations/folder-moves.ts";
 export type { CommonPrefix } from "./operations/listing.ts";
 export type { Mirrors } from "./operations/mirrors.ts";
 export type { Notifications } from "./operations/notifications.ts";
@@ -107,6 +108,7 @@ export type {
   FolderLinksQuery,
   OwnLinkJson,
 } from "./wire/folder-links.ts";
+export type { MovedFile, MoveStep } from "./wire/folder-moves.ts";
 export type {
   DomainCostJson,
   FailureCostJson,

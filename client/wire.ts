@@ -311,6 +311,7 @@ const plannedFreeSpace = z.object({
 /** The response to `PATCH /v1/records/{name}?dryRun=true`. */
 export const editPlan = z
   .object({
+    consequences,
     replicas: z.int().min(1).meta({ description: "The replica count after the change" }),
     bytesToCopy: nonNegativeInt,
     bytesToFree: nonNegativeInt,

@@ -275,11 +275,9 @@ export const english = {
     stopsBeingPublic: (name: string) => `${name} is no longer public`,
     mayStopBeingPublic: (name: string) => `${name} may no longer be public: that depends on its ACL`,
   },
-  publicationStays: (folder: string) =>
-    `${folder} stays published, because a publication does not move: end it with deposito unpublish ${folder}`,
+  filesLeft: (folder: string) =>
+    `some files are still in ${folder}, perhaps because they were stored meanwhile: repeat the command`,
   rulesMoved: (from: string, to: string) => `the rules of ${from} moved to ${to}`,
-  denialStays: (from: string, to: string) =>
-    `a policy denies somebody access to files in ${from}, which may be open to them in ${to}: add the same Deny for the new name`,
   rulesStay: {
     "restricted-key": (from: string) =>
       `the rules of ${from} stay behind, because this key may not change rules: ask for them to be set with deposito rule set`,

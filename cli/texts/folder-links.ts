@@ -16,8 +16,6 @@ export const englishFolderLinks = {
   noneIn: (folder: string) => `There are no links to ${folder}.`,
   filesNotListed: "Links to single files are not listed. deposito share --end-all ends yours, and your folder links.",
   ended: (id: string) => `ended  ${id}`,
-  stays: (folder: string, id: string) =>
-    `a link does not move with its folder, and applies to any files stored in ${folder} later: end it with deposito share --end ${id}`,
   isFolderHint: (folder: string) => `deposito share ${folder} makes a link to the whole folder`,
   noSuchFolder: (folder: string) => `the folder ${folder} does not exist`,
   noSuchFolderHint: "deposito ls shows the folders",
@@ -47,8 +45,6 @@ export const portugueseFolderLinks: typeof englishFolderLinks = {
   filesNotListed:
     "Links para arquivos avulsos não são listados. deposito share --end-all revoga os seus, e os seus links para pastas.",
   ended: (id) => `revogado  ${id}`,
-  stays: (folder, id) =>
-    `um link não acompanha a pasta, e vale para os arquivos guardados em ${folder} depois: revogue-o com deposito share --end ${id}`,
   isFolderHint: (folder) => `deposito share ${folder} cria um link para a pasta inteira`,
   noSuchFolder: (folder) => `a pasta ${folder} não existe`,
   noSuchFolderHint: "deposito ls mostra as pastas",

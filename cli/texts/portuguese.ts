@@ -277,11 +277,8 @@ export const portuguese: Texts = {
     stopsBeingPublic: (name) => `${name} deixou de ser público`,
     mayStopBeingPublic: (name) => `${name} pode ter deixado de ser público: isso depende da sua ACL`,
   },
-  publicationStays: (folder) =>
-    `${folder} continua publicada, porque uma publicação não acompanha a pasta: encerre-a com deposito unpublish ${folder}`,
+  filesLeft: (folder) => `ainda há arquivos em ${folder}, talvez guardados nesse meio-tempo: repita o comando`,
   rulesMoved: (from, to) => `as regras de ${from} passaram para ${to}`,
-  denialStays: (from, to) =>
-    `uma política nega a alguém o acesso a arquivos em ${from}, que podem ficar acessíveis em ${to}: adicione o mesmo Deny para o novo nome`,
   rulesStay: {
     "restricted-key": (from) =>
       `as regras de ${from} ficam para trás, porque esta chave não pode alterar regras: peça que sejam definidas com deposito rule set`,

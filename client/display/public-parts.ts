@@ -91,11 +91,6 @@ export function publishesGuestFiles(publications: readonly Report[], folder: str
   return accessAt(around, folder).read !== undefined;
 }
 
-/** The published folders that a move of `from` leaves behind. */
-export function publicationsLeftBy(publications: readonly Report[], from: string): readonly string[] {
-  return publications.map(({ folder }) => folder).filter((folder) => from.endsWith("/") && folder.startsWith(from));
-}
-
 /** Which files under the name are public whatever their ACL, and whether an ACL can make others public. */
 function accessAt(publications: readonly Report[], name: string) {
   const parts = publications.map((publication) =>

@@ -8,7 +8,6 @@ import { collect, pagesOf } from "../connection/paging.ts";
 import type { DepositoClient } from "../deposito-client.ts";
 import { DepositoProblem } from "../errors.ts";
 import type { Bucket } from "../wire/bucket.ts";
-import type { FolderLinkJson } from "../wire/folder-links.ts";
 import type { PageRequest } from "../wire/list-page.ts";
 import type { BucketPolicy, Policy } from "../wire/policy.ts";
 import type { PublicFolderJson } from "../wire/publish.ts";
@@ -211,18 +210,4 @@ function mergeFolders<Entry extends { readonly folder: string }>(entries: readon
 
 function isUnknownQuery(error: unknown): boolean {
   return error instanceof DepositoProblem && error.slug === "invalid-query";
-}
-
-/** The caller's view of the links that a move of `folder` leaves with the old name. A refusal must not stop the move. */
-export async function linksLeftBy(
-  client: DepositoClient,
-  folder: string,
-  { signal }: Abortable = {},
-): Promise<readonly FolderLinkJson[]> {
-  try {
-    return await client.folderLinks.list({ folder, signal });
-  } catch (error) {
-    if (error instanceof DepositoProblem) return [];
-    throw error;
-  }
 }

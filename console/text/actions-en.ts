@@ -56,11 +56,7 @@ export const actionsEn = {
     becomesListed: "Anyone can list the destination, and will see the names of these files.",
     stopsBeingPublic: "These files will stop being public, so their public links will no longer work.",
     mayStopBeingPublic: "Some of these files may stop being public, and their public links will no longer work.",
-    publicationStays:
-      "A publication does not move with its folder. It stays with the old name, and applies to any files stored there later. The Buckets page lists it.",
   },
-  denialStays:
-    "A policy denies somebody access to these files by their old name. First add the same Deny for the new name.",
   rulesStay: {
     "restricted-key": "The folder's rules stay with the old name, because this key may not change rules.",
     "destination-has-files": "The folder's rules stay with the old name, because the destination already has files.",

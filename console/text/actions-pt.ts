@@ -59,11 +59,7 @@ export const actionsPt: ActionsText = {
     stopsBeingPublic: "Estes arquivos deixarão de ser públicos, e seus links públicos não funcionarão mais.",
     mayStopBeingPublic:
       "Alguns destes arquivos podem deixar de ser públicos, e seus links públicos não funcionarão mais.",
-    publicationStays:
-      "Uma publicação não acompanha a pasta. Ela fica com o nome antigo e vale para os arquivos guardados ali depois. A página Buckets a lista.",
   },
-  denialStays:
-    "Uma política nega a alguém o acesso a estes arquivos pelo nome antigo. Adicione primeiro o mesmo Deny para o novo nome.",
   rulesStay: {
     "restricted-key": "As regras da pasta ficam com o nome antigo, porque esta chave não pode alterar regras.",
     "destination-has-files": "As regras da pasta ficam com o nome antigo, porque o destino já tem arquivos.",

@@ -54,6 +54,7 @@ import { registerWebhookMetrics } from "./events/webhook-metrics.ts";
 import { webhookOperations } from "./events/webhooks.ts";
 import { allBucketUsage, bucketTotalsFor } from "./folders/bucket-usage.ts";
 import { bucketOperations } from "./folders/buckets.ts";
+import { FolderMoves } from "./folders/folder-moves.ts";
 import { publicationOperations } from "./folders/publications.ts";
 import { ruleOperations } from "./folders/rules.ts";
 import type { Facts } from "./health/facts.ts";
@@ -177,11 +178,14 @@ export function createService(node: NotifierOptions): RunningService {
   registerWebhookMetrics(options, deliveries);
   const notifier = new Notifier(options);
   const folders = { ...options, throttle: urgentThrottle, ticks, files: fileOperations };
+  const batches = batchOperations({ ...options, ticks: new TickLimiter(options.clock, 1) }, fileOperations);
+  const rules = ruleOperations(folders);
+  const moves = new FolderMoves({ ...folders, ...batches, rules });
   return {
     ...fileOperations,
     ...clusterOperations(options, localReplicas),
     ...healthOperations({ ...options, throttle: urgentThrottle }, localReplicas, riskCounter),
-    ...batchOperations({ ...options, ticks: new TickLimiter(options.clock, 1) }, fileOperations),
+    ...batches,
     registerClient: (label, context) => registerClient({ ...options, signers }, label, context),
     authenticate: (credentials, sender) => authenticate(authOptions, credentials, sender),
     authenticateOptimistically: (credentials, sender) => authenticateOptimistically(authOptions, credentials, sender),
@@ -212,7 +216,8 @@ export function createService(node: NotifierOptions): RunningService {
     editClient: (clientId, change, context) => editClient(options, clientId, change, context),
     storedDeposit: (request) => storedDeposit(options, request),
     uploads,
-    rules: ruleOperations(folders),
+    rules,
+    moves,
     remotes: remoteOperations({ ...options, backupMemory }),
     webhooks: webhookOperations(options),
     notifications: notifier,
@@ -247,6 +252,7 @@ export function createService(node: NotifierOptions): RunningService {
         if (notifier.report() === undefined) fetched.refreshWhileEventsWait();
         else fetched.refreshLocal().catch(asExpectedError).catch(node.onFatal);
         notifier.look(status(), deliveries).catch(asExpectedError).catch(node.onFatal);
+        moves.finishAbandoned(closing.signal).catch(asExpectedError).catch(node.onFatal);
       };
       void watchProblems(node.clock, look, closing.signal);
       startResealing(options, closing.signal);

@@ -30,6 +30,7 @@ import type { Subscribe } from "./events/listen.ts";
 import type { WebhookOperations } from "./events/webhooks.ts";
 import type { BucketUsage, BucketUsageRequest } from "./folders/bucket-usage.ts";
 import type { BucketOperations } from "./folders/buckets.ts";
+import type { FolderMoves } from "./folders/folder-moves.ts";
 import type { PublicationOperations } from "./folders/publications.ts";
 import type { RuleOperations } from "./folders/rules.ts";
 import type { HealthOperations } from "./health/operations.ts";
@@ -118,6 +119,7 @@ export interface Service extends FileOperations, KeyOperations, BatchOperations,
   /** The buckets of one client or of all, whatever the caller's rights. Undefined while their totals are unknown. */
   allBucketUsage(request: BucketUsageRequest): Promise<readonly BucketUsage[] | undefined>;
   readonly rules: RuleOperations;
+  readonly moves: Pick<FolderMoves, keyof FolderMoves>;
   readonly remotes: RemoteOperations;
   readonly webhooks: WebhookOperations;
   readonly notifications: NotificationOperations;

@@ -317,7 +317,7 @@ test("Console: buckets and their trash", async (t) => {
   user.assertNoErrors();
 });
 
-test("Console: a folder without access is neither dragged nor renamed before its warning", async (t) => {
+test("Console: a folder without access is dragged or renamed only once the user accepts that", async (t) => {
   const { browser, api, credentials, client } = await startSingleNode(t);
   for (const name of ["family/parents/a", "family/open/b"]) await client.put(name, "text");
   const Statement = { Effect: "Deny", Action: "s3:*", Resource: "arn:aws:s3:::family/parents/*" };
@@ -325,21 +325,19 @@ test("Console: a folder without access is neither dragged nor renamed before its
   const user = await ConsoleUser.open(browser, api, {}, "/console#/files/family/");
   await user.signInAsClient(credentials);
   const { page } = user;
-  const dialog = page.getByRole("dialog");
-  const warning = dialog.getByText("First add the same Deny");
+  const question = page.getByRole("dialog", { name: "This has consequences" });
   await page.getByRole("link", { name: "parents/" }).dragTo(page.getByRole("link", { name: "open/" }));
-  await warning.waitFor();
-  await dialog.getByRole("button", { name: "Cancel" }).click();
+  await question.getByText("A policy denies access to family/parents/").waitFor();
+  await user.screenshot("consequences");
+  await question.getByRole("button", { name: "Cancel" }).click();
+  await question.waitFor({ state: "hidden" });
+  await client.stat("family/parents/a");
 
-  const pressed = Promise.withResolvers<void>();
-  await page.route(/rule-moves/, (route) => pressed.promise.then(() => route.continue()));
   await page.getByLabel("Select parents/").check();
   await page.keyboard.press("F2");
-  await dialog.getByLabel("New name").fill("adults");
-  await dialog.getByRole("button", { name: "Rename", exact: true }).click();
-  pressed.resolve();
-  await warning.waitFor();
-  await dialog.getByRole("button", { name: "Rename", exact: true }).click();
+  await page.getByRole("dialog").getByLabel("New name").fill("adults");
+  await page.getByRole("dialog").getByRole("button", { name: "Rename", exact: true }).click();
+  await question.getByRole("button", { name: "Go ahead" }).click();
   await page.getByRole("link", { name: "adults/" }).waitFor();
 });
 

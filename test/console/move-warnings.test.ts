@@ -31,8 +31,8 @@ for (const [from, to, expected] of [
   ["acls/a.txt", "a.txt", ["mayStopBeingPublic"]],
   ["acls/a.txt", "acls/b.txt", []],
   ["blocked/a.txt", "blocked/b.txt", ["mayStopBeingPublic"]],
-  ["site/", "web/", ["stopsBeingPublic", "publicationStays"]],
-  ["work/", "job/", ["mayStopBeingPublic", "publicationStays"]],
+  ["site/", "web/", ["stopsBeingPublic"]],
+  ["work/", "job/", ["mayStopBeingPublic"]],
   ["site", "site.txt", []],
 ] as const)
   test(`Console: moving ${from} to ${to} warns of ${expected.join(" and ") || "nothing"}`, () => {

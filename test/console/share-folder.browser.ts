@@ -53,16 +53,6 @@ test("Console: links to folders", async (t) => {
   const admin = await signIn(credentials);
   const { page } = admin;
 
-  await t.test("Rename says that links stay with the old name", async () => {
-    const { id } = await client.folderLinks.create({ folder: trip, kind: "view" });
-    await openMenu(admin);
-    await page.getByRole("menuitem", { name: /^Rename/ }).click();
-    await page.getByRole("dialog").getByRole("textbox").fill("journey");
-    await page.getByText(/^A link does not move with its folder/).waitFor();
-    await page.keyboard.press("Escape");
-    await client.folderLinks.end(id);
-  });
-
   await t.test("Share makes a link for a week, and later lists and ends it", async () => {
     await openMenu(admin);
     await page.getByRole("menuitem", { name: "Share" }).click();

@@ -3,10 +3,13 @@
 import type { Command } from "commander";
 import { clusterCommand } from "../../cluster-command.ts";
 import { integerParser } from "../../options/common-options.ts";
+import { requireConsent } from "../../output/confirm.ts";
 import type { CommonOptions, Session } from "../../session.ts";
 import { toAlreadyExistsError } from "../../stored-files/already-exists.ts";
 import { warnIfCold } from "../../stored-files/cold-warning.ts";
-import { moveOrCopy } from "./move-or-copy.ts";
+import { emptyPrefixError } from "../../stored-files/list-prefix.ts";
+import { AdaptiveConcurrency } from "../../transfer/adaptive-concurrency.ts";
+import { forEachFile, moveOrCopy } from "./move-or-copy.ts";
 
 interface CpOptions extends CommonOptions {
   readonly new?: boolean;
@@ -24,16 +27,30 @@ export function addCp(program: Command): void {
           "If <to> is a folder or ends with /, the file is copied into it. An existing file is replaced.",
       )
       .option("--new", "do not replace an existing file")
+      .option("-f, --force", "accept the consequences of copying a folder, such as files that are replaced for good")
       .option("-r, --replicas <count>", "the number of replicas of the copy", integerParser(1)),
-    { "--new": "always", "--replicas": "always" },
+    { "--new": "always", "--force": "always", "--replicas": "always" },
   ).run((session, name: string, to: string, options: CpOptions) =>
     moveOrCopy(session, name, to, {
       command: "cp",
       verb: "copies",
       beforeWriting: (destination) => warnIfCold(session, options.replicas, [destination]),
       applyToFile: (from, destination) => copyOne(session, from, destination, options),
+      applyToFolder: (from, destination) => copyFolder(session, from, destination, options),
     }),
   );
+}
+
+async function copyFolder(session: Session, from: string, to: string, options: CpOptions): Promise<void> {
+  const asked = { overwrite: options.new !== true, signal: session.signal };
+  // A copy replaces and opens what a move would. Only its source stays as it is.
+  const consequences = (await session.client().folders.consequences(from, to, asked)).filter(
+    ({ code }) => code !== "publication-stays",
+  );
+  if (consequences.length > 0) await requireConsent(session, await session.describe(consequences));
+  const how = { concurrency: new AdaptiveConcurrency(), deletes: false };
+  if (!(await forEachFile(session, [from, to], how, (name, newName) => copyOne(session, name, newName, options))))
+    throw emptyPrefixError(session, from);
 }
 
 async function copyOne(session: Session, name: string, to: string, { new: isNew, replicas }: CpOptions): Promise<void> {

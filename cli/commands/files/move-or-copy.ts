@@ -1,15 +1,14 @@
 /**
  * The logic shared by `deposito mv` and `deposito cp`: resolves the source and the destination, and applies the
- * operation to one file or to every file in a folder.
+ * operation to one file or to a folder.
  */
 
 import { shellQuote } from "../../../client/display/shell-quote.ts";
 import { CommandError } from "../../errors/command-error.ts";
-import { lockText } from "../../output/lock-text.ts";
 import type { Session } from "../../session.ts";
-import { emptyPrefixError, listPrefix } from "../../stored-files/list-prefix.ts";
-import { isForbidden, unlessNotFound, withResolvedName } from "../../stored-files/resolve-name.ts";
-import { AdaptiveConcurrency, batchConcurrency } from "../../transfer/adaptive-concurrency.ts";
+import { listPrefix } from "../../stored-files/list-prefix.ts";
+import { unlessNotFound, withResolvedName } from "../../stored-files/resolve-name.ts";
+import type { AdaptiveConcurrency } from "../../transfer/adaptive-concurrency.ts";
 import { inParallel } from "../../transfer/in-parallel.ts";
 
 /** The part that differs between `mv` and `cp`. */
@@ -18,11 +17,8 @@ export interface MoveOrCopy {
   readonly verb: "moves" | "copies";
   /** Called once, before any file, with the name of the file or folder that will be written. */
   beforeWriting?(to: string): Promise<void>;
-  applyToFile(name: string, to: string, isInFolder: boolean): Promise<void>;
-  /**
-   * Wraps the work on a folder's files. Both it and `applyToFiles` return whether the folder had anything to work on.
-   */
-  aroundFolder?(folder: string, to: string, applyToFiles: () => Promise<boolean>): Promise<boolean>;
+  applyToFile(name: string, to: string): Promise<void>;
+  applyToFolder(folder: string, to: string): Promise<void>;
 }
 
 /**
@@ -35,14 +31,13 @@ export async function moveOrCopy(
   destination: string,
   operation: MoveOrCopy,
 ): Promise<void> {
-  if (name.endsWith("/")) return await moveOrCopyFolder(session, name, asFolder(destination), operation);
+  if (name.endsWith("/")) return await moveOrCopyFolder(name, asFolder(destination), operation);
   const to = (await isFolder(session, destination)) ? asFolder(destination) : destination;
   await operation.beforeWriting?.(to.endsWith("/") ? `${to}${baseName(name)}` : to);
   await withResolvedName(
     session,
     name,
-    (resolvedName) =>
-      operation.applyToFile(resolvedName, to.endsWith("/") ? `${to}${baseName(resolvedName)}` : to, false),
+    (resolvedName) => operation.applyToFile(resolvedName, to.endsWith("/") ? `${to}${baseName(resolvedName)}` : to),
     (folder) =>
       `deposito ${operation.command} ${shellQuote(folder)} ${shellQuote(asFolder(to))} ${operation.verb} the files in the folder`,
   );
@@ -55,47 +50,26 @@ async function isFolder(session: Session, name: string): Promise<boolean> {
   return records.length > 0 && (await unlessNotFound(session.client().stat(name, { signal }))) === undefined;
 }
 
-async function moveOrCopyFolder(session: Session, folder: string, to: string, operation: MoveOrCopy): Promise<void> {
+async function moveOrCopyFolder(folder: string, to: string, operation: MoveOrCopy): Promise<void> {
   if (to.startsWith(folder))
     throw new CommandError("usage", `the destination ${to} is the source folder ${folder} or is inside it`);
-  if (folder.startsWith(to)) await refuseNested(session, folder, folder.slice(to.length));
   await operation.beforeWriting?.(to);
-  const apply = () => applyToFiles(session, folder, to, operation);
-  if (!(await (operation.aroundFolder?.(folder, to, apply) ?? apply()))) throw emptyPrefixError(session, folder);
+  await operation.applyToFolder(folder, to);
 }
 
-/** Returns whether the folder had any files. */
-async function applyToFiles(session: Session, folder: string, to: string, operation: MoveOrCopy): Promise<boolean> {
-  let isEmpty = true;
-  // Moves are sent in batches, copies one by one.
-  const concurrency = operation.command === "mv" ? batchConcurrency : new AdaptiveConcurrency();
-  const records = listPrefix(session, folder, { deletes: operation.command === "mv" });
-  await inParallel(records, concurrency, async (record) => {
-    const { name } = record;
-    isEmpty = false;
-    await session.attempt(name, () =>
-      operation.applyToFile(name, `${to}${name.slice(folder.length)}`, true).catch((error: unknown) => {
-        const lock = lockText(record, session.output.texts);
-        if (operation.command !== "mv" || lock === undefined || !isForbidden(error)) throw error;
-        // Throwing a 403 would stop the whole command, but this one affects only the locked file.
-        session.fail(new CommandError("refused", session.output.texts.lockedNotRemoved(name, lock)));
-      }),
-    );
+/** Calls `apply` with the old and the new name of each file in a folder. Returns whether there were any. */
+export async function forEachFile(
+  session: Session,
+  [folder, to]: readonly [string, string],
+  { concurrency, deletes }: { readonly concurrency: number | AdaptiveConcurrency; readonly deletes: boolean },
+  apply: (name: string, to: string) => Promise<void>,
+): Promise<boolean> {
+  let hasFiles = false;
+  await inParallel(listPrefix(session, folder, { deletes }), concurrency, async ({ name }) => {
+    hasFiles = true;
+    await session.attempt(name, () => apply(name, to + name.slice(folder.length)));
   });
-  return !isEmpty;
-}
-
-/**
- * Refuses to move or copy `a/b/` to `a/` if `a/b/b/` exists. The nested files would overwrite files that have not been
- * processed yet, or be processed twice.
- */
-async function refuseNested(session: Session, folder: string, last: string): Promise<void> {
-  const { signal } = session;
-  const { records } = await session.client().page({ prefix: folder + last, limit: 1, signal });
-  if (records.length === 0) return;
-  const [inside, other] = [folder + last, `${folder}${last.slice(0, -1)}-2/`].map(shellQuote);
-  const hint = `rename the subfolder first: deposito mv ${inside} ${other}`;
-  throw new CommandError("conflict", `${folder} contains a subfolder ${last}, which would overwrite it`, hint);
+  return hasFiles;
 }
 
 function asFolder(name: string): string {

@@ -1,15 +1,14 @@
 /** `deposito mv`: moves or renames a file or a folder within the cluster. */
 
 import type { Command } from "commander";
+import { toFileResult } from "../../../client/batch/results.ts";
 import { withArrivingRules } from "../../../client/display/folder-rules.ts";
-import { publicationsLeftBy } from "../../../client/display/public-parts.ts";
-import { shellQuote } from "../../../client/display/shell-quote.ts";
-import type { BatchingClient, PublicFolderJson, RulesMoved } from "../../../client/index.ts";
-import { linksLeftBy } from "../../../client/operations/lists.ts";
+import type { Consequence, MovedFile, RulesMoved } from "../../../client/index.ts";
 import { clusterCommand } from "../../cluster-command.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import type { CommonOptions, Session } from "../../session.ts";
 import { alreadyExistsText, toAlreadyExistsError } from "../../stored-files/already-exists.ts";
+import { emptyPrefixError } from "../../stored-files/list-prefix.ts";
 import {
   earlierDeletionWarner,
   readPublications,
@@ -18,12 +17,15 @@ import {
   warnOfPublicChange,
 } from "../../stored-files/move-effects.ts";
 import { isPreconditionFailure, unlessNotFound } from "../../stored-files/resolve-name.ts";
-import { moveOrCopy } from "./move-or-copy.ts";
+import { batchConcurrency } from "../../transfer/adaptive-concurrency.ts";
+import { forEachFile, moveOrCopy } from "./move-or-copy.ts";
 
 interface MvOptions extends CommonOptions {
   readonly new?: boolean;
   readonly dryRun?: boolean;
 }
+
+type Rename = readonly [from: string, to: string];
 
 export function addMv(program: Command): void {
   clusterCommand(
@@ -33,81 +35,121 @@ export function addMv(program: Command): void {
       .description(
         "Moves or renames a file. A name that ends with / selects a folder and everything in it.\n" +
           "If <to> is a folder or ends with /, the file is moved into it. An existing file is replaced.\n" +
-          "A folder takes its rules along, but not its publication. Warnings say what becomes or stops being public.\n" +
+          "The cluster moves a folder with its rules, and finishes even if this command is interrupted.\n" +
           "Rights and a quota stay with the old name. For a bucket, warnings name them first, and --dry-run shows them.\n" +
           "No data is copied, except in a bucket with S3 versioning, where the version also stays under its old name.",
       )
-      .option("-n, --dry-run", "only show what would be moved or replaced, and the warnings")
-      .option("--new", "do not replace an existing file"),
-    { "--dry-run": "always", "--new": "always" },
-  ).run(mv);
+      .option("-n, --dry-run", "only show what would be moved or replaced, and the consequences")
+      .option("--new", "do not replace an existing file")
+      .option("-f, --force", "accept the consequences, such as files that are replaced for good"),
+    { "--dry-run": "always", "--new": "always", "--force": { conflicts: ["--dry-run"] } },
+  ).run((session, name: string, destination: string, options: MvOptions) =>
+    moveOrCopy(session, name, destination, {
+      command: "mv",
+      verb: "moves",
+      applyToFile: (from, to) => (options.dryRun ? planFile : moveFile)(session, [from, to], options),
+      applyToFolder: (from, to) => (options.dryRun ? planFolder : moveFolder)(session, [from, to], options),
+    }),
+  );
 }
 
-async function mv(session: Session, name: string, destination: string, options: MvOptions): Promise<void> {
-  const { output } = session;
-  const { dryRun = false } = options;
-  /** The folders whose rules a dry run has not copied to the new name. */
-  const arriving: (readonly [string, string])[] = [];
-  let publications: Promise<readonly PublicFolderJson[]> | undefined;
-  /** The old and the new name of the folder or the file. */
-  let ends: readonly string[] = [];
-  const published = () => (publications ??= readPublications(session, ends));
-  // Read at the first file, when the new name has its rules and the old one still has them.
-  let warner: Promise<ReturnType<typeof earlierDeletionWarner>> | undefined;
-  await moveOrCopy(session, name, destination, {
-    command: "mv",
-    verb: "moves",
-    async applyToFile(from, to, isInFolder) {
-      if (!isInFolder) ends = [from, to];
-      warner ??= readRules(session, ends).then((rules) =>
-        earlierDeletionWarner(session, withArrivingRules(rules, arriving)),
-      );
-      const [folders, warnOfEarlierDeletion] = await Promise.all([published(), warner]);
-      if (dryRun) await predictMove(session, from, to, options);
-      else await moveOne(session, isInFolder ? session.batch() : session.client(), from, to, options);
-      warnOfPublicChange(session, folders, from, to);
-      warnOfEarlierDeletion(from, to);
-    },
-    async aroundFolder(from, to, moveFiles) {
-      ends = [from, to];
-      const left = publicationsLeftBy(await published(), from);
-      const links = await linksLeftBy(session.client(), from, { signal: session.signal });
-      await warnOfBucketMove(session, from, to);
-      const isFound = await withRules(session, { from, to, dryRun }, (bringsRules) => {
-        if (dryRun && bringsRules) arriving.push([from, to]);
-        return moveFiles();
-      });
-      for (const folder of isFound ? left : [])
-        output.warning({ warning: "publicationStays", folder }, output.texts.publicationStays(shellQuote(folder)));
-      for (const { id, folder } of isFound ? links : [])
-        output.warning({ warning: "linkStays", folder, id }, output.texts.folderLinks.stays(folder, id));
-      return isFound;
-    },
+async function moveFile(session: Session, [name, to]: Rename, options: MvOptions): Promise<void> {
+  const warn = await warnerFor(session, [name, to]);
+  let replaced = false;
+  const move = (overwrite: boolean | undefined) =>
+    session.client().move(name, to, { overwrite, signal: session.signal });
+  // The response does not report whether a file was replaced, so try without overwriting first.
+  const { version } = await move(false).catch((error: unknown) => {
+    if (options.new === true) throw toAlreadyExistsError(error, to);
+    if (!isPreconditionFailure(error)) throw error;
+    replaced = true;
+    return move(undefined);
   });
+  printMoved(session, { name, to, version, replaced });
+  warn(name, to);
 }
 
-/** Returns whether there were files or rules to move. An interrupted rename may have left only rules. */
-async function withRules(
-  session: Session,
-  { from, to, dryRun }: { readonly from: string; readonly to: string; readonly dryRun: boolean },
-  moveFiles: (bringsRules: boolean) => Promise<boolean>,
-): Promise<boolean> {
+async function moveFolder(session: Session, [from, to]: Rename, options: MvOptions): Promise<void> {
   const { output, signal } = session;
-  const moveRules = () => session.client().rules.move(from, to, { dryRun, signal });
-  const report = ({ outcome, reason }: RulesMoved) => {
-    if (outcome === "moved" && !dryRun) output.note(output.texts.rulesMoved(from, to));
-    if (reason !== undefined)
-      output.warning({ warning: "rulesStay", folder: from, to, reason }, output.texts.rulesStay[reason](from, to));
+  await warnOfBucketMove(session, from, to);
+  const move = await session.client().folders.move(from, to, { overwrite: options.new !== true, signal });
+  // Now the new name has its rules, and the old one still has them.
+  const warn = await warnerFor(session, [from, to]);
+  let [fileCount, hasRefusal] = [0, false];
+  for await (const { files, end } of move.steps()) {
+    fileCount += files.length;
+    for (const file of files.map((each) => toFileResult<MovedFile>(each, session.endpoints[0] ?? ""))) {
+      if ("error" in file) {
+        hasRefusal = true;
+        const newName = to + file.name.slice(from.length);
+        session.fail(options.new ? toAlreadyExistsError(file.error, newName) : file.error, file.name);
+      } else {
+        printMoved(session, file);
+        warn(file.name, file.to);
+      }
+    }
+    if (end === undefined) continue;
+    reportRules(session, [from, to], move.rules.reason === "source-has-files" ? end.rules : move.rules);
+    if (end.isPartial) session.reportPartial(from, end, { deletes: true });
+    if (end.hasFilesLeft && !hasRefusal) throw new CommandError("conflict", output.texts.filesLeft(from));
+  }
+  if (fileCount === 0 && !bringsRules(move.rules)) throw emptyPrefixError(session, from);
+}
+
+async function planFile(session: Session, [name, to]: Rename, options: MvOptions): Promise<void> {
+  const warn = await warnerFor(session, [name, to]);
+  await predictMove(session, name, to, options);
+  warn(name, to);
+  const { consequences = [] } = await session.client().planEdit(name, { name: to }, { signal: session.signal });
+  await printConsequences(session, consequences);
+}
+
+async function planFolder(session: Session, [from, to]: Rename, options: MvOptions): Promise<void> {
+  const { signal } = session;
+  const client = session.client();
+  await warnOfBucketMove(session, from, to);
+  const consequences = await client.folders.consequences(from, to, { overwrite: options.new !== true, signal });
+  const rules = await client.rules.move(from, to, { dryRun: true, signal });
+  if (rules.reason !== undefined && rules.reason !== "source-has-files") reportRules(session, [from, to], rules);
+  const warn = await warnerFor(session, [from, to], bringsRules(rules));
+  const hasFiles = await forEachFile(
+    session,
+    [from, to],
+    { concurrency: batchConcurrency, deletes: true },
+    async (name, newName) => {
+      await predictMove(session, name, newName, options);
+      warn(name, newName);
+    },
+  );
+  if (!hasFiles && !bringsRules(rules)) throw emptyPrefixError(session, from);
+  await printConsequences(session, consequences);
+}
+
+/** Returns a function that says how a moved file's new name changes who can read it, and when it is deleted. */
+async function warnerFor(session: Session, rename: Rename, areRulesComing = false) {
+  const [publications, rules] = await Promise.all([readPublications(session, rename), readRules(session, rename)]);
+  const warnOfEarlierDeletion = earlierDeletionWarner(
+    session,
+    withArrivingRules(rules, areRulesComing ? [rename] : []),
+  );
+  return (name: string, to: string): void => {
+    warnOfPublicChange(session, publications, name, to);
+    warnOfEarlierDeletion(name, to);
   };
-  const before = await moveRules();
-  if (before.leavesDenial === true)
-    output.warning({ warning: "denialStays", folder: from, to }, output.texts.denialStays(from, to));
-  const isUnfinished = before.reason === "source-has-files";
-  if (!isUnfinished) report(before);
-  const bringsRules = before.outcome === "moved" || before.outcome === "copied";
-  const hasFiles = await moveFiles(bringsRules);
-  if (isUnfinished && !dryRun) report(await moveRules());
-  return hasFiles || bringsRules;
+}
+
+function bringsRules({ outcome }: RulesMoved): boolean {
+  return outcome === "moved" || outcome === "copied";
+}
+
+function reportRules(
+  { output }: Session,
+  [from, to]: Rename,
+  { outcome, reason }: RulesMoved = { outcome: "none" },
+): void {
+  if (outcome === "moved") output.note(output.texts.rulesMoved(from, to));
+  if (reason !== undefined)
+    output.warning({ warning: "rulesStay", folder: from, to, reason }, output.texts.rulesStay[reason](from, to));
 }
 
 async function predictMove(session: Session, name: string, to: string, options: MvOptions): Promise<void> {
@@ -121,24 +163,14 @@ async function predictMove(session: Session, name: string, to: string, options: 
   output.result({ name, would: "move", to, replaces }, lines);
 }
 
-async function moveOne(
-  session: Session,
-  client: Pick<BatchingClient, "move">,
-  name: string,
-  to: string,
-  options: MvOptions,
-): Promise<void> {
-  const { output, signal } = session;
+async function printConsequences(session: Session, consequences: readonly Consequence[]): Promise<void> {
+  const lines = await session.describe(consequences);
+  for (const [at, each] of consequences.entries())
+    session.output.warning({ warning: "consequence", ...each }, lines[at] ?? "");
+}
+
+function printMoved({ output }: Session, { name, to, version, replaced }: Omit<MovedFile, "outcome" | "etag">): void {
   const { outcomes } = output.texts;
-  const move = (overwrite: boolean | undefined) => client.move(name, to, { overwrite, signal });
-  let replaced = false;
-  // The response does not report whether a file was replaced, so try without overwriting first.
-  const { version } = await move(false).catch((error: unknown) => {
-    if (options.new === true) throw toAlreadyExistsError(error, to);
-    if (!isPreconditionFailure(error)) throw error;
-    replaced = true;
-    return move(undefined);
-  });
   const lines = [`${outcomes.moved}  ${name} → ${to}`, ...(replaced ? [`${outcomes.replaced}  ${to}`] : [])];
   output.result({ name, outcome: "moved", to, version, replaced }, lines);
 }

@@ -4,6 +4,7 @@ import type { Consequence } from "../../wire/consequence.ts";
 import type { TextLanguage } from "../problems/types.ts";
 import { accessConsequences } from "./access.ts";
 import { fileConsequences } from "./files.ts";
+import { moveConsequences } from "./moves.ts";
 import { remoteConsequences } from "./remotes.ts";
 
 /** For each code, a function from the consequence's subject, count and values to whole sentences. */
@@ -12,6 +13,7 @@ type TextsByCode = Readonly<Record<string, (facts: never) => string>>;
 export const consequenceTexts: readonly Readonly<Record<TextLanguage, TextsByCode>>[] = [
   accessConsequences,
   fileConsequences,
+  moveConsequences,
   remoteConsequences,
 ];
 

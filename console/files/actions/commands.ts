@@ -178,8 +178,8 @@ export async function dropEntries(entries: readonly Entry[], destination: string
   await readSettings([...names].flat());
   const movesBucket = [...names.keys()].some(isBucketFolder);
   if (!movesBucket && warningsOf(names).length + promotedFolders(names).length === 0) {
-    const { reasons, leavesDenial, leavesLinks } = await planRulesMove(names);
-    if (reasons.length === 0 && !leavesDenial && !leavesLinks) return await moveEntries(entries, destination);
+    const { reasons } = await planRulesMove(names);
+    if (reasons.length === 0) return await moveEntries(entries, destination);
   }
   pendingCommand.value = { id: "move", entries, destination };
 }

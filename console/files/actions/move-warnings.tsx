@@ -67,11 +67,9 @@ export function warningsOfBuckets(
 }
 
 export function MoveWarnings({ names, plan, error: planError, settingsError: error, movedBuckets }: PlannedMove) {
-  const { moveWarnings, rulesStay, denialStays } = text.value.actions;
+  const { moveWarnings, rulesStay } = text.value.actions;
   const warnings = [
     ...warningsOf(names).map((warning) => moveWarnings[warning]),
-    ...(plan?.leavesDenial ? [denialStays] : []),
-    ...(plan?.leavesLinks ? [text.value.folderLinks.stays] : []),
     ...(plan?.reasons ?? []).map((reason) => rulesStay[reason]),
     ...warningsOfBuckets(names, movedBuckets).map(({ message }) => message),
   ];

@@ -9,7 +9,7 @@ import { Choice, Field } from "../../components/form-fields.tsx";
 import { may } from "../../state/access/own-key.ts";
 import { runBatch } from "../../state/files/batch.ts";
 import type { Entry } from "../../state/files/entries.ts";
-import { planRulesMove, readMovedBuckets } from "../../state/files/move.ts";
+import { readMovedBuckets } from "../../state/files/move.ts";
 import { baseNameOf, isBaseName, isTopFolder, parentOf } from "../../state/files/names.ts";
 import { keepsSome } from "../../state/files/restorable-days.ts";
 import { folderExists } from "../../state/files/top-folders.ts";
@@ -54,7 +54,6 @@ export function RenameDialog({ entry, suggestion, onClose }: RenameProps) {
     if (api === undefined || names.size === 0) return onClose();
     if (entry.type === "folder" && !isMerging && (await folderExists(api, newName))) return setTakenName(name);
     // Enter can be faster than the warning. The dialog then stays open to show it.
-    if (move.isPending && (await planRulesMove(names)).leavesDenial) return;
     const unseen = move.isPending && move.movedBuckets === undefined ? await readMovedBuckets([entry.name]) : undefined;
     if (warningsOfBuckets(names, unseen).some(({ warning }) => warning !== "bucketStays")) return;
     if (leavesTrash && may("configure", newName)) await turnOnTrash(api, [newName], trash);

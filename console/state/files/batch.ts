@@ -4,7 +4,16 @@
  */
 
 import { batch, computed, effect, signal } from "@preact/signals";
-import { type DepositoClient, DepositoProblem, type FileRecordJson, type RulesMoved } from "../../../client/index.ts";
+import { toFileResult } from "../../../client/batch/results.ts";
+import {
+  type DepositoClient,
+  DepositoProblem,
+  type FileRecordJson,
+  type FolderMove,
+  type MovedFile,
+  type RulesMoved,
+} from "../../../client/index.ts";
+import { baseUrl } from "../base-url.ts";
 import { owner, refreshAccount, signOutIfUnauthenticated, transferClient } from "../session.ts";
 import type { Entry, FolderEntry } from "./entries.ts";
 import { createFolder } from "./folders.ts";
@@ -24,7 +33,7 @@ export type BatchTask =
   | { readonly type: "restore" }
   | { readonly type: "keep"; readonly replicas: number }
   /**
-   * `names` has the new name of each selected file and folder. `ruled`: whose rules move; by default all folders'.
+   * `names` has the new name of each selected file and folder. `ruled`: for an undo, whose rules move back.
    * `trash`: for the subfolders that become top-level folders.
    */
   | {
@@ -146,16 +155,11 @@ export async function runBatch(selection: readonly (Entry | Target)[], task: Bat
         api,
         selection.map(({ name }) => name),
       );
-    if (task.type === "move") {
-      const created = await newTopFolders(api, promotedFolders(task.names));
-      for (const [from, to] of task.ruled ?? foldersOf(task.names))
-        if (!stopped.aborted) rules.push({ from, to, ...(await api.rules.move(from, to)) });
-      // Only now, because a period that a folder brings along takes precedence.
-      if (!stopped.aborted) await turnOnTrash(api, created, task.trash);
-    }
+    for (const [from, to] of task.type === "move" ? (task.ruled ?? []) : [])
+      if (!stopped.aborted) rules.push({ from, to, ...(await api.rules.move(from, to)) });
     let partial: PartialFolder | undefined;
-    const targets = expandTargets(selection, api, stopped, (folder) => (partial ??= new PartialFolder(folder)));
-    for await (const { name, target, problem } of executeTask(api, task, targets)) {
+    const onPartial = (folder: string) => (partial ??= new PartialFolder(folder));
+    for await (const { name, target, problem } of resultsOf(selection, task, { api, stopped, onPartial, rules })) {
       if (problem === undefined) {
         done.push(target);
         doneNames.push(name);
@@ -230,6 +234,58 @@ function undoOf(
     .filter(({ from, to }) => !from.startsWith(to))
     .map(({ from, to }): Rename => [to, from]);
   return () => runBatch(done, { type: "move", names, ruled }, total);
+}
+
+interface BatchRun {
+  readonly api: DepositoClient;
+  readonly stopped: AbortSignal;
+  readonly onPartial: (folder: string) => void;
+  /** Collects what becomes of the rules of moved folders. */
+  readonly rules: FolderRulesMove[];
+}
+
+/** The cluster moves a folder. Everything else is done file by file. */
+async function* resultsOf(
+  selection: readonly (Entry | Target)[],
+  task: BatchTask,
+  run: BatchRun,
+): AsyncGenerator<Result> {
+  const { api, stopped, onPartial } = run;
+  const byFile = task.type === "move" ? selection.filter((item) => !isFolder(item)) : selection;
+  yield* executeTask(api, task, expandTargets(byFile, api, stopped, onPartial));
+  if (task.type !== "move") return;
+  const created = await newTopFolders(api, promotedFolders(task.names));
+  for (const { name: from } of selection.filter(isFolder)) {
+    const to = movedName(task.names, from);
+    const start = async () => {
+      const move = await api.folders.move(from, to, { overwrite: false });
+      // Only now, because a period that a folder brings along takes precedence.
+      if (created.includes(to)) await turnOnTrash(api, [to], task.trash);
+      return move;
+    };
+    if (!stopped.aborted) yield* followMove([from, to], await start(), run);
+  }
+}
+
+/** Follows the move to its end even after a stop, because the cluster would finish it anyway. */
+async function* followMove([from, to]: Rename, move: FolderMove, run: BatchRun): AsyncGenerator<Result> {
+  for await (const { files, end } of move.steps()) {
+    for (const file of files.map((each) => toFileResult<MovedFile>(each, baseUrl))) {
+      const { name } = file;
+      if ("error" in file) {
+        const lockEndMs = /this version is (locked|under legal hold)/.test(file.error.message)
+          ? Number.POSITIVE_INFINITY
+          : 0;
+        yield { name, target: { name, version: 0, etag: "", lockEndMs }, problem: file.error };
+      } else {
+        applyChange(name, undefined);
+        yield { name, target: { name: file.to, version: file.version, etag: file.etag }, problem: undefined };
+      }
+    }
+    if (end === undefined) continue;
+    if (end.isPartial) run.onPartial(from);
+    run.rules.push({ from, to, ...((move.rules.reason === "source-has-files" && end.rules) || move.rules) });
+  }
 }
 
 /**

@@ -8,8 +8,6 @@ import {
   readMovedBucket,
   readRightHolders,
 } from "../../../client/operations/bucket-move.ts";
-import { linksLeftBy } from "../../../client/operations/lists.ts";
-import { hasFolderLinks } from "../access/own-key.ts";
 import { client } from "../session.ts";
 import { foldersOf, isBatchRunning, type Rename, runBatch } from "./batch.ts";
 import type { Entry } from "./entries.ts";
@@ -58,32 +56,24 @@ export function warningsOf(names: ReadonlyMap<string, string>): readonly MoveWar
   return moveWarnings(names, publicFolders.value ?? []);
 }
 
-/** What a move would do with the rules and links of its folders. */
+/** What a move would do with the rules of its folders. */
 export interface RulesMovePlan {
   /** The folders whose rules would arrive under the new name. */
   readonly arriving: readonly Rename[];
   /** Why rules would stay behind. */
   readonly reasons: readonly RulesStayReason[];
-  /** Whether files would leave a `Deny` of a policy. */
-  readonly leavesDenial: boolean;
-  readonly leavesLinks: boolean;
 }
 
 export async function planRulesMove(names: ReadonlyMap<string, string>, signal?: AbortSignal): Promise<RulesMovePlan> {
   const arriving: Rename[] = [];
   const reasons = new Set<RulesStayReason>();
-  let leavesDenial = false;
-  let leavesLinks = false;
   const api = client.peek();
   for (const [from, to] of foldersOf(names)) {
     const plan = await api?.rules.move(from, to, { dryRun: true, signal });
     if (plan?.outcome === "moved" || plan?.outcome === "copied") arriving.push([from, to]);
     if (plan?.reason !== undefined && plan.reason !== "source-has-files") reasons.add(plan.reason);
-    leavesDenial ||= plan?.leavesDenial === true;
-    if (api !== undefined && hasFolderLinks.peek())
-      leavesLinks ||= (await linksLeftBy(api, from, { signal })).length > 0;
   }
-  return { arriving, reasons: [...reasons], leavesDenial, leavesLinks };
+  return { arriving, reasons: [...reasons] };
 }
 
 /** The buckets among the moved entries, and who has rights. Neither depends on the new names. */

@@ -39,8 +39,6 @@ export const folderLinksEn = {
   end: "End",
   endLink: (id: string) => `End link ${id}`,
   endTitle: (folder: string) => `End this link to ${folder}?`,
-  stays:
-    "A link does not move with its folder. It stays with the old name, and applies to any files stored there later. The Access page lists it.",
   endDetail: "The link stops working at once, and its running transfers stop. No file is deleted.",
 };
 

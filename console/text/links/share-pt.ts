@@ -41,8 +41,6 @@ export const folderLinksPt: FolderLinksText = {
   end: "Revogar",
   endLink: (id) => `Revogar o link ${id}`,
   endTitle: (folder) => `Revogar este link para ${folder}?`,
-  stays:
-    "Um link não acompanha a pasta. Ele fica com o nome antigo e vale para os arquivos guardados ali depois. A página Acesso o lista.",
   endDetail:
     "O link deixa de funcionar imediatamente, e suas transferências em andamento param. Nenhum arquivo é apagado.",
 };

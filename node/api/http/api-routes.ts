@@ -51,6 +51,7 @@ import { copyRoute } from "./routes/files/copy.ts";
 import { depositRoute } from "./routes/files/deposit.ts";
 import { depositArchiveRoute } from "./routes/files/deposit-archive.ts";
 import { folderLinkRoutes } from "./routes/files/folder-links.ts";
+import { folderMoveRoutes } from "./routes/files/folder-moves.ts";
 import { endLinksRoute, linkRoute } from "./routes/files/links.ts";
 import { pointRoutes } from "./routes/files/points.ts";
 import { publicationRoutes } from "./routes/files/publications.ts";
@@ -120,6 +121,7 @@ export function apiRoutes(
     ...bucketRoutes(options),
     ...bucketConfigRoutes(options),
     ...rulesRoutes(options),
+    ...folderMoveRoutes(options),
     ...versionRoutes(options),
     ...pointRoutes(options),
     clusterStatusRoute(options),

@@ -40,6 +40,7 @@ import { decideCountFiles } from "./decide-count-files.ts";
 import { decideDeposit } from "./decide-deposit.ts";
 import { decideEdit, decideRestore } from "./decide-edit.ts";
 import { decideEncryptBlob, decideNoteEncryption, decideRequestEncryption } from "./decide-encrypt.ts";
+import { decideAdvanceMove, decideStartMove } from "./decide-folder-moves.ts";
 import { decideFolders, decideForgetPeriods } from "./decide-folders.ts";
 import { decideUseInvitation } from "./decide-invitations.ts";
 import {
@@ -142,6 +143,10 @@ function dispatch(
     case "create-bucket":
     case "delete-bucket":
       return decideFolders(draft, index, command);
+    case "start-move":
+      return decideStartMove(draft, index, command);
+    case "advance-move":
+      return decideAdvanceMove(draft, command);
     case "forget-periods":
       return decideForgetPeriods(draft, command);
     case "replace-rules":

@@ -69,6 +69,7 @@ import { entryRefField } from "../versions/history-entries.ts";
 import type { Command, Copy, FileCommand, Match, Preconditions, ReplicaReport } from "./command-types.ts";
 import { setRootKeyLayout } from "./key-commands.ts";
 import { mirrorCommandLayouts } from "./mirror-commands.ts";
+import { moveCommandLayouts } from "./move-commands.ts";
 import { remoteCommandLayouts, remoteEvidenceLayouts } from "./remote-commands.ts";
 import { editKeyLayout, indexAccessLayout, personCommandLayouts, userCommandLayouts } from "./user-commands.ts";
 
@@ -522,6 +523,7 @@ const layouts: { readonly [T in Command["type"]]: CommandLayout<Extract<Command,
   "edit-key": editKeyLayout,
   ...mirrorCommandLayouts,
   "index-access": indexAccessLayout,
+  ...moveCommandLayouts,
 };
 export const commandTypes = Object.keys(layouts) as Command["type"][];
 

@@ -33,6 +33,7 @@ import type { StoreSettingsChange } from "../tables/store-settings.ts";
 import type { EntryRef } from "../versions/history-entries.ts";
 import type { SetRootKeyCommand } from "./key-commands.ts";
 import type { MirrorCommand } from "./mirror-commands.ts";
+import type { MoveCommand } from "./move-commands.ts";
 import type { RemoteCommand } from "./remote-commands.ts";
 import type { IndexAccessCommand, PersonCommand, UserCommand } from "./user-commands.ts";
 
@@ -159,6 +160,7 @@ export type Command =
   | SetRootKeyCommand
   | RemoteCommand
   | MirrorCommand
+  | MoveCommand
   | WebhookCommand
   | ({ readonly type: "remove-key"; readonly keyId: KeyId } & ClientRequest)
   /** Refused while the client has files. */

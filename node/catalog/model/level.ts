@@ -253,6 +253,8 @@ export const featureLevels = {
   harmlessRemovals: 11,
   /** A backup for which nobody has chosen a history gets one when the cluster reaches this level. */
   historyForOldBackups: 11,
+  /** The cluster records a folder's move, and finishes it (`tables/folder-moves.ts`). */
+  folderMoves: 11,
 } as const satisfies Readonly<Record<string, number>>;
 
 export type Feature = keyof typeof featureLevels;

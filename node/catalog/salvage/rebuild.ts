@@ -67,6 +67,7 @@ const steps: Readonly<Record<TableName, AddRow | undefined>> = {
   clientTombstone: copy,
   group: addGroup,
   keptPeriods: copy,
+  folderMove: copy,
   lastReport: copy,
   client: addClient,
   accessKey: addKey,

@@ -47,6 +47,7 @@
  *   39 clientId:16 prefix:UTF-8         entries by initial             a folder with current files, from level 6
  *   3A depth:1 clientId:16 prefix:UTF-8 nothing                        the same folders, each next to its siblings
  *   3C clientId:16 prefix:UTF-8         nothing                        a folder with an unconfirmed opt-out, from level 9
+ *   3E clientId:16 prefix:UTF-8         new name, key, last name       a folder that is being moved, from level 11
  *   40 node:ASCII 00 blobId:16          blob info, task                a replica that its node must create or delete
  *   44 blobId:16                        info, file, present holders    a blob that belongs to a file
  *   45 blobId:16                        blobId                         a plain blob that an encrypted one replaced
@@ -119,6 +120,7 @@ export const table = {
   folderEntries: 0x39,
   subfolder: 0x3a,
   unconfirmedOptOut: 0x3c,
+  folderMove: 0x3e,
   task: 0x40,
   blob: 0x44,
   successor: 0x45,

@@ -212,6 +212,15 @@ export function unconfirmedOptOutKey(clientId: ClientId, prefix: string): Uint8A
   return textKey(table.unconfirmedOptOut, clientId, prefix);
 }
 
+export function folderMoveKey(clientId: ClientId, from: string): Uint8Array {
+  return textKey(table.folderMove, clientId, from);
+}
+
+/** The moves of one client, or of all. */
+export function folderMoveRange(clientId: ClientId | undefined): KeyRange {
+  return prefixRange(clientId === undefined ? Buffer.of(table.folderMove) : uuidKey(table.folderMove, clientId));
+}
+
 export const unconfirmedOptOutRange: KeyRange = prefixRange(Buffer.of(table.unconfirmedOptOut));
 
 export function keptPeriodsKey(clientId: ClientId): Uint8Array {

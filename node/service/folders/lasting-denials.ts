@@ -5,6 +5,7 @@
  */
 
 import { DepositoError } from "../../base/errors.ts";
+import { filterPaced } from "../../base/flow/pacer.ts";
 import { PatternSet } from "../../base/pattern-set.ts";
 import { bucketOf } from "../../catalog/folders/folder.ts";
 import { readFolderRow } from "../../catalog/folders/read-folders.ts";
@@ -21,7 +22,8 @@ import { anyVariable, type PolicyStatement, parsePolicy } from "../policy/parse-
 import { literalStart } from "../policy/patterns.ts";
 import type { Grant } from "../request/grant.ts";
 
-interface Rename {
+/** Two names of files, or two of folders, which end with `/`. */
+export interface Rename {
   readonly from: string;
   readonly to: string;
 }
@@ -64,24 +66,34 @@ export async function refuseUnguardedRename(catalog: CatalogReader, grant: Grant
 }
 
 /**
- * Whether a rename takes files from under a `Deny` of any policy. That is only reported: the policy's holders may have
- * no right at the new name, and those from a provider are not all known.
+ * The renames that take files from under a `Deny` of any policy. The caller may accept that: the policy's holders may
+ * have no right at the new name, and those from a provider are not all known.
  */
-export async function leavesDenial(options: ListingOptions, grant: Grant, rename: Rename): Promise<boolean> {
+export async function renamesOutOfDenials(
+  options: ListingOptions,
+  grant: Grant,
+  renames: readonly Rename[],
+): Promise<readonly Rename[]> {
   const { catalog } = options.replication;
-  const { from, to } = rename;
-  if (!movesAny(grant, from)) return false;
-  const losesAny = async (before: readonly PolicyStatement[], after = before) => {
+  const undecided = new Set(await filterPaced(grant.pacer, renames, ({ from }) => movesAny(grant, from)));
+  const found: Rename[] = [];
+  const check = async (rename: Rename, before: readonly PolicyStatement[], after = before) => {
+    if (before.length > 0) await options.ticks.acquire();
     for (const denial of lostDenials(before.map(forAnyCaller), after.map(forAnyCaller), rename))
-      if (await guardsFiles(catalog, grant, denial, from)) return true;
-    return false;
+      if (undecided.has(rename) && (await guardsFiles(catalog, grant, denial, rename.from))) {
+        undecided.delete(rename);
+        found.push(rename);
+      }
   };
-  if (await losesAny(denialsOver(catalog, grant, from), denialsOver(catalog, grant, to))) return true;
-  for await (const document of userDocuments(options, grant)) {
+  for (const rename of undecided)
+    await check(rename, denialsOver(catalog, grant, rename.from), denialsOver(catalog, grant, rename.to));
+  for await (const document of undecided.size === 0 ? [] : userDocuments(options, grant)) {
     await options.ticks.acquire();
-    if (await losesAny(parsePolicy(JSON.parse(document), "user").filter(isGuard))) return true;
+    const denials = parsePolicy(JSON.parse(document), "user").filter(isGuard);
+    for (const rename of undecided) await check(rename, denials);
+    if (undecided.size === 0) break;
   }
-  return false;
+  return found;
 }
 
 /** Whether files that go from under the bucket policy `before` to the policy `after` leave a `Deny` behind. */
@@ -189,6 +201,8 @@ function hidesNames({ actions }: PolicyStatement): boolean {
 }
 
 function keyPatterns({ resources }: PolicyStatement, folder: string): readonly string[] {
+  // A file has no names under it: a statement covers it or does not.
+  if (!folder.endsWith("/")) return new PatternSet(resources).matches(folder) ? [""] : [];
   return resources.flatMap((resource) => PatternSet.remainders(resource, folder));
 }
 

@@ -1,8 +1,8 @@
 /**
- * Takes the rules of a renamed folder and its subfolders to the new name. The client moves the files, and asks before
- * and after:
+ * Takes the rules of a renamed folder and its subfolders to the new name. Whoever moves the files, as `folder-moves.ts`
+ * does, asks before and after:
  *
- *   copy the rules ──► the client moves the files ──► remove the rules from the source, if it is empty
+ *   copy the rules ──► the files move ──► remove the rules from the source, if it is empty
  *
  * Each call does as much as is safe at that moment and remembers nothing, so an interrupted rename can be repeated.
  */
@@ -31,7 +31,7 @@ import {
 import { uploadsTo } from "../multipart/find-uploads.ts";
 import type { Grant } from "../request/grant.ts";
 import { encryptionAction } from "./encryption.ts";
-import { leavesDenial, leavesPolicy, refuseUnguardedRename } from "./lasting-denials.ts";
+import { leavesPolicy, refuseUnguardedRename } from "./lasting-denials.ts";
 import { separateLifecycle } from "./lifecycle/folder-rules.ts";
 import type { FolderOptions } from "./options.ts";
 
@@ -43,10 +43,8 @@ export interface RulesMoveRequest {
   readonly isAborted: () => boolean;
 }
 
-export type RulesMoveResult = RowsMoved & { readonly leavesDenial?: true };
-
 /** `reason` says why the source still has rules. */
-type RowsMoved =
+export type RulesMoveResult =
   | { readonly outcome: "none" | "moved" }
   | {
       readonly outcome: "copied";
@@ -84,10 +82,9 @@ export async function moveRules(
   const { catalog } = options.replication;
   const hasPolicy = leavesPolicy(catalog, grant, request.from);
   if (hasPolicy) await refuseUnguardedRename(catalog, grant, request);
-  const warning = (await leavesDenial(options, grant, request)) && ({ leavesDenial: true } as const);
   const result = await moveRows(options, grant, access, request);
-  if (!hasPolicy || "reason" in result) return { ...result, ...warning };
-  return { outcome: result.outcome === "moved" ? "copied" : "stayed", reason: "s3-settings", ...warning };
+  if (!hasPolicy || "reason" in result) return result;
+  return { outcome: result.outcome === "moved" ? "copied" : "stayed", reason: "s3-settings" };
 }
 
 async function moveRows(
@@ -95,7 +92,7 @@ async function moveRows(
   grant: Grant,
   access: RulesAccess,
   request: RulesMoveRequest,
-): Promise<RowsMoved> {
+): Promise<RulesMoveResult> {
   const { from, to, isDryRun } = request;
   const { catalog } = options.replication;
   const all = await access.read();

@@ -89,6 +89,8 @@ const contract: readonly (readonly [string, string, Route["auth"]])[] = [
   ["get", "/v1/rules", "client"],
   ["patch", "/v1/rules", "client"],
   ["post", "/v1/rule-moves", "client"],
+  ["post", "/v1/moves", "client"],
+  ["post", "/v1/moves/steps", "client"],
   ["get", "/v1/versions", "client"],
   ["get", "/v1/versions/{name}", "client"],
   ["post", "/v1/versions/{name}", "client"],

@@ -427,6 +427,13 @@ const settings = [
   route("POST /v1/rule-moves", ({ bucket }) =>
     withJson({ from: `${bucket}/`, to: `${bucket}-renamed/` }, { query: { dryRun: optional("false") } }),
   ),
+  route("POST /v1/moves", ({ bucket }) =>
+    withJson(
+      { from: `${bucket}/moving/`, to: `${bucket}/moved/`, overwrite: optional(false) },
+      { query: { dryRun: optional("false") } },
+    ),
+  ),
+  route("POST /v1/moves/steps", ({ bucket }) => withJson({ from: `${bucket}/moving/`, to: `${bucket}/moved/` })),
   route("GET /v1/versions", async (account) => {
     await replaceFile(account);
     return { query: { ...page(account).query, ...versionPage(account) } };

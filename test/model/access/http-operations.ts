@@ -258,6 +258,14 @@ const settings = {
     request: ({ folder }) => http("POST", "rule-moves", { from: folder || "apricots/", to: "cherries/" }),
     rule: enough(({ may }) => verdictOf(may("configure", ""))),
   },
+  planFolderMove: {
+    request: ({ folder }) => http("POST", "moves?dryRun=true", { from: folder || "apricots/", to: "cherries/" }),
+    rule: open,
+  },
+  continueFolderMove: {
+    request: ({ folder }) => http("POST", "moves/steps", { from: folder || "apricots/", to: "cherries/" }),
+    rule: open,
+  },
   publications: get(() => "public-folders", enough(onFolder("configure"))),
   publish: {
     request: ({ folder }) => http("PUT", `public-folders/${folder}`, { name: wordOf(folder), list: true }),

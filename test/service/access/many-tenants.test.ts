@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { TickLimiter } from "../../../node/base/flow/tick-limiter.ts";
-import { leavesDenial } from "../../../node/service/folders/lasting-denials.ts";
+import { renamesOutOfDenials } from "../../../node/service/folders/lasting-denials.ts";
 import { openWithUser } from "../../api/s3/support/users.ts";
 import { useCheapKeyDerivation } from "../../support/cheap-key-derivation.ts";
 import { pretendCount } from "../../support/pretend-count.ts";
@@ -63,13 +63,8 @@ const aboutOne: Readonly<Record<string, () => Promise<unknown>>> = {
   "disabling a large group": () => owner(`PUT ${admin}/set-group-status?group=everyone&status=enabled`),
   async "a rename of a folder"() {
     await owner("PUT /v1/files/old/file");
-    assert.equal(
-      await leavesDenial({ replication, ticks: new TickLimiter(cluster.clock) }, cluster.grant, {
-        from: "old/",
-        to: "new/",
-      }),
-      false,
-    );
+    const options = { replication, ticks: new TickLimiter(cluster.clock) };
+    assert.deepEqual(await renamesOutOfDenials(options, cluster.grant, [{ from: "old/", to: "new/" }]), []);
   },
   async "a user's life"() {
     const { users, groups, policies } = service;

@@ -31,7 +31,7 @@ test("mv: a bucket's rights, its quota and the old bucket are named, also by a d
   await must("mb", "files");
   await must("bucket", "set", "files", "--quota", "1GiB");
   await client.put("files/report", "new");
-  await client.put("archive/report", "old");
+  await client.put("archive/report", "new");
   await client.addUser({ name: "editor", password, rights: reads("files/drafts/") });
   await client.addUser({ name: "both", password, rights: reads("files/", "archive/") });
   await client.addUser({ name: "neighbour", password, rights: reads("files-2/") });

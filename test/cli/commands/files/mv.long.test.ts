@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { batchConcurrency } from "../../../../cli/transfer/adaptive-concurrency.ts";
 import { DepositoError } from "../../../../node/base/errors.ts";
 import { runCommand } from "../../../support/run-deposito.ts";
 import { jsonLines, setLegalHold, startCliUser } from "../../support/cli-user.ts";
@@ -49,11 +48,7 @@ test("Command line: mv of a folder into its parent loses no file of a subfolder 
   const { client: files, run } = await startCliUser();
   for (const name of ["a/b/b/f", "a/b/f"]) await files.put(name, `bytes of ${name}`);
   const { code, stderr } = await run(["mv", "a/b/", "a/"]);
-  assert.deepEqual(
-    [code, /hint: rename the subfolder first: deposito mv a\/b\/b\/ a\/b\/b-2\/\n/.test(stderr)],
-    [5, true],
-    stderr,
-  );
+  assert.deepEqual([code, /the files of a\/b\/b\/ would overwrite those of a\/b\//.test(stderr)], [5, true], stderr);
   for (const [from, to] of [
     ["a/b/b/", "a/b/b-2/"],
     ["a/b/", "a/"],
@@ -76,20 +71,6 @@ test("Command line: mv reports a file that it replaced", async () => {
   assert.deepEqual([await replaced("b", "c"), await replaced("c", "d")], [true, false]);
 });
 
-test("Command line: mv of a folder stops after one timeout if the cluster accepts no moves", async () => {
-  const { api, client, run } = await startCliUser();
-  const files = Array.from({ length: batchConcurrency + 20 }, (_, at) => ({ name: `old/${at}`, source: "bytes" }));
-  await Array.fromAsync(client.putMany(files, { replicas: 1 }));
-  const tried = new Set<string>();
-  api.service.changeBatch = async (_context, changes) => {
-    for (const { name } of changes) tried.add(name);
-    throw new DepositoError("no-quorum", "the cluster is being upgraded; retry the request later");
-  };
-  const { code, stderr } = await run(["mv", "old/", "new/", "--patience", "0"]);
-  assert.deepEqual([code, stderr.match(/^error: .*being upgraded/gm)?.length], [6, 1]);
-  assert.ok(tried.size > 0 && tried.size < files.length, "only the files that were in flight are tried");
-});
-
 test("Command line: mv of a folder moves its files in a few log entries, and reports each file", async () => {
   const { client, run } = await startCliUser();
   const names = Array.from({ length: 50 }, (_, at) => `old/${at}`);
@@ -101,7 +82,7 @@ test("Command line: mv of a folder moves its files in a few log entries, and rep
   const { version } = await client.stat("new/0");
   assert.deepEqual(results[0], { name: "old/0", outcome: "moved", to: "new/0", version, replaced: false });
   assert.ok(new Set(results.map(({ version }) => version)).size < 5, "each version number is one log entry");
-  assert.equal((await run(["mv", "old/", "new/"])).stdout, "moved  old/7 → new/7\nreplaced  new/7\n");
+  assert.equal((await run(["mv", "old/", "new/", "--force"])).stdout, "moved  old/7 → new/7\nreplaced  new/7\n");
 });
 
 test("Command line: mv of a folder names each locked file, and moves the others", async () => {
@@ -111,7 +92,7 @@ test("Command line: mv of a folder names each locked file, and moves the others"
   for (const name of ["old/a", "old/c"]) await setLegalHold(user, name);
   const { code, stdout, stderr } = await run(["mv", "old/", "new/"]);
   assert.deepEqual([code, stdout], [4, "moved  old/b → new/b\n"]);
-  assert.match(stderr, /old\/a was not removed: it is under legal hold\n.*old\/c was not removed/);
+  assert.match(stderr, /old\/a: .*under legal hold.*old\/c: .*under legal hold/s);
 });
 
 test("Command line: mv says which files become public, which stop being public, and that a publication stays", async () => {
@@ -126,8 +107,8 @@ test("Command line: mv says which files become public, which stop being public, 
   assert.equal(JSON.parse(stdout).outcome, "moved");
   assert.partialDeepStrictEqual(JSON.parse(stderr), { warning: "becomesPublic", name: "other", to: "site/other" });
   assert.match(
-    (await run(["mv", "site/", "web/"])).stderr,
-    /web\/other is no longer public\n.*web\/secret is no longer public\n.*site\/ stays published.*unpublish site\/\n$/,
+    (await run(["mv", "site/", "web/", "--force"])).stderr,
+    /site\/ stays published.*unpublish site\/\n.*web\/other is no longer public\n.*web\/secret is no longer public\n$/,
   );
   assert.deepEqual(
     (await client.publicFolders()).map(({ folder }) => folder),
@@ -140,11 +121,12 @@ test("Command line: mv gives the new name a folder's rules before its files, and
   const ruled = async () => (await client.rules.list()).map(({ folder }) => folder).filter((folder) => folder !== "");
   await client.rules.set({ folder: "old/", keepVersionsDays: 90 });
   await client.put("old/a", "a");
-  const { changeBatch } = api.service;
-  api.service.changeBatch = () => Promise.reject(new DepositoError("no-quorum", "no majority"));
+  const { moves } = api.service;
+  api.service.moves = Object.create(moves, { start: { value: moves.start.bind(moves) } });
+  api.service.moves.step = () => Promise.reject(new DepositoError("no-quorum", "no majority"));
   assert.equal((await run(["mv", "old/", "new/", "--patience", "0"])).code, 6);
   assert.deepEqual(await ruled(), ["new/", "old/"]);
-  api.service.changeBatch = changeBatch;
+  api.service.moves = moves;
   assert.partialDeepStrictEqual(await run(["mv", "old/", "new/"]), {
     code: 0,
     stderr: `${oldBucketWarning("old")}the rules of old/ moved to new/\n`,
@@ -200,4 +182,19 @@ test("Command line: mv and revert warn when files lose the rule that kept them f
   await client.put("full/c", "c");
   const { stderr } = await run(["mv", "new/", "full/"]);
   assert.equal(stderr.match(/the rule of \/ deletes files after 30 d/g)?.length, 1);
+});
+
+test("Command line: mv and cp of a folder replace other content for good only with --force", async () => {
+  const { client, run } = await startCliUser();
+  await client.rules.set({ folder: "", keepVersionsDays: 0 });
+  for (const name of ["a/same", "b/same"]) await client.put(name, "same");
+  for (const name of ["a/f", "b/f"]) await client.put(name, name);
+  for (const command of ["mv", "cp"]) {
+    const { code, stderr } = await run([command, "a/", "b/"]);
+    assert.deepEqual([code, /replaces 1 file with other content in b\/, such as b\/f/.test(stderr)], [2, true], stderr);
+  }
+  assert.match((await run(["mv", "a/", "b/", "--dry-run"])).stderr, /replaces 1 file/);
+  assert.equal(await (await client.get("b/f")).text(), "b/f");
+  assert.equal((await run(["cp", "a/", "b/", "--force"])).code, 0);
+  assert.equal(await (await client.get("b/f")).text(), "a/f");
 });

@@ -14,6 +14,7 @@ import type { Sha256 } from "../../../../base/ids.ts";
 import { parseFileName } from "../../../../catalog/model/names.ts";
 import type { FileRecord } from "../../../../catalog/model/types.ts";
 import type { BatchContext, FileChange, ChangeResult as ServiceChangeResult } from "../../../../service/batch/types.ts";
+import { requireConsent } from "../../../../service/request/consent.ts";
 import type { Service } from "../../../../service/service.ts";
 import { largeResponseBytes } from "../../../admission/request-queue.ts";
 import type { Exchange } from "../../../exchange.ts";
@@ -51,6 +52,7 @@ export function batchChangesRoute(options: RouteOptions): Route {
     )
     .problems("invalid-header")
     .headers(headers)
+    .consent()
     .guard(({ exchange, grant }) => options.largeRequests.acquire(grant.share, exchange.response, largeResponseBytes))
     .body(
       changesRequest,
@@ -60,16 +62,24 @@ export function batchChangesRoute(options: RouteOptions): Route {
         description: `At most 2 MiB. A change whose \`ifMatch\` has more than ${maxConditionLength} characters is refused`,
       },
     )
-    .respond({ 200: jsonResponse("The result of each change", changesResponse) }, async ({ exchange, grant, body }) => {
-      const { changes } = body;
-      let isCopying = false;
-      const context = { ...batchContextOf(exchange, grant), onCopy: () => (isCopying = true) };
-      await sendJsonWithKeepAlive(exchange, changeAll(service, exchange, context, changes), {
-        maxBytes: Number.POSITIVE_INFINITY,
-        mayStart: () => isCopying,
-        send: (json) => sendCompressedJson(exchange, json),
-      });
-    });
+    .respond(
+      { 200: jsonResponse("The result of each change", changesResponse) },
+      async ({ exchange, grant, consent, body }) => {
+        const { changes } = body;
+        requireConsent(consent, await service.moves.openings(grant, changes.flatMap(renameIn)));
+        let isCopying = false;
+        const context = { ...batchContextOf(exchange, grant), onCopy: () => (isCopying = true) };
+        await sendJsonWithKeepAlive(exchange, changeAll(service, exchange, context, changes), {
+          maxBytes: Number.POSITIVE_INFINITY,
+          mayStart: () => isCopying,
+          send: (json) => sendCompressedJson(exchange, json),
+        });
+      },
+    );
+}
+
+function renameIn(change: ChangeJson): readonly { readonly from: string; readonly to: string }[] {
+  return "edit" in change && change.edit.name !== undefined ? [{ from: change.name, to: change.edit.name }] : [];
 }
 
 async function changeAll(

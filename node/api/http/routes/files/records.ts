@@ -24,6 +24,7 @@ import { modifiedAtOf } from "../../../../catalog/model/record-updates.ts";
 import type { FileRecord } from "../../../../catalog/model/types.ts";
 import type { ListRequest } from "../../../../service/read/list-types.ts";
 import type { SearchRequest } from "../../../../service/read/search.ts";
+import { requireConsent } from "../../../../service/request/consent.ts";
 import type { EditPlan, PlannedSpace } from "../../../../service/types.ts";
 import type { AuthorFilter } from "../../../../service/versions/authors.ts";
 import { largeResponseBytes, RequestQueue } from "../../../admission/request-queue.ts";
@@ -35,6 +36,7 @@ import type { ApiOptions } from "../../../options.ts";
 import { requestContextOf } from "../../../request-context.ts";
 import { jsonHeaders, sendCompressed, sendJson } from "../../../response.ts";
 import { delayForRemote, sendJsonWithKeepAlive } from "../../../transfer/slow-response.ts";
+import { consequencesJson } from "../../consent.ts";
 import { clientRoute, optimisticRoute } from "../../declare-route.ts";
 import { authorFieldJson } from "../../json/author-json.ts";
 import { partialMark } from "../../json/partial-mark.ts";
@@ -134,6 +136,7 @@ export function editRoute({ service, config }: ApiOptions): Route {
         Prefer: optionalHeader(preferDescription, "wait=10"),
       }),
     )
+    .consent()
     .parameter(fileParameter)
     .query(editQuery)
     .read(({ exchange }) => ({ preconditions: parsePreconditions(exchange.request.headers) }))
@@ -146,7 +149,7 @@ export function editRoute({ service, config }: ApiOptions): Route {
           recordHeaders.partial(),
         ),
       },
-      async ({ exchange, grant, confirm, name, query: { dryRun }, preconditions, body }) => {
+      async ({ exchange, grant, confirm, consent, name, query: { dryRun }, preconditions, body }) => {
         const { name: newText, overwrite, ...metadata } = body;
         const newName = newText === undefined ? undefined : parseFileName(newText);
         const noOverwriteField = overwrite === false ? ({ noOverwrite: true } as const) : {};
@@ -161,10 +164,17 @@ export function editRoute({ service, config }: ApiOptions): Route {
           ...noOverwriteField,
           preconditions,
         };
+        if (dryRun || newName !== undefined) await confirm();
+        const consequences =
+          newName === undefined ? [] : await service.moves.openings(grant, [{ from: name, to: newName }]);
         if (dryRun) {
-          await confirm();
-          return sendJson(exchange, 200, editPlanJson(await service.planEdit(request)));
+          const plan = editPlanJson(await service.planEdit(request));
+          return sendJson(exchange, 200, {
+            ...plan,
+            ...(consequences.length > 0 && { consequences: consequencesJson(consequences) }),
+          });
         }
+        requireConsent(consent, consequences);
         let isCopying = false;
         const onRemoteRead = delayForRemote(exchange.response);
         const edited = service.edit({ ...request, confirm, onRemoteRead, onCopy: () => (isCopying = true) });

@@ -52,6 +52,7 @@ import { sendJsonWithKeepAlive } from "../../../transfer/slow-response.ts";
 import { clientRoute, operatorRoute } from "../../declare-route.ts";
 import { idempotencyHeader, jsonResponse } from "../../openapi/common-schemas.ts";
 import type { Route } from "../../route.ts";
+import { checkFolders } from "./folder-moves.ts";
 
 export function rulesRoutes({ service, config }: ApiOptions): readonly Route[] {
   const path = "/v1/rules";
@@ -215,10 +216,11 @@ function moveRoute({ service, config }: Pick<ApiOptions, "service" | "config">):
       async ({ exchange, grant, query, body }) => {
         const { dryRun: isDryRun } = query;
         const { from, to } = body;
-        for (const folder of [from, to]) parseFileName(folder);
-        if (to.startsWith(from)) throw new DepositoError("invalid-body", "to: must not be `from` or lie in it");
+        checkFolders(body);
         const isAborted = () => exchange.response.destroyed;
-        return await service.rules.move(grant, { from, to, isDryRun, isAborted });
+        const leavesDenial = (await service.moves.openings(grant, [body])).some(({ code }) => code === "denial-left");
+        const moved = await service.rules.move(grant, { from, to, isDryRun, isAborted });
+        return { ...moved, ...(leavesDenial && { leavesDenial }) };
       },
     );
 }

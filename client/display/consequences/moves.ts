@@ -1,0 +1,34 @@
+/** The texts of consequences for moves and copies. */
+
+import { counted } from "../counted.ts";
+import { shellQuote } from "../shell-quote.ts";
+
+type Facts = { readonly subject: string; readonly count: number };
+
+const en = {
+  "files-replaced": ({ subject, count, example }: Facts & { readonly example: string }) =>
+    `This replaces ${counted(count, "file")} with other content in ${subject}, such as ${example}. No trash keeps them.`,
+  "denial-left": ({ subject, count, to }: Facts & { readonly to: string }) =>
+    `A policy denies access to ${subject}, but not to ${to}${count > 1 ? `, and likewise for ${count - 1} more` : ""}. ` +
+    "To keep those people out, first give the new name the same Deny.",
+  "moved-under-link": ({ subject, count }: Facts) =>
+    `The guests of a shared link will see ${subject}${count > 1 ? ` and ${count - 1} more` : ""}.`,
+  "publication-stays": ({ subject, count }: Facts) =>
+    `${subject}${count > 1 ? ` and ${count - 1} more stay` : " stays"} published, so whatever is stored there later is ` +
+    `public. To avoid that, first run: deposito unpublish ${shellQuote(subject)}`,
+};
+
+const pt: typeof en = {
+  "files-replaced": ({ subject, count, example }) =>
+    `Isto substitui ${counted(count, "arquivo")} de outro conteúdo em ${subject}, como ${example}. Nenhuma lixeira os guarda.`,
+  "denial-left": ({ subject, count, to }) =>
+    `Uma política nega o acesso a ${subject}, mas não a ${to}${count > 1 ? `, e o mesmo vale para mais ${count - 1}` : ""}. ` +
+    "Para manter essas pessoas de fora, dê antes o mesmo Deny ao novo nome.",
+  "moved-under-link": ({ subject, count }) =>
+    `Os convidados de um link compartilhado verão ${subject}${count > 1 ? ` e mais ${count - 1}` : ""}.`,
+  "publication-stays": ({ subject, count }) =>
+    `A publicação de ${subject}${count > 1 ? ` e de mais ${count - 1}` : ""} continua, então o que for guardado lá depois ` +
+    `será público. Para evitar isso, execute antes: deposito unpublish ${shellQuote(subject)}`,
+};
+
+export const moveConsequences = { en, pt };

@@ -1,0 +1,50 @@
+/** Implements `client.folders`: has the cluster move a folder. */
+
+import type { Abortable, Connection } from "../connection/connection.ts";
+import type { Consequence } from "../wire/consequence.ts";
+import type { MoveStep, StartedMove } from "../wire/folder-moves.ts";
+import type { RulesMoved } from "./rules.ts";
+
+export interface FolderMoveOptions extends Abortable {
+  /** If false, a file whose new name is taken stays where it is. */
+  readonly overwrite?: boolean | undefined;
+}
+
+export interface FolderMove {
+  /** What has become of the folder's rules so far. */
+  readonly rules: RulesMoved;
+  /** Moves the files, and yields the results. Without this, the cluster moves them itself, up to a minute later. */
+  steps(): AsyncGenerator<MoveStep>;
+}
+
+/** Both names end with `/`. */
+export class Folders {
+  readonly #connection: Connection;
+
+  /** @internal */
+  constructor(connection: Connection) {
+    this.#connection = connection;
+  }
+
+  /** Starts to move a folder with its files and rules. The move finishes even if this program or a node dies. */
+  async move(from: string, to: string, { overwrite, signal }: FolderMoveOptions = {}): Promise<FolderMove> {
+    const connection = this.#connection;
+    const start = { method: "POST", path: "/v1/moves", json: { from, to, overwrite }, isChange: true, signal };
+    const { rules = { outcome: "none" } } = await connection.requestJson<StartedMove>(start, {});
+    const next = { ...start, path: "/v1/moves/steps", json: { from, to } };
+    return {
+      rules,
+      async *steps() {
+        for (let step: MoveStep | undefined; step?.end === undefined; yield step)
+          step = await connection.requestJson<MoveStep>(next, { files: "list" });
+      },
+    };
+  }
+
+  /** What `move` would need consent for. */
+  async consequences(from: string, to: string, options: FolderMoveOptions = {}): Promise<readonly Consequence[]> {
+    const { overwrite, signal } = options;
+    const request = { method: "POST", path: "/v1/moves?dryRun=true", json: { from, to, overwrite }, signal };
+    return (await this.#connection.requestJson<StartedMove>(request, { consequences: "list" })).consequences ?? [];
+  }
+}

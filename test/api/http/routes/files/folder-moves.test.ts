@@ -1,0 +1,113 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { type ConsentRequired, DepositoClient } from "../../../../../client/index.ts";
+import { InProcessCluster } from "../../../../support/in-process-cluster.ts";
+import { HttpClient } from "../../../s3/support/http-client.ts";
+
+async function setUp() {
+  const cluster = await InProcessCluster.start({ nodes: 1, clusterSecret: "the secret of the cluster" });
+  const endpoints = [`http://127.0.0.1:${(await HttpClient.open(cluster, 0)).port}`];
+  const login = { endpoints, clientId: cluster.client, secret: cluster.secret };
+  const client = new DepositoClient(login);
+  await client.rules.set({ folder: "", keepVersionsDays: 0 });
+  return {
+    endpoints,
+    client,
+    consenting: new DepositoClient({ ...login, confirm: () => true }),
+    put: (...names: string[]) => Array.fromAsync(client.putMany(names.map((name) => ({ name, source: name })))),
+    names: async () => (await Array.fromAsync(client.list())).map(({ name }) => name),
+    /** The leader's regular look at the moves. */
+    look: () => cluster.node(0).service.moves.finishAbandoned(new AbortController().signal),
+    codesOf: (refused: Promise<unknown>) =>
+      refused.then(
+        () => [],
+        (error: ConsentRequired) => error.consequences.map(({ code }) => code),
+      ),
+  };
+}
+
+test("Folder moves: the leader finishes a move whose caller has gone, with its rules, but not one that goes on", async () => {
+  const { client, put, names, look } = await setUp();
+  const files = Array.from({ length: 1001 }, (_, at) => String(at).padStart(4, "0"));
+  await put(...files.map((name) => `old/${name}`));
+  await client.rules.set({ folder: "old/", keepVersionsDays: 90 });
+  const steps = (await client.folders.move("old/", "new/")).steps();
+  await look();
+  await steps.next();
+  await look();
+  assert.equal((await names()).at(-1), "old/1000");
+
+  await look();
+
+  assert.deepEqual(
+    await names(),
+    files.map((name) => `new/${name}`),
+  );
+  assert.deepEqual(
+    (await client.rules.list()).map(({ folder }) => folder),
+    ["", "new/"],
+  );
+  assert.deepEqual(await Array.fromAsync(steps), [{ files: [], end: { hasFilesLeft: false } }]);
+});
+
+test("Folder moves: consent covers only the files that were there when it was given", async () => {
+  const { client, consenting, put, codesOf } = await setUp();
+  await put("a/early", "b/early", "a/late", "a/rewritten", "b/rewritten");
+  assert.deepEqual(await codesOf(client.folders.move("a/", "b/")), ["files-replaced"]);
+  const move = await consenting.folders.move("a/", "b/");
+  await put("b/late");
+  await client.put("b/rewritten", "newer");
+
+  const [step] = await Array.fromAsync(move.steps());
+
+  assert.deepEqual(
+    step?.files.map(({ outcome }) => outcome),
+    ["moved", "refused", "refused"],
+  );
+  assert.equal(step?.end?.hasFilesLeft, true);
+  const texts = ["b/early", "b/late", "b/rewritten"].map(async (name) => (await client.get(name)).text());
+  assert.deepEqual(await Promise.all(texts), ["a/early", "b/late", "newer"]);
+});
+
+test("Folder moves: replacing asks nothing if a trash keeps the file, or its content is the same", async () => {
+  const { client, put } = await setUp();
+  await client.rules.set({ folder: "kept/", keepVersionsDays: 1 });
+  await put("a/f", "kept/f");
+  await client.put("same/f", "a/f");
+  for (const to of ["kept/", "same/"]) assert.deepEqual(await client.folders.consequences("a/", to), [], to);
+});
+
+test("Folder moves: a publication that stays and a link at the new name need consent, and the old links end", async () => {
+  const { client, consenting, put, codesOf } = await setUp();
+  await put("site/a", "shown/a", "private/a", "shared/a");
+  await client.publish("site/");
+  for (const folder of ["shown/", "shared/"]) await client.folderLinks.create({ folder, kind: "view" });
+
+  assert.deepEqual(await codesOf(client.folders.move("site/", "old-site/")), ["publication-stays"]);
+  assert.deepEqual(await codesOf(client.folders.move("private/", "shown/in/")), ["moved-under-link"]);
+  assert.deepEqual(await codesOf(client.move("private/a", "shown/b")), ["moved-under-link"]);
+  assert.deepEqual(await codesOf(client.move("shown/a", "shown/b")), []);
+  await Array.fromAsync((await consenting.folders.move("shared/", "unshared/")).steps());
+  assert.deepEqual(
+    (await client.folderLinks.list()).map(({ folder }) => folder),
+    ["shown/"],
+  );
+});
+
+test("Folder moves: a move keeps the rights of its key, belongs to it, and ends with it", async () => {
+  const { client, endpoints, put, names, look } = await setUp();
+  await put("team/a/f", "team/b/f", "other/f");
+  const { keyId, secret } = await client.addKey({ can: "write", folder: "team/" });
+  const key = new DepositoClient({ endpoints, clientId: keyId, secret });
+  await assert.rejects(key.folders.move("other/", "team/x/"), { slug: "forbidden" });
+  await assert.rejects(key.folders.move("team/a/", "other/x/"), { slug: "forbidden" });
+  await key.folders.move("team/a/", "team/c/");
+  await assert.rejects(client.folders.move("team/a/", "team/d/"), /another request is moving team\/a\//);
+  for (const _ of [1, 2]) await look();
+  await key.folders.move("team/b/", "team/d/");
+  await client.removeKey(keyId);
+  for (const _ of [1, 2]) await look();
+
+  assert.deepEqual(await names(), ["other/f", "team/b/f", "team/c/f"]);
+  await client.folders.move("team/b/", "team/e/");
+});
