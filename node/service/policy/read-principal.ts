@@ -83,8 +83,17 @@ export function readHolding(view: CatalogView, key: AccessKey | undefined): Hold
   });
   const isOfAdministrator = holder !== undefined && administers(view, holder);
   if (key?.parent === undefined || key.rights === undefined) return { holder, isOfAdministrator, sets: [own] };
-  const written = { rights: key.rights, document: key.policyDocument, isExact: key.isPolicyExact };
-  return { holder, isOfAdministrator, sets: [own, [{ origin: `of the service account ${publicIdOf(key)}`, written }]] };
+  return { holder, isOfAdministrator, sets: [own, ...limitsOf(key)] };
+}
+
+/** What narrows a service account. A link's rights and its document both do. */
+function limitsOf(key: AccessKey): readonly (readonly Source[])[] {
+  const { rights, policyDocument: document, isPolicyExact: isExact, link } = key;
+  const parts: readonly Written[] =
+    link !== undefined && document !== undefined
+      ? [{ rights }, { document, isExact: true }]
+      : [{ rights, document, isExact }];
+  return parts.map((written) => [{ origin: `of the service account ${publicIdOf(key)}`, written }]);
 }
 
 /** A stored or built-in policy. Undefined if there is none with this name. */
@@ -109,7 +118,7 @@ export function areSameSources(one = noSources, other = noSources): boolean {
   return one.length === other.length && one.every(isSame);
 }
 
-/** For two holdings of one key's row. A second set is a service account's own policy, which is in that row. */
+/** For two holdings of one key's row. Further sets are a service account's limits, which are in that row. */
 function isSameHolding(one: Holding, other: Holding): boolean {
   return (
     one.holder === other.holder &&

@@ -43,7 +43,10 @@ const replacesConfig =
   };
 /** Only users may make links, which the abilities do not tell. `FolderLinks` checks what a link gives. */
 const folderLink = (kind: string, action: "get" | "add"): Operation => ({
-  request: ({ folder }) => http("POST", "folder-links", { folder, kind, expiresInSeconds: 600_000 }),
+  request({ folder }) {
+    const request = http("POST", "folder-links", { folder, kind, expiresInSeconds: 600_000 });
+    return { ...request, headers: { ...request.headers, "deposito-consent": "*" } };
+  },
   rule: ({ mayWithin }, { folder }) => (mayWithin(action, folder) ? "open" : "refused"),
   keeps: "folder link",
 });
