@@ -14,6 +14,8 @@ import { parseIdempotencyKey } from "../../headers/idempotency-key.ts";
 /** The decoded `Upload-Metadata`; null for a key without a value. */
 export type UploadMetadata = Readonly<Record<string, string | null>>;
 
+const guards = ["sha256", "ifMatch", "ifNoneMatch", "idempotencyKey"];
+
 /**
  * Returns the parameters of the deposit. The keys are named like the record's fields. `filename`, `filetype`, `type`
  * and `relativePath` are accepted too, because tus clients send them by default. Other keys are stored and returned,
@@ -23,6 +25,9 @@ export type UploadMetadata = Readonly<Record<string, string | null>>;
 export function parseUploadMetadata(metadata: UploadMetadata): Omit<UploadInfo, "clientId" | "sizeBytes" | "metadata"> {
   const lookup = metadataReader(metadata);
   const name = uploadName(metadata);
+  // A script's unset variable must not pass for a guard.
+  const empty = guards.find((key) => key in metadata && !metadata[key]);
+  if (empty !== undefined) throw malformed(empty, "left out, or not empty");
   const guessed = lookup("filetype", "type");
   // Ignore a type that a browser derived from the name alone: detecting it from the content is more reliable.
   const type = guessed === undefined || isDerivedType(name, guessed) ? undefined : guessed;
