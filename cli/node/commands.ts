@@ -78,7 +78,7 @@ export async function restore(options: node.RecoveryTarget & RestoreOptions, out
     warn: (line) => warn(output, { warning: "restore" }, line),
     from: "from" in options ? options.from : (variables, stop) => readRemoteSource(options, variables, stop, output),
   });
-  const { directory, header, access, others, advice, keyNotes, remoteBackup } = restored;
+  const { directory, header, others, advice, keyNotes, remoteBackup } = restored;
   const same = "from" in options ? "from the same file" : "from the same backup with the same options and variables";
   const rest = `; restore ${others.join(", ")} ${same}, unless the restored cluster is already running`;
   const next =
@@ -87,7 +87,7 @@ export async function restore(options: node.RecoveryTarget & RestoreOptions, out
       : `${others.length === 0 ? "" : rest}, then start every node`;
   const notes = [
     ...(remoteBackup !== undefined && "fromRemote" in options ? describeRemoteBackup(remoteBackup, options) : []),
-    ...describeAccess({ header, access }),
+    ...describeAccess(restored),
     ...advice,
     ...keyNotes,
   ];
@@ -108,6 +108,7 @@ export function restoreFields({ directory, header, access, others, remoteBackup:
     newerBackups: point?.newer.length ?? null,
     missing: point ? { count: point.lost.count, bytes: point.lost.bytes, examples: point.lost.examples } : null,
     neededRemotes: point?.neededRemotes ?? null,
+    revocations: point?.later?.revocations ?? null,
     otherNodes: others,
     access: {
       clients: access.clients,
@@ -155,13 +156,36 @@ export async function salvage(options: node.RecoveryTarget & SalvageOptions, out
   output.summary({ isDryRun, isInstalled, out: out ?? null, ...found, ...findings });
 }
 
-export function describeAccess({ header, access }: Pick<node.Restored, "header" | "access">): readonly string[] {
+const maxListedRevocations = 20;
+const revocationTexts = {
+  removed: "is removed",
+  disabled: "is disabled",
+  "secret-ended": "needs a new secret",
+  "made-private": "is private, and its policy only denies",
+} as const;
+
+function describeRevocations({ backupId, revocations }: NonNullable<node.RemoteBackup["later"]>): readonly string[] {
+  if (revocations.length === 0) return [];
+  const unlisted = revocations.length - maxListedRevocations;
+  return [
+    `the newer backup ${backupId} shows this access as revoked or changed, so it stays closed. Open again what you need, or restore with --old-access:`,
+    ...revocations
+      .slice(0, maxListedRevocations)
+      .map(({ kind, name, action }) => `  the ${kind} ${name} ${revocationTexts[action]}`),
+    ...(unlisted > 0 ? [`  and ${unlisted} more, which --json lists`] : []),
+  ];
+}
+
+export function describeAccess({ header, access, remoteBackup }: node.Restored): readonly string[] {
+  const later = remoteBackup?.later;
+  const since = later === undefined ? "since" : "after the newest backup";
   const { clients, keys, users, publishedFolders, publicNames, webhookNames } = access;
   const more = publishedFolders > publicNames.length ? ", …" : "";
   const names = publishedFolders === 0 ? "" : ` (${publicNames.join(", ")}${more})`;
   return [
-    `access is as it was at ${header.madeAt}. Keys, passwords and rights that were revoked or changed since are valid ` +
-      "again, and what was made private since is public again. Before clients can reach the cluster, review:",
+    ...(later === undefined ? [] : describeRevocations(later)),
+    `${later?.revocations.length ? "other " : ""}access is as it was at ${header.madeAt}. Keys, passwords and rights that were revoked or changed ${since} are valid ` +
+      `again, and what was made private ${since} is public again. Before clients can reach the cluster, review:`,
     `  clients: ${clients}; deposito client ls, and then as each client:`,
     `  keys: ${keys}; deposito key ls, and for links to folders deposito share --list`,
     `  users: ${users}; deposito user ls`,

@@ -40,6 +40,7 @@ const restoreRules: OptionRules = {
   "--store-ca": { needs: ["--from-remote"] },
   "--backup": { needs: ["--from-remote"] },
   "--as-of": { needs: ["--from-remote"], conflicts: ["--backup"] },
+  "--old-access": { needs: ["--from-remote"] },
   "--read-only": { needs: ["--from-remote"], conflicts: ["--take-over"] },
   "--on-demand": { needs: ["--read-only"] },
   "--take-over": { needs: ["--from-remote"] },
@@ -114,6 +115,10 @@ function addRestoreCommand(program: Command): void {
         "--as-of <time>",
         "take the last recovery point up to a time such as 2026-12-20T18:00, or an age such as 2h",
         parseInclusiveTime,
+      )
+      .option(
+        "--old-access",
+        "also bring back the keys, passwords, rights and publications that a later backup shows as revoked",
       )
       .option("--read-only", "rehearse: the new cluster never writes to its remotes or deletes there")
       .option("--on-demand", "with --read-only: read files from the remote when asked, and do not refill the disk")

@@ -24,6 +24,7 @@ export interface RemoteRestoreFlags {
   readonly storeCa?: string | undefined;
   readonly backup?: string | undefined;
   readonly asOf?: Date | undefined;
+  readonly oldAccess?: boolean | undefined;
   readonly readOnly?: boolean | undefined;
   readonly onDemand?: boolean | undefined;
   readonly takeOver?: boolean | undefined;
@@ -53,6 +54,7 @@ export async function readRemoteSource(
     recoveryKey: await readRecoveryKey(flags.recoveryKeyFile, variables, stop),
     backupId: flags.backup,
     asOfMs: flags.asOf?.getTime(),
+    hasOldAccess: flags.oldAccess,
     isEncryptionKeyLost: flags.encryptionKeyLost,
     isOnDemand: flags.onDemand,
     ownership: flags.readOnly ? "leave" : flags.takeOver ? "take" : "take-if-idle",

@@ -65,13 +65,13 @@ export async function takeOver(request: TakeOverRequest, output: Output): Promis
       },
     }),
   });
-  const { header, access, advice, keyNotes, remoteBackup } = restored;
+  const { header, advice, keyNotes, remoteBackup } = restored;
   const room = `${directory} has no room for a second copy, so the files stay in ${lent}, and are read from there`;
   const paused = "folder rules and webhooks start paused, and deposito status says how to resume them";
   const later = `a later recovery point came while the question was open, so this server has the state of ${header.madeAt}`;
   const notes = [
     ...(remoteBackup?.id === shownId ? [] : [later]),
-    ...(remoteBackup !== undefined && isHandedOver(remoteBackup) ? [paused] : describeAccess({ header, access })),
+    ...(remoteBackup !== undefined && isHandedOver(remoteBackup) ? [paused] : describeAccess(restored)),
     ...advice,
     ...keyNotes,
     ...(remoteBackup?.lacksRoom ? [room] : []),

@@ -4,7 +4,7 @@
  */
 
 import type { ClientId, LogIndex, Sha256 } from "../../base/ids.ts";
-import { decodeFolder, encodeFolder } from "../folders/folder.ts";
+import { decodeFolder, encodeFolder, type Folder } from "../folders/folder.ts";
 import { hasFeature } from "../model/level.ts";
 import type { CatalogReader, ClientRecord } from "../model/types.ts";
 import { encodeAccessKey, readRootKey } from "../tables/access-keys.ts";
@@ -57,9 +57,8 @@ export async function closeAccess(catalog: WritableCatalog, index: LogIndex, ran
   }
   for await (const { key, value } of rowsIn(catalog, tablesRange(table.folder))) {
     const folder = decodeFolder(textAfterClient(key), value);
-    const unpublished = { ...folder, publication: undefined, aclEpoch: undefined, subfolderEpochs: undefined };
     await catalog.write([
-      { key, value: encodeFolder({ ...unpublished, policy: folder.policy && denialsOf(folder.policy) }) },
+      { key, value: encodeFolder({ ...withoutPublication(folder), policy: denialsOf(folder.policy) }) },
     ]);
   }
   if (rootClientId === undefined) return;
@@ -87,9 +86,18 @@ async function likelyRootClient(catalog: CatalogReader): Promise<ClientRecord | 
   return largest;
 }
 
-function denialsOf(policy: string): string | undefined {
-  const document = JSON.parse(policy) as { readonly Statement?: unknown };
-  const statements = [document.Statement ?? []].flat() as readonly { readonly Effect?: string }[];
-  const denials = statements.filter(({ Effect }) => Effect === "Deny");
-  return denials.length === 0 ? undefined : JSON.stringify({ ...document, Statement: denials });
+export function withoutPublication(folder: Folder): Folder {
+  return { ...folder, publication: undefined, aclEpoch: undefined, subfolderEpochs: undefined };
+}
+
+/** One bucket policy with only the `Deny` statements of all `policies`; undefined if they have none. */
+export function denialsOf(...policies: readonly (string | undefined)[]): string | undefined {
+  const documents = policies.flatMap((text) =>
+    text === undefined ? [] : (JSON.parse(text) as { readonly Statement?: unknown }),
+  );
+  const statements = documents.flatMap(({ Statement = [] }) => Statement) as readonly { readonly Effect?: string }[];
+  const denials = new Map(
+    statements.filter(({ Effect }) => Effect === "Deny").map((each) => [JSON.stringify(each), each]),
+  );
+  return denials.size === 0 ? undefined : JSON.stringify({ ...documents.at(-1), Statement: [...denials.values()] });
 }

@@ -32,6 +32,7 @@ import {
   readTwice,
   type StoredBackup,
 } from "./backup-object.ts";
+import { type LaterRevocations, withLaterRevocations } from "./later-revocations.ts";
 import { findNewerFiles, type NewerFiles } from "./newer-files.ts";
 import { openRemoteBackup } from "./open-backup.ts";
 import { encryptedRemoteKeys, openSecrets, type RowChanges, restoredRows } from "./restored-rows.ts";
@@ -49,6 +50,8 @@ export interface RestoreRequest
   readonly backupId: string | undefined;
   /** Leaves out the backups that were made after this time. */
   readonly asOfMs?: number | undefined;
+  /** Also brings back the access that a later backup shows as revoked. */
+  readonly hasOldAccess?: boolean | undefined;
   /** The rule by which the command and the console choose a point for a time too. This layer cannot import it. */
   readonly choosePoint: (
     points: readonly BackupCover[],
@@ -92,6 +95,8 @@ export interface RestorePlan {
   readonly clusterKeys: ClusterKeysRow;
   /** Downloads the rows of a newer backup, if there is one. */
   readonly findNewerFiles: () => Promise<NewerFiles | undefined>;
+  /** The access that stays closed, and the backup that it was compared with. Undefined if there was none. */
+  readonly later?: LaterRevocations | undefined;
   /** The ids and times of the newer backups on the remote. */
   readonly newer: readonly string[];
   /** The newest of those that is partial and not after `asOfMs`. */
@@ -263,7 +268,8 @@ async function verify(request: RestoreRequest, survey: Survey, chosen: Candidate
   const { store, signal } = request;
   const { id } = chosen;
   const { keys, owner } = survey;
-  const { cover, fileBytes = 0, read: readStored } = await openRemoteBackup({ store, keys, id }, signal);
+  const opened = await openRemoteBackup({ store, keys, id }, signal);
+  const { cover, fileBytes = 0 } = opened;
   const takeOver = request.ownership === "leave" ? undefined : { owner: owner?.clusterId };
   const lacksRoom = fileBytes > (request.roomBytes ?? fileBytes);
   if (request.isOnOwnMachine === true && cover.runs === undefined)
@@ -284,8 +290,10 @@ async function verify(request: RestoreRequest, survey: Survey, chosen: Candidate
       standby = readRemote({ get: () => row.value }, cover.remoteId as RemoteId)?.standby;
     return restoreRow(row);
   };
-  const read: RestorePlan["read"] = (onRows) => readRevisedBackup(readStored, revise, onRows);
   const newer = survey.candidates.slice(0, survey.candidates.indexOf(chosen));
+  const laterIds = request.hasOldAccess === true ? [] : newer.map((each) => each.id);
+  const { read: readStored, later } = await withLaterRevocations(opened, { store, keys }, laterIds, signal);
+  const read: RestorePlan["read"] = (onRows) => readRevisedBackup(readStored, revise, onRows);
   const removed = new Set(newer.flatMap((each) => removedSince(cover, each.cover)));
   const lost: LostFiles = { count: 0, bytes: 0, oldestMs: Number.POSITIVE_INFINITY, examples: [] };
   let others: readonly RemoteRecord[] = [];
@@ -318,6 +326,7 @@ async function verify(request: RestoreRequest, survey: Survey, chosen: Candidate
     // A successor may have taken changes without saving a point.
     standby: standby && (owner?.clusterId === cover.clusterId ? standby : "following"),
     lacksRoom,
+    later,
     clusterKeys: contents.clusterKeys,
     findNewerFiles: () =>
       findNewerFiles(
