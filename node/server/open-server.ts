@@ -66,9 +66,7 @@ export async function openServer(
   adjust: AdjustDirectory = async (planned) => planned,
 ): Promise<OpenServer> {
   const { layout, stored } = inspection;
-  // MinIO's data is a store that exists, and its set-up must keep starting.
-  if (stored === undefined && inspection.minio !== "unimported" && !settings.acceptsUnsafeDisk)
-    requireSafeFileSystem(layout.data);
+  refuseUnsafeDisk(inspection, settings);
   const network = await probeNetwork();
   const planned =
     stored === undefined
@@ -114,6 +112,11 @@ export async function openServer(
     ...files.warnings,
   ];
   return { ...config, settings, inspection, directory, lock, lastStart, warnings, repaired };
+}
+
+/** Refuses only a blank directory. MinIO's data is a store that exists, and its set-up must keep starting. */
+function refuseUnsafeDisk({ layout, stored, minio }: Inspection, { acceptsUnsafeDisk }: ServerSettings): void {
+  if (stored === undefined && minio !== "unimported" && !acceptsUnsafeDisk) requireSafeFileSystem(layout.data);
 }
 
 // Notices that a server which had TLS runs without it, as when the mount with its certificate is missing.
