@@ -15,6 +15,8 @@ export interface S3Settings {
   readonly corsOrigins?: readonly string[] | undefined;
   /** Whether S3 sends `Access-Control-Allow-Credentials`. If omitted, only for requests without signs of a proxy. */
   readonly corsCredentials?: boolean | undefined;
+  /** Whether public ACLs work in every bucket. If omitted, only in a bucket that has asked for them. */
+  readonly publicAcls?: boolean | undefined;
   /** Whether MinIO's scrape paths need no token. */
   readonly publicMetrics?: boolean | undefined;
 }

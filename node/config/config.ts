@@ -145,6 +145,8 @@ export const schema = z.strictObject({
         .optional(),
       /** Whether S3 sends `Access-Control-Allow-Credentials`. If omitted, only for direct requests. */
       corsCredentials: z.boolean().optional(),
+      /** Whether public ACLs work in every bucket, and not only in those that ask for them. */
+      publicAcls: z.boolean().optional(),
       domains: z.array(z.hostname().toLowerCase()).default([]),
       storageClasses: z
         .record(z.string().regex(/^[A-Z][A-Z0-9_]*$/, "must be an upper-case name such as ONEZONE_IA"), z.int().min(1))

@@ -245,7 +245,7 @@ export async function startNodes({ hasRemote = false, identity }: NodesOptions =
       metrics: createMetrics(),
       httpMetrics: new HttpMetrics(createMetrics()),
       random: systemRandom,
-      settings: { domains: [], storageClasses: {} },
+      settings: { domains: [], storageClasses: {}, publicAcls: true },
       defaultReplicas: 2,
     }),
   ] as const;

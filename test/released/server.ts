@@ -46,6 +46,8 @@ export async function startBuild(
       defaultReplicas: 1,
       nodes,
       ...options.config,
+      // Releases up to 0.10 honour public ACLs in every bucket, and refuse this setting.
+      ...(build.name === "today" && { s3: { ...(options.config as { s3?: object })?.s3, publicAcls: true } }),
     }),
   );
   const environment = { ...newSecrets(), DEPOSITO_ENCRYPTION_KEY: testEncryptionKey, ...options.environment };

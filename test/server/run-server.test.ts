@@ -139,7 +139,8 @@ test("Server: a bucket whose public name another client has is created private, 
   });
   const { clientId: id, secret } = (await registered.json()) as { clientId: string; secret: string };
   await server.client({ id, secret }).account();
-  const published = await server.s3("PUT", "/site", { key: { id, secret }, headers: { "x-amz-acl": "public-read" } });
+  const headers = { "x-amz-acl": "public-read", "x-amz-object-ownership": "ObjectWriter" };
+  const published = await server.s3("PUT", "/site", { key: { id, secret }, headers });
   assert.equal(published.status, 200);
 
   await server.start({ ...rootVariables(), DEPOSITO_BUCKETS: "site:download,zoo" });
