@@ -48,14 +48,12 @@ export const englishMirrors = {
     `${name} lacks ${counted(count, "recovery point", "recovery points")} of the backup${count > 0 ? ":" : "."}`,
   lossRisk:
     "The files that are neither on the mirror nor on a node are given up, such as deleted and replaced ones. The server uploads the others again.",
-  confirmLoss: (name: string) => `Make ${name} the backup now?`,
   removalLosesNothing: "removing a mirror loses no file: leave out --accept-data-loss",
   wouldForget: (name: string) => `would forget the mirror ${name}, and delete nothing`,
   forgotten: (name: string, address: string) =>
     `${name}  removed. Nothing was deleted: ${address} keeps what it has copied. The present recovery key opens it, and a later one will not`,
   wouldEmpty: (name: string, count: number, backup: string) =>
     `This deletes all objects of the mirror ${name}, with ${counted(count, "backup", "backups")}. ${backup} keeps its own.`,
-  confirmEmpty: "Delete them for good?",
   emptyingStarted: (name: string) =>
     `${name}  being emptied; after a start or a take-over, that first waits up to 150 s`,
   emptied: (name: string) => `${name}  emptied and removed`,
@@ -109,14 +107,12 @@ export const portugueseMirrors: typeof englishMirrors = {
     `${name} está sem ${counted(count, "ponto", "pontos")} de recuperação do backup${count > 0 ? ":" : "."}`,
   lossRisk:
     "Os arquivos que não estão no espelho nem em um nó são abandonados, como os apagados e substituídos. O servidor envia de novo os outros.",
-  confirmLoss: (name) => `Fazer de ${name} o backup agora?`,
   removalLosesNothing: "remover um espelho não perde nenhum arquivo: omita --accept-data-loss",
   wouldForget: (name) => `esqueceria o espelho ${name}, sem apagar nada`,
   forgotten: (name, address) =>
     `${name}  removido. Nada foi apagado: ${address} mantém o que copiou. A chave de recuperação atual o abre, e uma futura não`,
   wouldEmpty: (name, count, backup) =>
     `Isso apaga todos os objetos do espelho ${name}, com ${counted(count, "backup", "backups")}. ${backup} mantém os seus.`,
-  confirmEmpty: "Apagá-los definitivamente?",
   emptyingStarted: (name) => `${name}  esvaziando; após iniciar ou assumir o serviço, isso primeiro aguarda até 150 s`,
   emptied: (name) => `${name}  esvaziado e removido`,
   isProtected: (backup) => `${backup} está protegido, então seus espelhos não podem ser esvaziados`,

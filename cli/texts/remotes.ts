@@ -101,21 +101,16 @@ export const englishRemotes = {
     `There is no history: the remote keeps only the latest ${counted(kept, "backup", "backups")}.`,
   historyOff: "off",
   backTo: (time: string) => `back to ${time}`,
-  endsHistory: (backups: number) =>
-    `the cluster gives up its history there: ${counted(backups, "backup", "backups")}, with the deleted and replaced files`,
-  reachesBack: (time: string) => `that history reaches back to ${time}`,
-  keepHistory: (name: string) =>
-    `To move the backup with its history instead, run deposito remote add NEW ADDRESS --mirror and deposito remote promote NEW, and then remove ${name}.`,
-  confirmRemoval: (name: string) => `Remove ${name}?`,
   hasMirrors: (name: string, mirrors: string) => `${name} has mirrors: ${mirrors}`,
   hasMirrorsHint: (name: string, mirror: string) =>
     `to keep the history, run deposito remote promote ${mirror}, and then remove ${name}; otherwise remove the mirrors first`,
   forgetsMirrors: (mirrors: string) => `the cluster forgets its mirrors too: ${mirrors}`,
   promoteInstead: (mirror: string) =>
     `to keep the history and the files that a mirror has, run deposito remote promote ${mirror} --accept-data-loss instead`,
-  noRoom: "the nodes lack the space for the files that only the remote holds, so nothing was changed",
-  noRoomHint: (isBackup: boolean) =>
-    `add a node or delete files${isBackup ? "; to move the backup, which needs no space, use deposito remote add --mirror and deposito remote promote" : ""}`,
+  noRoom: "the nodes lack the space for the files that only the remote holds, so the removal would be refused",
+  noRoomHint: "add a node or delete files",
+  detaches:
+    "nothing is deleted there: with the recovery key, deposito restore and deposito export still read its points. To free the space, use the store's own tools",
   protection: {
     label: "protected",
     holds: (period: string) =>
@@ -124,11 +119,7 @@ export const englishRemotes = {
       `The lower settings take effect at ${time}. To cancel them: deposito remote set ${name} --protect`,
     ends: (name: string, time: string) =>
       `The protection ends at ${time}. To cancel that: deposito remote set ${name} --protect`,
-    detaches:
-      "nothing is deleted there, because the backup is protected: deposito restore and deposito export still read its points",
   },
-  othersLoseFiles: (name: string, others: string) =>
-    `the existing recovery points on ${others} lose the files that lie on ${name}`,
   points: {
     columns: ["id", "time", "kind", "files", "missing", "kept as", "notes"],
     reasons: {
@@ -153,7 +144,6 @@ export const englishRemotes = {
     idsOrTime: "give either the ids of backups or --before",
     listHint: (name: string) => `deposito remote points ${name} lists them`,
     wouldDelete: (count: number) => `would delete ${counted(count, "backup", "backups")}`,
-    willDelete: (count: number) => `the cluster will delete ${counted(count, "backup", "backups")}`,
     deleted: (count: number) => `deleted ${counted(count, "backup", "backups")}`,
     risk: "They may hold the only copy of files that were deleted or replaced since.",
     losesDefault:
@@ -167,22 +157,20 @@ export const englishRemotes = {
   objectsStay:
     "objects stay there: all if another cluster owns the remote, or else the unknown ones and what they may need, which deposito remote prune on each remote deletes",
   deletesObjects: (name: string) =>
-    `its objects and backups are then deleted. If this is a copy of a cluster that is stopped or runs an older release, keep them: deposito remote remove ${name} --accept-data-loss`,
+    `its objects and backups are then deleted. If this is a copy of a cluster that is stopped or runs an older release, keep them: deposito remote remove ${name}`,
   finishingRemoval: "making sure that no copy uses it, and deleting",
   objectsLeft: (name: string) => `${name} is removed, but objects stay there that another cluster owns or may need`,
   objectsLeftHint: "if no cluster needs them, delete the prefix with the store's own tools",
   contested: (name: string) =>
     `the files are back on the nodes, but ${name} is not emptied: a copy or the original of this cluster uses it too`,
   contestedHint: (name: string) =>
-    `to forget it and leave its objects, run deposito remote remove ${name} --accept-data-loss; if the other cluster is gone for good, run deposito remote set ${name} --take-over`,
+    `to forget it and leave its objects, run deposito remote remove ${name}; if the other cluster is gone for good, run deposito remote set ${name} --take-over`,
   wouldPrune: (backups: number, objects: number, size: string) =>
     `would delete ${counted(objects, "object", "objects")}, ${size}, and ${counted(backups, "backup", "backups")}`,
   pruned: (backups: number, objects: number, size: string) =>
     `deleted ${counted(objects, "object", "objects")}, ${size}, and ${counted(backups, "backup", "backups")}`,
   pruneRisk:
     "They may hold the only copy of files that this cluster lacks. deposito restore --backup ID --read-only opens a backup.",
-  confirmPrune: "Delete them for good?",
-  pruneNeedsForce: "add --force to delete them",
   objectsKept: (names: string) => `the unknown objects stay, because unknown backups on ${names} may need them`,
   objectsKeptHint: "prune those remotes, and then this one again",
   removed: (name: string) => `${name}  removed`,
@@ -191,14 +179,11 @@ export const englishRemotes = {
   wouldDrain: (files: number, size: string) => `${filesEn(files)}, ${size}, would return to the nodes`,
   kept: (name: string) => `${name}  active`,
   space: (needed: string, free: string) => `the nodes need up to ${needed} for them, and have ${free} free`,
-  noSpace: "the nodes lack the space, so the drain cannot finish",
-  noSpaceHint: "add a node or delete files; deposito remote remove --cancel stops the drain",
   namedBy: (count: number) => `${counted(count, "folder rule names", "folder rules name")} this remote:`,
   keepOneReplica: (files: number) =>
     `${counted(files, "file lies", "files lie")} only there; a count of 1 stays 1 until the folder's rule raises it`,
   lost: (files: number) => `${filesEn(files)} had no other replica, and ${files === 1 ? "is" : "are"} lost`,
   wouldLose: (files: number) => `${counted(files, "file has", "files have")} no other replica, and would be lost`,
-  confirmLoss: "Give up the remote and these files?",
   column: "remote",
   wouldUpload: (files: number, size: string) => `would copy ${versionsEn(files)}, ${size}, to a remote`,
   wouldReturn: (files: number, size: string) => `would take ${versionsEn(files)}, ${size}, off a remote`,
@@ -305,21 +290,16 @@ export const portugueseRemotes: typeof englishRemotes = {
     `Não há histórico: o remoto mantém só ${counted(kept, "backup recente", "backups recentes")}.`,
   historyOff: "desligado",
   backTo: (time) => `desde ${time}`,
-  endsHistory: (backups) =>
-    `o cluster abre mão do histórico de lá: ${counted(backups, "backup", "backups")}, com os arquivos apagados e substituídos`,
-  reachesBack: (time) => `esse histórico vai até ${time}`,
-  keepHistory: (name) =>
-    `Para mudar o backup de lugar com o histórico, execute deposito remote add NOVO ENDEREÇO --mirror e deposito remote promote NOVO, e então remova ${name}.`,
-  confirmRemoval: (name) => `Remover ${name}?`,
   hasMirrors: (name, mirrors) => `${name} tem espelhos: ${mirrors}`,
   hasMirrorsHint: (name, mirror) =>
     `para manter o histórico, execute deposito remote promote ${mirror} e então remova ${name}; senão, remova antes os espelhos`,
   forgetsMirrors: (mirrors) => `o cluster esquece também os espelhos dele: ${mirrors}`,
   promoteInstead: (mirror) =>
     `para manter o histórico e os arquivos que um espelho tem, execute em vez disso deposito remote promote ${mirror} --accept-data-loss`,
-  noRoom: "falta espaço nos nós para os arquivos que só o remoto tem, então nada foi alterado",
-  noRoomHint: (isBackup) =>
-    `adicione um nó ou apague arquivos${isBackup ? "; para mudar o backup de lugar, o que não exige espaço, use deposito remote add --mirror e deposito remote promote" : ""}`,
+  noRoom: "falta espaço nos nós para os arquivos que só o remoto tem, então a remoção seria recusada",
+  noRoomHint: "adicione um nó ou apague arquivos",
+  detaches:
+    "nada é apagado lá: com a chave de recuperação, deposito restore e deposito export ainda leem os pontos dele. Para liberar o espaço, use as ferramentas do próprio serviço",
   protection: {
     label: "protegido",
     holds: (period) =>
@@ -327,11 +307,7 @@ export const portugueseRemotes: typeof englishRemotes = {
     shortens: (name, time) =>
       `As configurações menores valem a partir de ${time}. Para cancelá-las: deposito remote set ${name} --protect`,
     ends: (name, time) => `A proteção termina em ${time}. Para cancelar isso: deposito remote set ${name} --protect`,
-    detaches:
-      "nada é apagado lá, porque o backup está protegido: deposito restore e deposito export ainda leem os pontos dele",
   },
-  othersLoseFiles: (name, others) =>
-    `os pontos de recuperação existentes em ${others} perdem os arquivos que estão em ${name}`,
   points: {
     columns: ["id", "horário", "tipo", "arquivos", "ausentes", "mantido como", "notas"],
     reasons: {
@@ -356,7 +332,6 @@ export const portugueseRemotes: typeof englishRemotes = {
     idsOrTime: "informe ou os ids dos backups ou --before",
     listHint: (name) => `deposito remote points ${name} mostra a lista`,
     wouldDelete: (count) => `apagaria ${counted(count, "backup", "backups")}`,
-    willDelete: (count) => `o cluster apagará ${counted(count, "backup", "backups")}`,
     deleted: (count) => `apagou ${counted(count, "backup", "backups")}`,
     risk: "Eles podem conter a única cópia de arquivos que foram apagados ou substituídos depois.",
     losesDefault:
@@ -370,22 +345,20 @@ export const portugueseRemotes: typeof englishRemotes = {
   objectsStay:
     "ficam objetos lá: todos, se outro cluster possui o remoto, ou então os desconhecidos e aquilo de que possam precisar, que deposito remote prune em cada remoto apaga",
   deletesObjects: (name) =>
-    `depois, seus objetos e backups são apagados. Se este é uma cópia de um cluster parado ou com uma versão anterior, mantenha-os: deposito remote remove ${name} --accept-data-loss`,
+    `depois, seus objetos e backups são apagados. Se este é uma cópia de um cluster parado ou com uma versão anterior, mantenha-os: deposito remote remove ${name}`,
   finishingRemoval: "confirmando que nenhuma cópia o usa, e apagando",
   objectsLeft: (name) => `${name} foi removido, mas ficam lá objetos que outro cluster possui ou pode precisar`,
   objectsLeftHint: "se nenhum cluster precisa deles, apague o prefixo com as ferramentas do próprio serviço",
   contested: (name) =>
     `os arquivos voltaram aos nós, mas ${name} não foi esvaziado: uma cópia ou o original deste cluster também o usa`,
   contestedHint: (name) =>
-    `para esquecê-lo e deixar seus objetos, execute deposito remote remove ${name} --accept-data-loss; se o outro cluster não existe mais, execute deposito remote set ${name} --take-over`,
+    `para esquecê-lo e deixar seus objetos, execute deposito remote remove ${name}; se o outro cluster não existe mais, execute deposito remote set ${name} --take-over`,
   wouldPrune: (backups, objects, size) =>
     `apagaria ${counted(objects, "objeto", "objetos")}, ${size}, e ${counted(backups, "backup", "backups")}`,
   pruned: (backups, objects, size) =>
     `apagou ${counted(objects, "objeto", "objetos")}, ${size}, e ${counted(backups, "backup", "backups")}`,
   pruneRisk:
     "Eles podem conter a única cópia de arquivos que faltam a este cluster. deposito restore --backup ID --read-only abre um backup.",
-  confirmPrune: "Apagá-los definitivamente?",
-  pruneNeedsForce: "acrescente --force para apagá-los",
   objectsKept: (names) =>
     `os objetos desconhecidos ficam, porque backups desconhecidos em ${names} podem precisar deles`,
   objectsKeptHint: "execute prune nesses remotos e depois neste de novo",
@@ -394,8 +367,6 @@ export const portugueseRemotes: typeof englishRemotes = {
   wouldDrain: (files, size) => `moveria ${filesPt(files)}, ${size}, para os nós`,
   kept: (name) => `${name}  ativo`,
   space: (needed, free) => `os nós precisam de até ${needed} para eles e têm ${free} livres`,
-  noSpace: "falta espaço nos nós, então o esvaziamento não pode terminar",
-  noSpaceHint: "adicione um nó ou apague arquivos; deposito remote remove --cancel interrompe o esvaziamento",
   namedBy: (count) => `${counted(count, "regra de pasta indica", "regras de pastas indicam")} este remoto:`,
   keepOneReplica: (files) =>
     `${counted(files, "arquivo está", "arquivos estão")} só lá; a contagem 1 continua 1 até que a regra da pasta a aumente`,
@@ -407,7 +378,6 @@ export const portugueseRemotes: typeof englishRemotes = {
     ),
   wouldLose: (files) =>
     counted(files, "arquivo não tem outra réplica e seria perdido", "arquivos não têm outra réplica e seriam perdidos"),
-  confirmLoss: "Abrir mão do remoto e destes arquivos?",
   column: "remoto",
   wouldUpload: (files, size) => `copiaria ${versionsPt(files)}, ${size}, para um remoto`,
   wouldReturn: (files, size) => `tiraria ${versionsPt(files)}, ${size}, de um remoto`,

@@ -61,6 +61,8 @@ export interface RemoveRemoteOptions extends Abortable {
   readonly dryRun?: boolean | undefined;
   /** For a remote that is gone: forget it at once, and give up the files that only it holds. */
   readonly acceptDataLoss?: boolean | undefined;
+  /** Delete the remote's objects and recovery points. Otherwise the store keeps them. */
+  readonly deleteObjects?: boolean | undefined;
 }
 
 /** The cluster's remotes, for operators. */
@@ -235,9 +237,12 @@ export class Remotes {
     }
   }
 
-  /** Starts to move the remote's replicas to the nodes. The cluster forgets the remote when it is empty. */
-  remove(name: string, { dryRun, acceptDataLoss, signal }: RemoveRemoteOptions = {}): Promise<RemoteRemoval> {
-    const query = [...(dryRun ? ["dryRun=true"] : []), ...(acceptDataLoss ? ["accept-data-loss"] : [])].join("&");
+  /** Starts to move the remote's replicas to the nodes. The cluster then forgets the remote. */
+  remove(name: string, options: RemoveRemoteOptions = {}): Promise<RemoteRemoval> {
+    const { dryRun, acceptDataLoss, deleteObjects, signal } = options;
+    const query = [dryRun && "dryRun=true", acceptDataLoss && "accept-data-loss", deleteObjects && "deleteObjects=true"]
+      .filter(Boolean)
+      .join("&");
     const request = { method: "DELETE", path: pathOf(name, query && `?${query}`), isChange: !dryRun, signal };
     return this.#connection.requestJson<RemoteRemoval>(request, remote);
   }

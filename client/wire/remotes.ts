@@ -2,6 +2,7 @@
 
 import { z } from "zod";
 import { remoteNamePattern, remoteNameRule } from "../base/remote-address.ts";
+import { consequences } from "./consequence.ts";
 import { remoteHistory } from "./remote-status.ts";
 
 const count = z.int().min(0);
@@ -37,7 +38,7 @@ const credentials = z
 
 const leavesObjects = z.boolean().optional().meta({
   description:
-    "Whether a removal leaves objects there, because another cluster owns them, they are unknown, or an unknown or protected backup may need them",
+    "Whether a removal leaves objects there, because it only detaches the remote, another cluster owns them, they are unknown, or an unknown or protected backup may need them",
 });
 
 const backup = onlyTrue.optional().meta({
@@ -335,24 +336,24 @@ export const remoteRemoval = z
     neededBytes: count.meta({ description: "The most space that the nodes need to take the replicas back" }),
     freeBytes: count.meta({ description: "The space that the nodes have for replicas" }),
     lacksSpace: onlyTrue.optional().meta({
-      description:
-        "The nodes lack the space for `onlyThere`. A removal would begin, fill their disks and not finish, so look at a dry run first",
+      description: "The nodes lack the space for `onlyThere`, so the removal is refused",
     }),
     mirrors: z.array(z.string()).optional().meta({
       description: "The backup's mirrors. With any, the removal is refused, and `accept-data-loss` forgets them too",
     }),
     leavesObjects,
     detaches: onlyTrue.optional().meta({
-      description: "Nothing is deleted there, because a backup is protected. The recovery key still opens the points",
+      description: "Nothing is deleted there, because `deleteObjects` is not set. The recovery key still opens the points",
     }),
     history: remoteHistory.optional(),
     backups: count.optional().meta({ description: "How many backups go with the remote. Omitted by older nodes" }),
     dependentRemotes: z
       .array(z.string())
       .optional()
-      .meta({ description: "Other remotes, whose existing backups lose the files that lie on this one" }),
+      .meta({ description: "Other remotes, whose existing backups need the files that lie on this one" }),
     ruleCount: count.meta({ description: "How many folder rules name the remote" }),
     rules: z.array(z.object({ clientId: z.string(), folder: z.string() })).meta({ description: "The first of them" }),
+    consequences,
   })
   .meta({ id: "RemoteRemoval" });
 export type RemoteRemoval = z.infer<typeof remoteRemoval>;

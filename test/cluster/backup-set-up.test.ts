@@ -137,7 +137,7 @@ test("Backup set-up: a protected backup says what waits, and its removal leaves 
   assert.deepEqual([historySeconds, protection], [30 * 86_400, { historySeconds }]);
 
   const removal = await run(["remote", "remove", "offsite", "--wait"], "", { DEPOSITO_ADMIN_TOKEN: adminToken });
-  assert.match(removal.stderr, /reaches back to .*nothing is deleted/s);
+  assert.match(removal.stderr, /nothing is deleted/);
   assert.ok((await Array.fromAsync(store.client().list())).some(({ name }) => name.includes("/backups/")));
 });
 

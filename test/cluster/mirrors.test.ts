@@ -137,7 +137,8 @@ test("Mirrors: a promotion waits for its disk and can be repeated, and a mirror 
   await assert.rejects(operator.remotes.backUp("new"));
   const step = "deposito remote promote main --accept-data-loss";
   await until("it is advised", async () => (await problems()).some(({ steps }) => steps.at(-1)?.command === step));
-  assert.match(await run("remote promote main --accept-data-loss"), new RegExp(`${lacking.id}`));
+  assert.match(await run("remote promote main --accept-data-loss", 2), new RegExp(`${lacking.id}`));
+  await run("remote promote main --accept-data-loss --force");
   await run("remote remove new");
   await run("remote backup main --wait");
   assert.match(await run("remote verify main"), /checked 3 files.*0 damaged/);
@@ -149,8 +150,9 @@ test("Mirrors: a promotion waits for its disk and can be repeated, and a mirror 
   await run("remote remove spare --delete", 5);
   await run("remote prune spare --force");
   await run("remote backup spare --wait");
-  await run("remote remove main --delete", 2);
-  await run("remote remove spare --delete --wait");
+  await run("remote remove main --delete", 5);
+  await run("remote remove spare --delete", 2);
+  await run("remote remove spare --delete --wait --force");
   assert.deepEqual(
     fs.readdirSync(at("spare"), { recursive: true, withFileTypes: true }).filter((each) => each.isFile()),
     [],

@@ -191,11 +191,11 @@ test("Standby: no promotion ends a hand-over, or shortens the history in silence
   assert.match(refused.stderr, /promote usb --cancel/);
 
   await mirrors.remove("usb");
-  await remotes.set("second", { standby: false, historySeconds: 0, keepBackups: 3, backupEverySeconds: 86_400 });
+  await first.run("remote set second --no-standby --history off --keep-backups 3 --backup-every 1d -f".split(" "));
   await first.client.put("later", "later");
   await remotes.completeBackup("second");
   const promoted = await first.run(["remote", "promote", "second", "--standby"]);
-  assert.match(promoted.stderr, /will delete/);
+  assert.match(promoted.stderr, /will be deleted.*--force/s);
 });
 
 test("Standby: a move there and back under load loses no acknowledged write and no history, and can be cancelled", async (t) => {

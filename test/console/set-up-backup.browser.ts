@@ -105,7 +105,7 @@ test("Console: the backup that it sets up, even in a second attempt, brings back
     assert.ok(bytes.equals(await new Response((await client().get(name)).stream).bytes()), name);
 });
 
-test("Console: it manages mirrors, shows the protection, and says what the removal of the backup costs", async (t) => {
+test("Console: it manages mirrors, shows the protection, and removes the backup without deleting it", async (t) => {
   const adminToken = randomBytes(32).toString("hex");
   const [store, { api }] = await Promise.all([
     startServer(t, { DEPOSITO_BUCKETS: "first,second" }),
@@ -132,12 +132,11 @@ test("Console: it manages mirrors, shows the protection, and says what the remov
   await user.signInAsClient(credentials);
   await user.goTo("Cluster");
 
-  await t.test("a removal names the points and the way to keep them, and waits for a tick", async () => {
+  await t.test("a removal says that the points stay, and names the way to move them", async () => {
     await summary.getByText("Not protected").waitFor();
     await user.choose("Actions for far", "Remove backup");
-    await dialog.getByText(/\d recovery points? will be deleted permanently. The history reaches back to \d/).waitFor();
+    await dialog.getByText("Nothing is deleted there").waitFor();
     await dialog.getByText("deposito remote promote").waitFor();
-    assert.ok(await button("Remove backup").isDisabled());
     await look("remove-backup");
     await button("Cancel").click();
     assert.partialDeepStrictEqual(await remotes.list(), [{ state: "active" }]);
@@ -189,18 +188,17 @@ test("Console: it manages mirrors, shows the protection, and says what the remov
     assert.notDeepEqual(await Array.fromAsync(lent.list({ prefix: "second/" })), []);
   });
 
-  await t.test("a protected backup is only detached, and only with the admin token", async () => {
+  await t.test("a protected backup is removed only with the admin token", async () => {
     await user.choose("Actions for far", "Remove backup");
+    await button("Remove backup").click();
     await dialog.getByText("needs the admin token").waitFor();
-    assert.ok(await button("Remove backup").isDisabled());
     await button("Cancel").click();
     assert.match(user.errors.splice(0).join(), /^Failed to load resource: [^,]* 403 \(Forbidden\)$/);
     await page.evaluate(() => [localStorage.clear(), sessionStorage.clear()]);
     await page.reload();
     await user.signInAsOperator(adminToken);
     await user.choose("Actions for far", "Remove backup");
-    await dialog.getByText("nothing is deleted there").waitFor();
-    await dialog.getByLabel("Stop backing up").check();
+    await dialog.getByText("Nothing is deleted there").waitFor();
     await look("detach-phone");
     await button("Remove backup").click();
     await summary.getByRole("button", { name: "Set up backup" }).waitFor();

@@ -8,7 +8,7 @@ import { confirmUnused } from "../../node/maintenance/confirm-unused.ts";
 import { idInKey } from "../../node/maintenance/remote/unknown.ts";
 import { TestCatalog } from "../catalog/support/fixture.ts";
 import { MapCatalog } from "../support/map-catalog.ts";
-import { signal, startWithRemote } from "./remote/support/remote-cluster.ts";
+import { emptying, signal, startWithRemote } from "./remote/support/remote-cluster.ts";
 
 const absentKey = blobKey("00000000-0000-4000-8000-000000000001" as BlobId);
 
@@ -64,5 +64,5 @@ test("Missing rows: a remote that is being removed keeps its backups if its tota
   const { far, catalog, id, assertKept } = await withObject(t);
   await far.service.remotes.backUp("offsite", signal);
   catalog.write([{ key: remoteTotalsKey(id), value: undefined }]);
-  await Promise.all([assertKept(), far.service.remotes.remove("offsite")]);
+  await Promise.all([assertKept(), far.service.remotes.remove("offsite", emptying)]);
 });

@@ -6,7 +6,7 @@ import { restoreCommand, restoreNotes } from "../../../client/display/restore-co
 import type { AddMirrorRequest, MirrorEdit, MirrorJson, RemoteBackup, RemoteEdit } from "../../../client/index.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import type { WaitOptions } from "../../options/common-options.ts";
-import { canPrompt, confirm } from "../../output/confirm.ts";
+import { requireConsent } from "../../output/confirm.ts";
 import { mirrorSettingsTable, untilText } from "../../output/mirror-table.ts";
 import type { Session } from "../../session.ts";
 import { waitTimeoutError } from "../../stored-files/replica-status.ts";
@@ -111,7 +111,6 @@ interface RemoveOptions extends WaitOptions {
   readonly dryRun?: boolean;
   readonly acceptDataLoss?: boolean;
   readonly delete?: boolean;
-  readonly force?: boolean;
 }
 
 /** Returns false if `name` is no mirror. */
@@ -120,7 +119,6 @@ export async function removeIfMirror(session: Session, name: string, options: Re
   const { mirrors: texts } = output.texts;
   const { mirrors } = session.operator();
   const mirror = await findMirror(session, name);
-  if (mirror === undefined && options.delete) throw new CommandError("usage", texts.onlyForMirror("--delete", name));
   if (mirror === undefined) return false;
   if (options.acceptDataLoss) throw new CommandError("usage", texts.removalLosesNothing);
   if (options.cancel) output.result(await mirrors.cancel(name, { signal }), texts.stays(mirror.name));
@@ -140,7 +138,7 @@ async function empty(session: Session, mirror: MirrorJson, options: RemoveOption
   if (mirror.unknownBackups) throw new CommandError("conflict", texts.hasUnknown(name), texts.hasUnknownHint(name));
   const plan = texts.wouldEmpty(name, (await remotes.backups(name, { signal })).length, mirror.mirrorOf);
   if (options.dryRun) return output.result({ name, done: false }, plan);
-  if (!options.force && canPrompt(session) && !(await confirm(session, `${plan}\n${texts.confirmEmpty}`))) return;
+  await requireConsent(session, [plan]);
   const started = await mirrors.remove(name, { deleteObjects: true, signal });
   if (!options.wait) return output.result(started, texts.emptyingStarted(name));
   output.note(texts.emptyingStarted(name));

@@ -4,13 +4,11 @@ import type { Command } from "commander";
 import { sizeText } from "../../../client/display/sizes.ts";
 import type { NodePruning } from "../../../client/index.ts";
 import { clusterCommand } from "../../cluster-command.ts";
-import { CommandError } from "../../errors/command-error.ts";
-import { canPrompt, confirm } from "../../output/confirm.ts";
+import { requireConsent } from "../../output/confirm.ts";
 import type { CommonOptions, Session } from "../../session.ts";
 
 interface PruneOptions extends CommonOptions {
   readonly dryRun?: boolean;
-  readonly force?: boolean;
 }
 
 export function addNodePrune(node: Command): void {
@@ -27,17 +25,14 @@ export function addNodePrune(node: Command): void {
   clusterCommand(command, { "--dry-run": { conflicts: ["--force"] }, "--force": "always" }).run(prune);
 }
 
-async function prune(session: Session, ids: readonly string[], { dryRun = false, force }: PruneOptions): Promise<void> {
+async function prune(session: Session, ids: readonly string[], { dryRun = false }: PruneOptions): Promise<void> {
   const { output, signal } = session;
   const { nodePrune: texts } = output.texts;
   const operator = session.operator();
   // Also with --force, so that a mistyped id stops the command before it has deleted anything.
   const plans = await Promise.all([...new Set(ids)].map((id) => operator.pruneNode(id, { dryRun: true, signal })));
-  if (!dryRun && force !== true && plans.some(({ blobs }) => blobs > 0)) {
-    const lines = [...plans.map((plan) => describe(session, plan, true)), texts.risk];
-    if (!canPrompt(session)) throw new CommandError("usage", lines, texts.needsForce);
-    if (!(await confirm(session, [...lines, texts.confirm].join("\n")))) return;
-  }
+  if (!dryRun && plans.some(({ blobs }) => blobs > 0))
+    await requireConsent(session, [...plans.map((plan) => describe(session, plan, true)), texts.risk]);
   for (const plan of plans) {
     const result = dryRun ? plan : await operator.pruneNode(plan.id, { signal });
     output.result({ ...result, dryRun }, describe(session, result, dryRun));

@@ -23,7 +23,7 @@ export async function withFolder<Result extends { readonly name: string; readonl
   const isOnSystemDisk = (await stat(path)).dev === (await stat("/")).dev;
   const result = await send(marked.key).catch(async (error: unknown) => {
     // After any other failure, the server may be using the marker.
-    if (error instanceof DepositoProblem && error.status < 500) await marked.undo();
+    if (error instanceof CommandError || (error instanceof DepositoProblem && error.status < 500)) await marked.undo();
     throw error;
   });
   const { name: remote, sharesDisk } = result;

@@ -1,22 +1,21 @@
-/** `deposito remote points` and `forget`, and the question before `remote set` shortens a history. */
+/** `deposito remote points` and `forget`. */
 
 import type { Command } from "commander";
 import { ageText, timeText, timeWithSeconds } from "../../../client/display/format.ts";
 import { sourceFlags } from "../../../client/display/restore-command.ts";
-import type { ListedBackup, RemoteEdit, RemoteJson } from "../../../client/index.ts";
+import type { ListedBackup, RemoteJson } from "../../../client/index.ts";
 import { attempt } from "../../attempt.ts";
 import { clusterCommand } from "../../cluster-command.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import { DeletingPeriod } from "../../options/deleting-period.ts";
 import { parseTime } from "../../options/time.ts";
-import { canPrompt, confirm } from "../../output/confirm.ts";
+import { requireConsent } from "../../output/confirm.ts";
 import type { CommonOptions, Session } from "../../session.ts";
 import { findMirror } from "./mirror-watch.ts";
 
 interface ForgetOptions extends CommonOptions {
   readonly before?: Date;
   readonly dryRun?: boolean;
-  readonly force?: boolean;
 }
 
 export function addRemotePoints(remote: Command): void {
@@ -101,7 +100,7 @@ async function forget(session: Session, name: string, ids: string[], options: Fo
   const { output, signal } = session;
   const { points: texts } = output.texts.remotes;
   const { remotes } = session.operator();
-  const { before, dryRun = false, force } = options;
+  const { before, dryRun = false } = options;
   if ((ids.length === 0) === (before === undefined))
     throw new CommandError("usage", texts.idsOrTime, texts.listHint(name));
   let backups = await remotes.forget(name, before ? { before: before.toISOString() } : { ids }, {
@@ -109,49 +108,12 @@ async function forget(session: Session, name: string, ids: string[], options: Fo
     signal,
   });
   if (!dryRun && backups.length > 0) {
-    if (!force && !(await confirmDeletion(session, backups))) return;
+    await requireConsent(session, [...describe(session, texts.wouldDelete, backups), texts.risk]);
     backups = await remotes.forget(name, { ids: backups.map(({ id }) => id) }, { signal });
   }
   output.result({ name, dryRun, backups }, describe(session, dryRun ? texts.wouldDelete : texts.deleted, backups));
   if (before !== undefined) output.note(texts.newestStay);
   if (!dryRun && backups.length > 0) output.note(texts.spaceReturns);
-}
-
-/**
- * Returns the backups that `edit` deletes by shortening how far back the remote reaches, or undefined if the user
- * declines. Without a terminal, only a shorter history needs `force`, because scripts rely on the other settings.
- * @throws as `confirmDeletion`
- */
-export async function confirmCutOff(
-  session: Session,
-  name: string,
-  edit: RemoteEdit,
-  force = false,
-): Promise<readonly ListedBackup[] | undefined> {
-  const { historySeconds, keepBackups, backupEverySeconds, standby } = edit;
-  if ((historySeconds ?? keepBackups ?? backupEverySeconds) === undefined && !standby) return [];
-  const { signal } = session;
-  const { remotes } = session.operator();
-  const remote = (await remotes.list({ signal })).find((each) => each.name.toLowerCase() === name.toLowerCase());
-  if (remote === undefined) return [];
-  const backups = await remotes.backups(name, { historySeconds, keepBackups, backupEverySeconds, standby, signal });
-  const isShorter = (historySeconds ?? Number.POSITIVE_INFINITY) < (remote.historySeconds ?? 0);
-  const expiring = isShorter || losesOldest(backups) ? backups.filter((each) => each.wouldExpire) : [];
-  // The newest point goes only once a newer one is the default.
-  const cutOff = expiring.map((each) => ({ ...each, isDefault: false }));
-  const asks = cutOff.length > 0 && !force && (isShorter || canPrompt(session));
-  return asks && !(await confirmDeletion(session, cutOff)) ? undefined : cutOff;
-}
-
-function losesOldest(backups: readonly ListedBackup[]): boolean {
-  const counts = ({ kind, files, keptFor }: ListedBackup) => kind !== "partial" && files !== 0 && keptFor?.length !== 0;
-  return backups.find(counts)?.wouldExpire === true;
-}
-
-export function noteCutOff(session: Session, backups: readonly ListedBackup[], { protection }: RemoteJson): void {
-  const { points: texts } = session.output.texts.remotes;
-  for (const line of describe(session, texts.willDelete, backups)) session.output.note(line);
-  if (protection?.shortensAt === undefined) session.output.note(texts.spaceReturns);
 }
 
 export function noteProtection({ output }: Session, { name, protection }: RemoteJson): void {
@@ -160,14 +122,6 @@ export function noteProtection({ output }: Session, { name, protection }: Remote
   const { historySeconds, shortensAt, endsAt } = protection;
   if (shortensAt !== undefined) output.note(texts.shortens(name, timeText(shortensAt)));
   output.note(endsAt === undefined ? texts.holds(ageText(historySeconds)) : texts.ends(name, timeText(endsAt)));
-}
-
-/** @throws {CommandError} `usage`, with the list, if nobody can be asked */
-async function confirmDeletion(session: Session, backups: readonly ListedBackup[]): Promise<boolean> {
-  const { remotes: texts } = session.output.texts;
-  const lines = [...describe(session, texts.points.wouldDelete, backups), texts.points.risk];
-  if (!canPrompt(session)) throw new CommandError("usage", lines, texts.pruneNeedsForce);
-  return await confirm(session, [...lines, texts.confirmPrune].join("\n"));
 }
 
 function describe({ output }: Session, heading: (count: number) => string, backups: readonly ListedBackup[]): string[] {

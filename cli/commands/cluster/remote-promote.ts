@@ -6,10 +6,9 @@ import { restoreCommand } from "../../../client/display/restore-command.ts";
 import type { MirrorJson } from "../../../client/index.ts";
 import { clusterCommand } from "../../cluster-command.ts";
 import { CommandError } from "../../errors/command-error.ts";
-import { canPrompt, confirm } from "../../output/confirm.ts";
+import { requireConsent } from "../../output/confirm.ts";
 import type { CommonOptions, Session } from "../../session.ts";
 import { findMirror, watchMirror } from "./mirror-watch.ts";
-import { confirmCutOff, noteCutOff } from "./remote-points.ts";
 
 interface PromoteOptions extends CommonOptions {
   readonly standby?: true;
@@ -27,10 +26,12 @@ export function addRemotePromote(remote: Command): void {
     )
     .option("--standby", "make it a standby, with a point every 10 s")
     .option("--accept-data-loss", "the backup is gone for good: switch now, without the points that the mirror lacks")
-    .option("--cancel", "stop the promotion, and keep the present backup");
+    .option("--cancel", "stop the promotion, and keep the present backup")
+    .option("-f, --force", "skip the confirmation");
   clusterCommand(command, {
     "--standby": "always",
     "--accept-data-loss": "always",
+    "--force": { conflicts: ["--cancel"] },
     "--cancel": { conflicts: ["--standby", "--accept-data-loss"] },
   }).run(promote);
 }
@@ -44,9 +45,7 @@ async function promote(session: Session, name: string, options: PromoteOptions):
   const mirror = await findMirror(session, name);
   const former = mirror && (await remotes.list({ signal })).find((each) => each.name === mirror.mirrorOf);
   if (former?.standby !== undefined && !standby) output.note(texts.endsStandby(former.name, name));
-  if (mirror !== undefined && acceptDataLoss && !(await acceptsLoss(session, mirror))) return;
-  const cutOff = await confirmCutOff(session, mirror?.mirrorOf ?? name, { standby });
-  if (cutOff === undefined) return;
+  if (mirror !== undefined && acceptDataLoss) await confirmLoss(session, mirror);
   const { done } = await mirrors.promote(name, { standby, acceptDataLoss, signal });
   if (mirror !== undefined && !done) await follow(session, mirror);
   const backup = (await remotes.list({ signal })).find((each) => each.name.toLowerCase() === name.toLowerCase());
@@ -55,12 +54,11 @@ async function promote(session: Session, name: string, options: PromoteOptions):
     texts.promoted(backup.name, backup.standby !== undefined),
     remoteTexts.restoreWith(restoreCommand(backup)),
   ]);
-  if (cutOff.length > 0) noteCutOff(session, cutOff, backup);
   if (mirror !== undefined) output.note(texts.formerBackup(mirror.mirrorOf));
   if (backup.standby !== undefined) output.note(remoteTexts.standsBy);
 }
 
-async function acceptsLoss(session: Session, { name, mirrorOf }: MirrorJson): Promise<boolean> {
+async function confirmLoss(session: Session, { name, mirrorOf }: MirrorJson): Promise<void> {
   const { output, signal } = session;
   const { mirrors: texts } = output.texts;
   const { remotes } = session.operator();
@@ -71,9 +69,8 @@ async function acceptsLoss(session: Session, { name, mirrorOf }: MirrorJson): Pr
     ...lacking.map(({ id, at }) => `  ${id}  ${timeWithSeconds(at)}`),
     texts.lossRisk,
   ];
-  if (canPrompt(session)) return await confirm(session, [...lines, texts.confirmLoss(name)].join("\n"));
-  for (const line of lines) output.note(line);
-  return true;
+  await requireConsent(session, lines);
+  if (session.isForced) for (const line of lines) output.note(line);
 }
 
 async function follow(session: Session, mirror: MirrorJson): Promise<void> {

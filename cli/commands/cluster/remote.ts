@@ -24,7 +24,7 @@ import { CommandError } from "../../errors/command-error.ts";
 import { addressingOption, integerParser, parseByteSize } from "../../options/common-options.ts";
 import { DeletingPeriod } from "../../options/deleting-period.ts";
 import { durationParser } from "../../options/duration.ts";
-import { canPrompt, confirm } from "../../output/confirm.ts";
+import { requireConsent } from "../../output/confirm.ts";
 import { loadCaCertificates } from "../../profile/certificate-authority.ts";
 import type { CommonOptions, Session } from "../../session.ts";
 import { addMirror, changeIfMirror, type MirrorOptions, printMirrors } from "./mirror.ts";
@@ -33,7 +33,7 @@ import { addRemoteBackup, followBackup } from "./remote-backup.ts";
 import { type RemoteCredentials, readRegion, readRemoteCredentials } from "./remote-credentials.ts";
 import { withFolder } from "./remote-folder.ts";
 import { addRemoteHandOver } from "./remote-hand-over.ts";
-import { addRemotePoints, confirmCutOff, noteCutOff, noteProtection } from "./remote-points.ts";
+import { addRemotePoints, noteProtection } from "./remote-points.ts";
 import { addRemotePromote } from "./remote-promote.ts";
 import { addRemoteRemove } from "./remote-remove.ts";
 import { verify } from "./remote-verify.ts";
@@ -66,7 +66,6 @@ interface SetOptions extends SettingOptions {
   readonly takeOver?: true;
   readonly standby?: boolean;
   readonly acceptDataLoss?: true;
-  readonly force?: true;
 }
 
 const settingRules = {
@@ -135,7 +134,7 @@ export function addRemote(program: Command): void {
     .option("--credentials", "use the key in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY from now on")
     .option("--address <address>", "reach the same objects at this URL/BUCKET[/PREFIX], or in this folder")
     .option("--accept-data-loss", "with --address: accept that it lacks some of the objects")
-    .option("-f, --force", "shorten how far back the backup reaches without a confirmation")
+    .option("-f, --force", "skip the confirmation, as for settings that delete recovery points")
     .option("--rotate-key", "encrypt new objects with a new key, and print the new recovery key")
     .option("--standby", "make this backup a standby, with a point every 10 s")
     .option("--no-standby", "make it an ordinary backup again, with a point every 15 minutes")
@@ -279,13 +278,10 @@ async function change(session: Session, name: string, options: SetOptions): Prom
   if (await changeIfMirror(session, name, edit, options)) return;
   if (Object.values(edit).every((value) => value === undefined))
     throw new CommandError("usage", texts.nothingToChange(name), texts.nothingToChangeHint);
-  const cutOff = await confirmCutOff(session, name, edit, options.force);
-  if (cutOff === undefined) return;
   const set = (credentials = edit.credentials) =>
     session.operator().remotes.set(name, { ...edit, credentials }, { signal: session.signal });
   const changed = await (folder === undefined ? set() : withFolder(session, folder, set));
   await print(session, [changed]);
-  if (cutOff.length > 0) noteCutOff(session, cutOff, changed);
   if ((edit.protect ?? edit.historySeconds ?? edit.keepBackups) !== undefined) noteProtection(session, changed);
   if (changed.keptBackups) session.output.note(texts.keptBackups(changed.name, changed.keptBackups));
   if (changed.recoveryKey === undefined) return;
@@ -369,11 +365,8 @@ async function prune(session: Session, name: string, { dryRun = false, force }: 
   const { remotes } = session.operator();
   if (!dryRun && force !== true) {
     const plan = await remotes.prune(name, { dryRun: true, signal });
-    const lines = [...describe(session, plan, true), texts.pruneRisk];
-    if (plan.backups.length + plan.objects > 0) {
-      if (!canPrompt(session)) throw new CommandError("usage", lines, texts.pruneNeedsForce);
-      if (!(await confirm(session, [...lines, texts.confirmPrune].join("\n")))) return;
-    }
+    if (plan.backups.length + plan.objects > 0)
+      await requireConsent(session, [...describe(session, plan, true), texts.pruneRisk]);
   }
   const result = await remotes.prune(name, { dryRun, signal });
   output.result({ name, dryRun, ...result }, describe(session, result, dryRun));

@@ -2,8 +2,11 @@
 
 import { counted } from "../counted.ts";
 import { timeText } from "../format.ts";
+import { sizeText } from "../sizes.ts";
 
 type Points = { readonly subject: string; readonly count: number; readonly oldest: string; readonly newest: string };
+type Space = { readonly subject: string; readonly neededBytes: number; readonly freeBytes: number };
+type Dependence = { readonly subject: string; readonly remote: string };
 
 const period = ({ oldest, newest }: Points, to: string): string =>
   oldest === newest ? timeText(oldest) : `${timeText(oldest)} ${to} ${timeText(newest)}`;
@@ -11,11 +14,19 @@ const period = ({ oldest, newest }: Points, to: string): string =>
 const en = {
   "points-deleted": (points: Points) =>
     `${counted(points.count, "recovery point")} on ${points.subject} will be deleted for good (${period(points, "to")}).`,
+  "points-lose-files": ({ subject, remote }: Dependence) =>
+    `The existing recovery points on ${subject} will lose the files that lie on ${remote}.`,
+  "nodes-may-fill": ({ subject, neededBytes, freeBytes }: Space) =>
+    `The replicas from ${subject} may fill the nodes, which need up to ${sizeText(neededBytes, "en")} for them, and have ${sizeText(freeBytes, "en")} free.`,
 };
 
 const pt: typeof en = {
   "points-deleted": (points) =>
     `Exclusão definitiva de ${counted(points.count, "ponto", "pontos")} de recuperação em ${points.subject} (${period(points, "a")}).`,
+  "points-lose-files": ({ subject, remote }) =>
+    `Os pontos de recuperação existentes em ${subject} perderão os arquivos que estão em ${remote}.`,
+  "nodes-may-fill": ({ subject, neededBytes, freeBytes }) =>
+    `As réplicas de ${subject} podem encher os nós, que precisam de até ${sizeText(neededBytes, "pt")} para elas e têm ${sizeText(freeBytes, "pt")} livres.`,
 };
 
 export const remoteConsequences = { en, pt };

@@ -1,7 +1,5 @@
 /** The English strings about what guards the backup's history: its protection, and the question before a removal. */
 
-import { counted } from "../../format.ts";
-
 export const protectionEn = {
   choice:
     "Protect the backup: it keeps at least 7 days of history, and even an administrator must wait 7 days to shorten or delete that history.",
@@ -16,21 +14,10 @@ export const removeBackupEn = {
   actions: { remove: "Remove backup", keep: "Keep backup" },
   title: (name: string) => `Remove the backup ${name}?`,
   detail: "The files stay on the server, but are no longer backed up.",
-  points: {
-    delete: (points: number) => `${counted(points, "recovery point")} will be deleted permanently.`,
-    detach: (points: number) => `This server will forget ${counted(points, "recovery point")}.`,
-  },
-  reach: (time: string) => `The history reaches back to ${time}.`,
   detaches:
-    "The backup is protected, so nothing is deleted there. With the recovery key, “deposito restore” and “deposito export” can still read it.",
-  leavesObjects: "Objects that this cluster does not know or own stay there.",
-  onlyThere: (files: number, size: string) =>
-    `The server first fetches ${counted(files, "file")} (${size}) that only the backup holds.`,
-  dependent: (names: string) => `Earlier backups on ${names} may lose files too.`,
+    "Nothing is deleted there. With the recovery key, “deposito restore” and “deposito export” can still read it.",
   keepHistory: "To move the backup and keep its history, add the new place as a mirror instead, and then run:",
   hasMirrors: (names: string) => `The backup cannot be removed while it has mirrors: ${names}.`,
-  lacksSpace: "The nodes lack the space for the files that only the backup holds. First add a node or delete files.",
-  accept: { delete: "Delete the backup and its history.", detach: "Stop backing up." },
   keepTitle: (name: string) => `Keep the backup ${name}?`,
   keepDetail: "The removal stops, and the backup continues. Recovery points that are already deleted do not return.",
 };

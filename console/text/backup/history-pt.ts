@@ -1,9 +1,6 @@
 /** The Portuguese strings about what guards the backup's history: its protection, and the question before a removal. */
 
-import { counted } from "../../format.ts";
 import type { protectionEn, removeBackupEn } from "./history-en.ts";
-
-const points = (number: number) => counted(number, "ponto de recuperação", "pontos de recuperação");
 
 export const protectionPt: typeof protectionEn = {
   choice:
@@ -19,20 +16,10 @@ export const removeBackupPt: typeof removeBackupEn = {
   actions: { remove: "Remover backup", keep: "Manter backup" },
   title: (name) => `Remover o backup ${name}?`,
   detail: "Os arquivos continuam no servidor, mas ficam sem backup.",
-  points: {
-    delete: (number) => `A remoção apaga ${points(number)} para sempre.`,
-    detach: (number) => `Este servidor esquecerá ${points(number)}.`,
-  },
-  reach: (time) => `O histórico permite voltar até ${time}.`,
   detaches:
-    "O backup é protegido, por isso nada é apagado lá. Com a chave de recuperação, “deposito restore” e “deposito export” ainda conseguem lê-lo.",
-  leavesObjects: "Os objetos que este cluster não conhece ou não possui ficam lá.",
-  onlyThere: (files, size) => `Antes, o servidor busca ${counted(files, "arquivo")} (${size}) que só o backup tem.`,
-  dependent: (names) => `Backups anteriores em ${names} também podem perder arquivos.`,
+    "Nada é apagado lá. Com a chave de recuperação, “deposito restore” e “deposito export” ainda conseguem lê-lo.",
   keepHistory: "Para mudar o backup de lugar e manter o histórico, adicione o novo lugar como espelho, e execute:",
   hasMirrors: (names) => `O backup não pode ser removido enquanto tiver espelhos: ${names}.`,
-  lacksSpace: "Falta espaço nos nós para os arquivos que só o backup tem. Antes, adicione um nó ou exclua arquivos.",
-  accept: { delete: "Apagar o backup e seu histórico.", detach: "Parar de fazer backup." },
   keepTitle: (name) => `Manter o backup ${name}?`,
   keepDetail: "A remoção para, e o backup continua. Os pontos de recuperação já apagados não voltam.",
 };

@@ -24,7 +24,7 @@ import {
 } from "../model/stored-refusals.ts";
 import type { Outcome } from "../model/types.ts";
 import { isSwitching, readMirrorByName } from "../remotes/mirrors.ts";
-import { keptBy, readProtected, withInheritedProtection, withProtection } from "../remotes/protection.ts";
+import { isDetaching, keptBy, withInheritedProtection, withProtection } from "../remotes/protection.ts";
 import {
   countRemoteFiles,
   readBackupRemote,
@@ -223,7 +223,7 @@ function setRemote(draft: Draft, index: LogIndex, before: RemoteRecord, change: 
       "forbidden",
       `${before.name} has mirrors. To keep the history, run deposito remote promote ${mirror.name}, and then remove ${before.name}. Otherwise remove the mirrors first`,
     );
-  const patched = applyPatch(before, fields) ?? before;
+  const patched = applyPatch(withoutEarlierRemoval(before, change), fields) ?? before;
   // A copy may lack objects or the newest backup, even if no loss was accepted: the comparison before it is partial.
   const isInDoubt = !isSamePlace(before, patched) && hasFeature(draft.cluster.level, "backupContents");
   const changed: RemoteRecord = {
@@ -239,6 +239,11 @@ function setRemote(draft: Draft, index: LogIndex, before: RemoteRecord, change: 
   const outcome = putUnlessShared(draft, withProtection(before, changed, change));
   if (outcome.type === "done" && state !== before.state) putRemoteScanDue(draft, index);
   return outcome;
+}
+
+/** The latest request decides whether a removal deletes. */
+function withoutEarlierRemoval(remote: RemoteRecord, { state }: CommandOf<"set-remote">): RemoteRecord {
+  return state === undefined ? remote : { ...remote, isDetaching: undefined };
 }
 
 function isSamePlace(one: RemoteRecord, other: RemoteRecord): boolean {
@@ -268,7 +273,7 @@ function forgetRemote(
   const { id, name } = remote;
   const totals = readRemoteTotals(draft, id);
   const files = countRemoteFiles(totals);
-  const isDetached = remote.state === "draining" && files === 0 && readProtected(draft) !== undefined;
+  const isDetached = remote.state === "draining" && files === 0 && isDetaching(draft, remote);
   if (files + totals.objects === 0 && (acceptLoss || remote.state !== "active" || totals.rules === 0))
     putRemote(draft, id, undefined);
   else if (!acceptLoss && !isDetached) return refuseRemoteInUse(name, files, totals.objects, totals.rules);

@@ -226,6 +226,8 @@ export interface RemoteRecord extends RemoteInfo, RemoteEvidence {
   /** The store has taken over on the machine that holds this remote. A new address ends that. */
   readonly isOnOwnMachine?: true | undefined;
   readonly state: RemoteState;
+  /** The remote is being removed, and keeps its objects and backups. */
+  readonly isDetaching?: true | undefined;
   /** The last log entry that changed anything but `backups` and the evidence. */
   readonly changedBy: LogIndex;
   /** In the order in which they were begun. */

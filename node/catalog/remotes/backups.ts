@@ -11,7 +11,7 @@
 
 import type { RemoteBackup, RemoteObject, RemoteRecord } from "../model/remote-types.ts";
 import type { CatalogView, TaskRow } from "../model/types.ts";
-import { protectionMs, readProtected } from "./protection.ts";
+import { isDetaching, protectionMs } from "./protection.ts";
 import { readRemote, readRemotes } from "./read-remotes.ts";
 
 export type FinishedBackup = RemoteBackup & { readonly sizeBytes: number };
@@ -144,8 +144,8 @@ export function isNeededByBackup(view: CatalogView, object: RemoteObject): boole
   const remote = readRemote(view, remoteId);
   // The points of a detached backup may need any file there.
   if (remote?.protection !== undefined && !remote.isBackup && !isRun(object)) return true;
-  // A remote that is being removed waits for its own backups only: those on other remotes could delay it for weeks.
-  const isShared = (remote?.state === "active" || readProtected(view) !== undefined) && !isRun(object);
+  // A remote that is being emptied waits for its own backups only: those on other remotes could delay it for weeks.
+  const isShared = (remote?.state === "active" || isDetaching(view, remote)) && !isRun(object);
   const remotes = readRemotes(view).filter(({ id, state }) => state !== "lost" && (id === remoteId || isShared));
   return remotes.some(({ backups }) => backups.some((backup) => mayRefer(backup, object)));
 }

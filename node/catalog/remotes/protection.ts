@@ -39,6 +39,11 @@ export function readProtected(view: CatalogView): RemoteRecord | undefined {
   return readRemotes(view).find(({ protection }) => protection !== undefined);
 }
 
+/** Whether the removal of the remote leaves its store as it is. */
+export function isDetaching(view: CatalogView, remote: RemoteRecord | undefined): boolean {
+  return remote?.isDetaching === true || readProtected(view) !== undefined;
+}
+
 /** The answer to a request that would delete points at once. */
 export function refuseIfProtected(remote: RemoteRecord | undefined): Refusal | undefined {
   if (remote?.protection === undefined) return undefined;

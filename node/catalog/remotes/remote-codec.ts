@@ -217,7 +217,7 @@ const mirrorField = rowWithExtras<Omit<MirrorRecord, keyof MirrorExtras>, Mirror
 );
 
 type RemoteExtras = RemoteEvidence &
-  Pick<RemoteRecord, "isBackup" | "historyMs" | "agedMs" | "standby" | "isOnOwnMachine" | "mirrors" | "protection">;
+  Pick<RemoteRecord, "isBackup" | "historyMs" | "agedMs" | "standby" | "isOnOwnMachine" | "mirrors" | "protection" | "isDetaching">;
 const remoteLayout: Layout<Omit<RemoteRecord, keyof RemoteExtras>> = {
   id: remoteIdField,
   state: choice(remoteStates),
@@ -247,6 +247,7 @@ const remoteExtras = new OptionalFields<RemoteExtras>({
   mirrors: { number: 18, level: featureLevels.mirrors, ...repeated<MirrorRecord>(mirrorField) },
   protection: { number: 19, level: featureLevels.protection, ...protectionField },
   uncheckedSince: { number: 20, level: featureLevels.mirrors, ...logIndex },
+  isDetaching: { number: 21, level: featureLevels.harmlessRemovals, ...verbatim(flagOf) },
 });
 
 export const remotesRow = repeated<RemoteRecord>(rowWithExtras(remoteLayout, remoteExtras));

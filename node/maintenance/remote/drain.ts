@@ -3,12 +3,12 @@
  * backups, its objects and its `owner`, and forgets it. Each step can be repeated, and the operator may cancel the
  * removal between any two. What the cluster does not know stays there, with the objects that it may need. A
  * cluster that is not the owner deletes nothing, and one whose copy may need the remote waits (`../remote-ownership.ts`).
- * While a backup is protected, nothing is deleted, and the remote is only forgotten.
+ * Unless the operator has asked for the deletion, and no backup is protected, the remote is only forgotten.
  */
 
 import type { RemoteId, RemoteRecord } from "../../catalog/model/remote-types.ts";
 import { defaultBackupOf, isFinished } from "../../catalog/remotes/backups.ts";
-import { readProtected } from "../../catalog/remotes/protection.ts";
+import { isDetaching } from "../../catalog/remotes/protection.ts";
 import { isDrained, readRemotes, readRemoteTotals } from "../../catalog/remotes/read-remotes.ts";
 import { announcesPoints } from "../../catalog/remotes/standby.ts";
 import { backupsPrefix, dataPrefix, listObjects, newestPointKey } from "../../remote/layout.ts";
@@ -42,12 +42,12 @@ export class Drain {
 
   get canFinish(): boolean {
     const { options, id } = this.#context;
-    const deletesNothing = this.#isProtected || this.#context.record().isForeign === true;
+    const deletesNothing = this.#isDetaching || this.#context.record().isForeign === true;
     return this.#isDrained && (deletesNothing || sharedUpTo(options, id) === undefined);
   }
 
-  get #isProtected(): boolean {
-    return readProtected(this.#context.options.replication.catalog) !== undefined;
+  get #isDetaching(): boolean {
+    return isDetaching(this.#context.options.replication.catalog, this.#context.record());
   }
 
   get #isDrained(): boolean {
@@ -62,7 +62,7 @@ export class Drain {
     const record = context.record();
     if (this.#confirmed !== record.changedBy && (await context.confirmUnused([record], isDrained)).length === 0) return;
     this.#confirmed = record.changedBy;
-    if (this.#isProtected) {
+    if (this.#isDetaching) {
       const at = context.clock.wallMs();
       await context.options.replication.propose({ type: "forget-remote", remoteId, acceptLoss: false, at });
       return;
@@ -72,7 +72,7 @@ export class Drain {
     const owned = await (isKnownForeign ? unlessForeign(context.openForEmptying()) : context.openForEmptying());
     await context.barrier();
     const { backups } = context.record();
-    if (!this.#isDrained || this.#isProtected) return;
+    if (!this.#isDrained || this.#isDetaching) return;
     if (owned !== undefined) await deleteBackups(owned.store, backups, signal);
     if (backups.length > 0)
       await context.propose({ type: "note-backup", remoteId, expire: backups.map(({ id }) => id) });

@@ -19,11 +19,12 @@ import { dataKey } from "../../remote/layout.ts";
 import { noPreviousOwner, type Owner, readOwner } from "../../remote/owner.ts";
 import { isFolder, type RemoteStore } from "../../remote/types.ts";
 import type { ServiceOptions } from "../options.ts";
+import { requireConsent } from "../request/consent.ts";
 import { type MembershipContext, proposeOnce } from "../request/propose-once.ts";
 import { refuseOverlap } from "./add-remote.ts";
 import { findRemote, summaryOf } from "./find-remote.ts";
 import { checkFolder } from "./folder-remote.ts";
-import { requireHistoryLevel } from "./history.ts";
+import { requireHistoryLevel, shortenedReach } from "./history.ts";
 import { changeOnce, requireUnchanged } from "./operator-request.ts";
 import { protectionFields, requireTokenIfProtected } from "./protection.ts";
 import { standbyFields } from "./standby.ts";
@@ -42,7 +43,7 @@ export async function changeRemote(
   change: RemoteChange,
   context: MembershipContext,
 ): ReturnType<RemoteOperations["set"]> {
-  const { replication, remotes, logger } = options;
+  const { replication, remotes, clock, logger } = options;
   const { settings: _, isStandby: __, isHandingOver: ___, historyMs, isProtected, ...others } = change;
   const { credentials, rotateKey, takeOver } = others;
   const fingerprint = ["set-remote", name, { ...change, credentials: credentials !== undefined }];
@@ -55,6 +56,7 @@ export async function changeRemote(
     const standby = await standbyFields(options, before, change);
     const needsTrial = Object.values(others).some((value) => value !== undefined);
     const tried = needsTrial ? await tryChange(options, before, change) : {};
+    requireConsent(context.consent, shortenedReach(before, { ...standby.settings, historyMs }, clock.wallMs()));
     return { type: "set-remote", remoteId: before.id, ...standby, ...protection, historyMs, ...tried };
   });
   const record = findRemote(replication.catalog, name);

@@ -4,7 +4,7 @@ import { DepositoError } from "../../base/errors.ts";
 import type { RemoteRecord } from "../../catalog/model/remote-types.ts";
 import type { CatalogView } from "../../catalog/model/types.ts";
 import { type FoundMirror, readMirrorByName, readMirrors } from "../../catalog/remotes/mirrors.ts";
-import { readProtected } from "../../catalog/remotes/protection.ts";
+import { isDetaching } from "../../catalog/remotes/protection.ts";
 import { readRemoteByName, readRemotes, readRemoteTotals } from "../../catalog/remotes/read-remotes.ts";
 import { describeHistory } from "../cluster/remote-status.ts";
 import type { RemoteSummary } from "./types.ts";
@@ -42,7 +42,8 @@ export function summaryOf(catalog: CatalogView, record: RemoteRecord): RemoteSum
     pending: { files: totals.missingFiles, bytes: totals.missingBytes },
     history: describeHistory(record, totals),
     leavesObjects:
-      (record.isForeign ?? record.isReadOnly ?? record.unknown ?? readProtected(catalog)) !== undefined ||
+      (record.isForeign ?? record.isReadOnly ?? record.unknown) !== undefined ||
+      isDetaching(catalog, record) ||
       readRemotes(catalog).some(({ unknown }) => (unknown?.backups ?? 0) > 0),
   };
 }

@@ -1,4 +1,4 @@
-/** Lists a remote's backups, and removes those that an operator names. */
+/** Lists a remote's backups, says which ones other settings would delete, and removes those that an operator names. */
 
 import { DepositoError } from "../../base/errors.ts";
 import { hasFeature } from "../../catalog/model/level.ts";
@@ -15,9 +15,10 @@ import { mirrorAsRemote, readMirrorByName } from "../../catalog/remotes/mirrors.
 import { backupEveryMs } from "../../catalog/remotes/standby.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
 import { expireBackups } from "../../maintenance/remote-backup/expire.ts";
-import { applyPolicy, reasonsToKeep } from "../../maintenance/remote-backup/retention.ts";
+import { applyPolicy, keptBackups, reasonsToKeep } from "../../maintenance/remote-backup/retention.ts";
 import { requireUnshared } from "../../maintenance/remote-ownership.ts";
 import type { ServiceOptions } from "../options.ts";
+import { type Consequence, consequence } from "../request/consent.ts";
 import { findRemote } from "./find-remote.ts";
 import { requireUnprotected } from "./protection.ts";
 import { inStep } from "./try-store.ts";
@@ -46,18 +47,46 @@ export async function listBackups(
   }
   const record = findRemote(replication.catalog, name);
   const reasons = reasonsToKeep(record, nowMs);
+  return {
+    ...listOf(record, listedBackups(record)),
+    reasons: new Map(record.backups.map((backup) => [backup.id, reasons.get(backup) ?? []])),
+    expiringIds: expiringBackups(record, retention, nowMs).map(({ id }) => id),
+  };
+}
+
+function isShorterHistory(record: RemoteRecord, { historyMs = Number.POSITIVE_INFINITY }: Retention): boolean {
+  return historyMs < (record.historyMs ?? 0);
+}
+
+/** The backups that stay under the remote's settings, but not under these. */
+function expiringBackups(record: RemoteRecord, retention: Retention, nowMs: number): readonly RemoteBackup[] {
+  const reasons = reasonsToKeep(record, nowMs);
   // The clock is believed in the end, and a shorter period then removes all that it leaves out.
-  const isShorter = (retention.historyMs ?? Number.POSITIVE_INFINITY) < (record.historyMs ?? 0);
+  const isShorter = isShorterHistory(record, retention);
   const agedMs = isShorter ? Number.POSITIVE_INFINITY : (record.agedMs ?? 0);
   const changed = applyPolicy(record.backups, policyOf(record, retention), { at: nowMs, agedMs });
   const displaced = displacedBackups(record, retention, nowMs);
   const stays = (backup: RemoteBackup) =>
     !displaced.includes(backup) && changed.get(backup)?.some((reason) => !isShorter || reason !== "read");
-  return {
-    ...listOf(record, listedBackups(record)),
-    reasons: new Map(record.backups.map((backup) => [backup.id, reasons.get(backup) ?? []])),
-    expiringIds: record.backups.filter((backup) => reasons.has(backup) && !stays(backup)).map(({ id }) => id),
-  };
+  return record.backups.filter((backup) => reasons.has(backup) && !stays(backup));
+}
+
+/**
+ * What these settings cost, if they shorten how far back the remote reaches. New backups replace counted ones all the
+ * time, so losing a few of those sooner is no consequence while the oldest point stays.
+ */
+export function shortenedReach(record: RemoteRecord, retention: Retention, nowMs: number): readonly Consequence[] {
+  const expiring = expiringBackups(record, retention, nowMs).filter(isFinished);
+  const oldest = keptBackups(record, nowMs).find((backup) => isWhole(backup) && backup.summary?.files !== 0);
+  const isShortened = isShorterHistory(record, retention) || expiring.some((backup) => backup === oldest);
+  return isShortened ? pointsDeleted(record.name, expiring) : [];
+}
+
+/** `backups` are sorted from oldest to newest. */
+export function pointsDeleted(name: string, backups: readonly RemoteBackup[]): readonly Consequence[] {
+  const [oldest, newest] = [backups[0], backups.at(-1)].map((backup) => backup && new Date(backup.at).toISOString());
+  if (oldest === undefined || newest === undefined) return [];
+  return [consequence("points-deleted", name, backups.length, { oldest, newest })];
 }
 
 /** The backups that a shorter interval pushes out sooner, because only their count keeps them. */

@@ -18,11 +18,13 @@ import { hasSuccessor } from "../../maintenance/remote/find-successor.ts";
 import { relatedOwner } from "../../remote/owner.ts";
 import { isFolder, type RemoteAddress, type RemoteCredentials } from "../../remote/types.ts";
 import type { ServiceOptions } from "../options.ts";
+import { requireConsent } from "../request/consent.ts";
 import type { MembershipContext } from "../request/propose-once.ts";
 import { refuseOverlap, requireFreeName } from "./add-remote.ts";
 import { changeRemote } from "./change-remote.ts";
 import { findMirror } from "./find-remote.ts";
 import { checkFolder } from "./folder-remote.ts";
+import { shortenedReach } from "./history.ts";
 import { changeOnce } from "./operator-request.ts";
 import { requireTokenIfProtected } from "./protection.ts";
 import { requireStandbyFit, successorTimeoutMs } from "./standby.ts";
@@ -226,6 +228,9 @@ export async function promoteMirror(
           : interval,
       formerSettings: defaultSettings(backup),
     };
+    // Repeating the request only waits again.
+    if (mirror.promotion?.backupEveryMs !== promotion.backupEveryMs)
+      requireConsent(context.consent, shortenedReach(backup, { backupEveryMs: promotion.backupEveryMs }, promotion.at));
     return { promotion, ...(acceptLoss && { request: "switch-now" }) };
   }).catch((error: unknown) => {
     // The leader may have switched in between.

@@ -1,9 +1,11 @@
 /** Starts and cancels the removal of a remote, and reports what it takes. The leader carries it out. */
 
+import { sizeText } from "../../../client/display/sizes.ts";
 import { DepositoError } from "../../base/errors.ts";
 import type { ClientId } from "../../base/ids.ts";
 import { uuidText } from "../../catalog/codec/uuid-bytes.ts";
 import { decodeFolder } from "../../catalog/folders/folder.ts";
+import { hasFeature } from "../../catalog/model/level.ts";
 import type { RemoteRecord } from "../../catalog/model/remote-types.ts";
 import { storingMembers } from "../../catalog/placement/members.ts";
 import { isFinished } from "../../catalog/remotes/backups.ts";
@@ -11,43 +13,89 @@ import { readProtected } from "../../catalog/remotes/protection.ts";
 import { readRemote, readRemoteByName, readRemotes, readRemoteTotals } from "../../catalog/remotes/read-remotes.ts";
 import { prefixRange, table } from "../../catalog/tables/key-space.ts";
 import { textAfterClient } from "../../catalog/tables/keys.ts";
-import type { Row } from "../../catalog/tables/read-rows.ts";
+import { type Row, readLevel } from "../../catalog/tables/read-rows.ts";
 import { usableBytesOf } from "../../maintenance/disk/capacity.ts";
 import { throttledScan } from "../../maintenance/holder/throttled-scan.ts";
 import { needsProof } from "../../maintenance/remote-ownership.ts";
 import type { ServiceOptions } from "../options.ts";
+import { type Consequence, consequence, requireConsent } from "../request/consent.ts";
 import type { MembershipContext } from "../request/propose-once.ts";
 import { findRemote, summaryOf } from "./find-remote.ts";
+import { pointsDeleted } from "./history.ts";
 import { changeOnce } from "./operator-request.ts";
-import { protectionFields, requireTokenIfProtected } from "./protection.ts";
+import { protectionFields, requireTokenIfProtected, requireUnprotected } from "./protection.ts";
 import type { RemoteSummary, Removal, RemovalRequest } from "./types.ts";
 
 const maxListedRules = 100;
 
 export async function removeRemote(options: ServiceOptions, name: string, request: RemovalRequest): Promise<Removal> {
   const { replication, logger } = options;
-  const { isDryRun = false, acceptLoss = false } = request;
+  const { isDryRun = false, acceptLoss = false, deletesObjects = false } = request;
   await replication.barrier();
   const record = isDryRun ? findRemote(replication.catalog, name) : readRemoteByName(replication.catalog, name);
-  // The protection goes with its remote.
-  if (record?.protection !== undefined) requireTokenIfProtected(options, request, "removing it");
+  if (record !== undefined) requireRemovable(options, record, request);
   // Without a record, only the retry of a removal that has finished gets a response.
-  const removal = record === undefined ? emptyRemoval(name) : await describeRemoval(options, record);
-  if (record?.state === "active" && !acceptLoss && !needsProof(options))
-    throw new DepositoError(
-      "node-mismatch",
-      `below cluster level 6, the cluster cannot make sure that no copy of it uses ${record.name}, and so does not empty it: upgrade every node, and then run deposito node raise-level`,
-    );
+  const removal = record === undefined ? emptyRemoval(name) : await describeRemoval(options, record, request);
   if (isDryRun) return removal;
-  await changeOnce(replication, request, ["remove-remote", name, acceptLoss], () => {
+  const fingerprint = ["remove-remote", name, acceptLoss, ...(deletesObjects ? ["delete"] : [])];
+  await changeOnce(replication, request, fingerprint, () => {
     const { id: remoteId, state } = findRemote(replication.catalog, name);
-    return acceptLoss || state === "lost"
-      ? { type: "forget-remote", remoteId, acceptLoss: true, ...protectionFields(options) }
-      : { type: "set-remote", remoteId, state: "draining" };
+    if (acceptLoss || state === "lost")
+      return { type: "forget-remote", remoteId, acceptLoss: true, ...protectionFields(options) };
+    requireSpace(removal);
+    requireConsent(request.consent, removal.consequences);
+    const isDetaching = !deletesObjects && canDetach(options);
+    return { type: "set-remote", remoteId, state: "draining", ...(isDetaching && { isDetaching }) };
   });
   if (acceptLoss) logger.warn({ remote: name, lostFiles: removal.onlyThere.files }, "gave up a remote");
-  else logger.info({ remote: name }, "draining a remote");
+  else logger.info({ remote: name, deletesObjects }, "draining a remote");
   return { ...removal, state: (record && readRemote(replication.catalog, record.id)?.state) ?? "removed" };
+}
+
+function canDetach({ replication }: ServiceOptions): boolean {
+  return hasFeature(readLevel(replication.catalog), "harmlessRemovals");
+}
+
+function requireRemovable(options: ServiceOptions, record: RemoteRecord, request: RemovalRequest): void {
+  // The protection goes with its remote.
+  if (record.protection !== undefined) requireTokenIfProtected(options, request, "removing it");
+  if (request.acceptLoss || record.state === "lost") return;
+  const protectedRemote = readProtected(options.replication.catalog);
+  const raise = "upgrade every node, and then run deposito node raise-level";
+  if (request.deletesObjects) requireUnprotected(protectedRemote);
+  else if (protectedRemote === undefined && !canDetach(options))
+    throw new DepositoError(
+      "node-mismatch",
+      `below cluster level 11, a removal would delete the objects on ${record.name}: ${raise}`,
+    );
+  if (record.state === "active" && !needsProof(options))
+    throw new DepositoError(
+      "node-mismatch",
+      `below cluster level 6, the cluster cannot make sure that no copy of it uses ${record.name}, and so does not empty it: ${raise}`,
+    );
+}
+
+function requireSpace({ name, lacksSpace, onlyThere, freeBytes, backup }: Removal): void {
+  if (!lacksSpace) return;
+  const move = backup ? ". Moving the backup needs no space: use deposito remote add --mirror and remote promote" : "";
+  throw new DepositoError(
+    "not-enough-space",
+    `only ${name} holds ${sizeText(onlyThere.bytes, "en")} of files, and the nodes have ${sizeText(freeBytes, "en")} free: add a node or delete files${move}`,
+  );
+}
+
+/** Lists none for a removal that is refused anyway, so that nobody is asked in vain. */
+function consequencesOf(record: RemoteRecord, removal: Omit<Removal, "consequences">): readonly Consequence[] {
+  const { name, neededBytes, freeBytes, dependentRemotes = [], detaches } = removal;
+  if (removal.lacksSpace || removal.mirrors !== undefined) return [];
+  const mayFill = record.state === "active" && neededBytes > freeBytes;
+  const filling = mayFill ? [consequence("nodes-may-fill", name, 1, { neededBytes, freeBytes })] : [];
+  if (detaches) return filling;
+  return [
+    ...filling,
+    ...pointsDeleted(name, record.backups.filter(isFinished)),
+    ...dependentRemotes.map((other) => consequence("points-lose-files", other, 1, { remote: name })),
+  ];
 }
 
 export async function cancelRemoval(
@@ -74,13 +122,15 @@ function emptyRemoval(name: string): Removal {
     freeBytes: 0,
     ruleCount: 0,
     rules: [],
+    consequences: [],
   };
 }
 
-async function describeRemoval(options: ServiceOptions, record: RemoteRecord): Promise<Removal> {
+async function describeRemoval(options: ServiceOptions, record: RemoteRecord, request: RemovalRequest): Promise<Removal> {
   const { replication, gossip, self, limits } = options;
   const totals = readRemoteTotals(replication.catalog, record.id);
-  const { stored, leavesObjects, history } = summaryOf(replication.catalog, record);
+  // An earlier request may have chosen otherwise.
+  const { stored, leavesObjects, history } = summaryOf(replication.catalog, { ...record, isDetaching: undefined });
   const nodes = storingMembers(replication.members());
   let freeBytes = 0;
   let assignedBytes = 0;
@@ -91,7 +141,7 @@ async function describeRemoval(options: ServiceOptions, record: RemoteRecord): P
     freeBytes += Math.max(0, usableBytesOf(free ?? 0, limits));
     assignedBytes += replication.totals().nodes.get(id)?.missingBytes ?? 0;
   }
-  return {
+  const removal: Omit<Removal, "consequences"> = {
     name: record.name,
     state: record.state,
     ...(record.isBackup && { backup: record.isBackup }),
@@ -102,8 +152,8 @@ async function describeRemoval(options: ServiceOptions, record: RemoteRecord): P
     freeBytes,
     // `neededBytes` is only an upper bound, so a removal may finish with less.
     ...(record.state === "active" && isFreeKnown && totals.onlyBytes > freeBytes && { lacksSpace: true }),
-    leavesObjects,
-    ...(readProtected(replication.catalog) && { detaches: true }),
+    leavesObjects: leavesObjects || !request.deletesObjects,
+    ...(!request.deletesObjects && { detaches: true }),
     history,
     ...(record.mirrors && { mirrors: record.mirrors.map(({ name }) => name) }),
     backups: record.backups.filter(isFinished).length,
@@ -114,6 +164,7 @@ async function describeRemoval(options: ServiceOptions, record: RemoteRecord): P
     ruleCount: totals.rules,
     rules: await findRules(options, record, Math.min(totals.rules, maxListedRules)),
   };
+  return { ...removal, consequences: request.acceptLoss ? [] : consequencesOf(record, removal) };
 }
 
 async function findRules(

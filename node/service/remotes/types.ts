@@ -10,6 +10,7 @@ import type { VerifiedPage } from "../../maintenance/remote/verify-remote.ts";
 import type { KeepReason } from "../../maintenance/remote-backup/retention.ts";
 import type { Deletion, RemoteCredentials } from "../../remote/types.ts";
 import type { History } from "../cluster/remote-status.ts";
+import type { Consequence } from "../request/consent.ts";
 import type { MembershipContext } from "../request/propose-once.ts";
 
 export type RemoteName = Pick<RemoteRecord, "id" | "name" | "state">;
@@ -69,6 +70,8 @@ export interface KeyRotation {
 export interface RemovalRequest extends MembershipContext {
   readonly isDryRun?: boolean;
   readonly acceptLoss?: boolean;
+  /** Otherwise the store keeps its objects and backups. */
+  readonly deletesObjects?: boolean;
 }
 
 /** The state after a request to remove a remote, and the remote's contents before it. */
@@ -81,10 +84,10 @@ export interface Removal {
   /** The most space that the nodes need to take the replicas back, and the space that they have. */
   readonly neededBytes: number;
   readonly freeBytes: number;
-  /** The nodes have no room for the files that only the remote holds, so the removal cannot finish. */
+  /** The nodes have no room for the files that only the remote holds, so the removal is refused. */
   readonly lacksSpace?: true;
   readonly leavesObjects?: boolean;
-  /** Nothing is deleted there, because a backup is protected. */
+  /** Nothing is deleted there. */
   readonly detaches?: true;
   /** The removal is refused while it has these, and accepting loss forgets them too. */
   readonly mirrors?: string[];
@@ -95,12 +98,13 @@ export interface Removal {
   readonly ruleCount: number;
   /** The first of the folders whose rule names the remote. */
   readonly rules: readonly { readonly clientId: ClientId; readonly folder: string }[];
+  readonly consequences: readonly Consequence[];
 }
 
 /** Settings to preview. The remote's own take the place of those that are undefined. */
 export interface Retention {
-  readonly historyMs: number | undefined;
-  readonly keepBackups: number | undefined;
+  readonly historyMs?: number | undefined;
+  readonly keepBackups?: number | undefined;
   readonly backupEveryMs?: number | undefined;
   /** Stands for its interval, unless that is given. */
   readonly isStandby?: boolean | undefined;
@@ -190,7 +194,7 @@ export interface RemoteOperations {
     change: RemoteChange,
     context?: MembershipContext,
   ): Promise<RemoteSummary & { readonly rotation?: KeyRotation; readonly keptBackups?: number | undefined }>;
-  /** Starts to drain the remote, or gives it up. The leader does the rest. @throws `node-mismatch` */
+  /** Starts to drain the remote, or gives it up. The leader does the rest. @throws `node-mismatch`, `not-enough-space` */
   remove(name: string, request?: RemovalRequest): Promise<Removal>;
   cancelRemoval(name: string, context?: MembershipContext): Promise<RemoteSummary>;
   /** Checks the replicas after the cursor `after`, for a few seconds. */

@@ -83,6 +83,7 @@ export const remoteCommands: readonly fc.Arbitrary<Command>[] = [
       seen: integer,
       historyMs: integer,
       isProtected: fc.boolean(),
+      isDetaching: fc.constant(true),
       at: integer,
       standby: fc.constantFrom("none", "following", "handing-over"),
       caCertificate: text,
@@ -92,7 +93,7 @@ export const remoteCommands: readonly fc.Arbitrary<Command>[] = [
     },
   ),
   command("forget-remote", { remoteId, acceptLoss: fc.boolean() }, { storesResponse, at: integer }),
-  command("assign-remote", { blobIds: few(uuid) }),
+  command("assign-remote", { blobIds: few(uuid) }, { folders: few(record({ clientId: uuid, folder: text })) }),
   command("finish-remote-scan", { dueSince: integer }),
   command(
     "begin-object",

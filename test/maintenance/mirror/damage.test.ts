@@ -162,7 +162,7 @@ test("Mirror: an object that no store has, and no point needs, is no loss", asyn
 test("Mirror: a full one keeps its last point, although a loss has put that in doubt", async (t) => {
   const far = await startWithBackup(t);
   const { store, cluster, mirror, coverIds } = far;
-  await far.settle(far.remotes.set("usb", { historyMs: 0 }));
+  await far.settle(far.remotes.set("usb", { historyMs: 0 }, { consent: "all" }));
   const first = await far.save({ one: 10 });
   await far.addMirror("cloud");
   await far.untilMirrored("cloud");

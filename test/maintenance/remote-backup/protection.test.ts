@@ -11,6 +11,7 @@ import { offsite, signal } from "../remote/support/remote-cluster.ts";
 
 const hourMs = 3_600_000;
 const dayMs = 24 * hourMs;
+const accepted = { consent: "all" } as const;
 
 /** A backup with one point for each of three days. Each has a file that the others lack. */
 async function startWithHistory(t: TestContext, isProtected = true) {
@@ -51,7 +52,7 @@ async function withstand(t: TestContext, seed: number, isProtected: boolean): Pr
   const backupName = () => readBackupRemote(replication.catalog)?.name ?? "usb";
   const anyName = () => random.pick(names);
   const otherName = () => random.pick(names.filter((name) => name !== backupName()));
-  const set = (change: Parameters<typeof remotes.set>[1]) => remotes.set(backupName(), change);
+  const set = (change: Parameters<typeof remotes.set>[1]) => remotes.set(backupName(), change, accepted);
   const address = () => ({ url: offsite.url, prefix: offsite.prefix, bucket: anyName() });
   const requests: readonly (() => Promise<unknown>)[] = [
     () => set({ historyMs: random.pick([0, hourMs, 2 * dayMs]) }),
@@ -71,7 +72,7 @@ async function withstand(t: TestContext, seed: number, isProtected: boolean): Pr
     () => remotes.mirrors.add({ ...place(otherName()), settings: { copyEveryMs: 1000 } }),
     () => remotes.mirrors.set(otherName(), { address: address() }),
     () => remotes.mirrors.remove(otherName(), { deletesObjects: random.happens(0.7) }),
-    () => remotes.mirrors.promote(otherName(), { acceptLoss: random.happens(0.5) }),
+    () => remotes.mirrors.promote(otherName(), { ...accepted, acceptLoss: random.happens(0.5) }),
     () => remotes.cancelRemoval(backupName()),
     () => remotes.add({ ...place(anyName()), isBackup: true, historyMs: 0 }),
     // This one store is the intruder's, who can also fill the others.
@@ -80,7 +81,7 @@ async function withstand(t: TestContext, seed: number, isProtected: boolean): Pr
     },
     async () => store(anyName()).faults.set("nearly-full", random.pick([0, 0, 1])),
   ];
-  const removal = () => remotes.remove(backupName(), { acceptLoss: random.happens(0.3) });
+  const removal = () => remotes.remove(backupName(), { ...accepted, ...random.pick([{}, { acceptLoss: true }, { deletesObjects: true }]) });
   const steps = 54;
   const endMs = cluster.clock.wallMs() + 7 * dayMs;
   for (let step = 0; step < steps; step++) {
@@ -105,12 +106,12 @@ test("Protection: without it, the same requests lose points", async (t) => {
 test("Protection: a shorter history is a problem for seven days, can be cancelled, and then takes effect", async (t) => {
   const { remotes, settle, pass, problems, backup, ids, kept, cluster } = await startWithHistory(t);
   await pass(8 * dayMs);
-  await settle(remotes.set("usb", { historyMs: 0 }));
+  await settle(remotes.set("usb", { historyMs: 0 }, accepted));
   await pass(3 * dayMs);
   await settle(remotes.set("usb", { isProtected: true }));
   assert.deepEqual([backup().historyMs, await problems()], [30 * dayMs, []]);
 
-  await settle(remotes.set("usb", { historyMs: 0 }));
+  await settle(remotes.set("usb", { historyMs: 0 }, accepted));
   await pass(7 * dayMs - hourMs);
   assert.deepEqual([kept(), await problems()], [ids, ["remote-history-shrinking"]]);
   assert.deepEqual([...reasonsToKeep(backup(), cluster.clock.wallMs()).values()].at(-1), ["protected"]);
@@ -159,7 +160,7 @@ for (const first of ["usb", "cold"])
     await setUp.assertRestores("usb", ids);
   });
 
-test("Removal: a lack of space is reported, and the request is accepted as in release 0.9", async (t) => {
+test("Removal: it is refused if the nodes lack the space for the files that only the remote holds", async (t) => {
   const { cluster, remotes, settle, write } = await startWithBackup(t);
   const { record } = await settle(remotes.add({ ...offsite, name: "cold", bucket: "cold" }));
   await cluster.node(0).service.rules.set(cluster.grant, "cold/", { remote: record.id, replicas: 1 as ReplicaCount });
@@ -169,7 +170,35 @@ test("Removal: a lack of space is reported, and the request is accepted as in re
   cluster.freeBytes.set(cluster.node(0).id, 0);
 
   assert.equal((await plan()).lacksSpace, true);
-  assert.equal((await settle(remotes.remove("cold"))).state, "draining");
+  await assert.rejects(settle(remotes.remove("cold", accepted)), { code: "not-enough-space" });
+  assert.equal((await plan()).state, "active");
+});
+
+test("Removal: an unprotected backup keeps its points too, also if a deletion was requested first", async (t) => {
+  const { replication, remotes, settle, pass, ids, assertRestores } = await startWithHistory(t, false);
+  await assert.rejects(settle(remotes.remove("usb", { deletesObjects: true })), /consequences: points-deleted/);
+  await settle(remotes.remove("usb", { ...accepted, deletesObjects: true }));
+
+  await settle(remotes.remove("usb"));
+  for (let count = 0; count < 4; count++) await pass(6 * hourMs);
+
+  assert.equal(readRemoteByName(replication.catalog, "usb"), undefined);
+  await assertRestores("usb", ids);
+});
+
+test("Settings: those that shorten the backup's reach need consent, also through a promotion", async (t) => {
+  const { remotes, settle, addMirror, untilMirrored } = await startWithHistory(t, false);
+  const refusal = /consequences: points-deleted/;
+  await settle(remotes.set("usb", { settings: { keepBackups: 4, backupEveryMs: dayMs / 2 } }));
+  await assert.rejects(settle(remotes.set("usb", { historyMs: dayMs / 2, settings: { keepBackups: 1 } })), refusal);
+  await settle(remotes.set("usb", { historyMs: 0 }, accepted));
+  await addMirror("far");
+  await untilMirrored("far");
+
+  for (const change of [{ isStandby: true }, { settings: { keepBackups: 1 } }, { settings: { backupEveryMs: hourMs } }])
+    await assert.rejects(settle(remotes.set("usb", change)), refusal);
+  await assert.rejects(settle(remotes.mirrors.promote("far", { isStandby: true })), refusal);
+  await settle(remotes.mirrors.promote("far"));
 });
 
 test("Preview: a shorter interval marks the backups that only their count keeps", async (t) => {
@@ -178,7 +207,7 @@ test("Preview: a shorter interval marks the backups that only their count keeps"
     (await remotes.backups("usb", { historyMs: undefined, keepBackups: undefined, ...change })).expiringIds ?? [];
   await settle(remotes.set("usb", { settings: { keepBackups: 4, backupEveryMs: dayMs } }));
   assert.ok(!(await preview({ isStandby: true })).includes(ids[0] ?? ""));
-  await settle(remotes.set("usb", { historyMs: 0 }));
+  await settle(remotes.set("usb", { historyMs: 0 }, accepted));
 
   for (const change of [{ isStandby: true }, { backupEveryMs: dayMs / 2 }])
     assert.deepEqual((await preview(change)).slice(0, 3), ids);

@@ -20,7 +20,7 @@ test("Backup reserve: a remote that uploads have filled gets backups, and deleti
   });
   await far.put("far/second", 1000);
   await far.remove("far/first");
-  await far.service.remotes.set("offsite", { settings: { keepBackups: 1 } });
+  await far.service.remotes.set("offsite", { settings: { keepBackups: 1 } }, { consent: "all" });
   await far.untilUploaded();
   await far.assertOnRemote();
   assert.ok(

@@ -7,7 +7,7 @@ import { encodeRemotes } from "../../../node/catalog/remotes/write-remotes.ts";
 import { isRemotesKey } from "../../../node/catalog/tables/remote-keys.ts";
 import { MemoryRemote } from "../../remote/support/memory-remote.ts";
 import { InProcessCluster } from "../../support/in-process-cluster.ts";
-import { offsite, partBytes, startWithRemote } from "./support/remote-cluster.ts";
+import { emptying, offsite, partBytes, startWithRemote } from "./support/remote-cluster.ts";
 
 test("Collection: the objects of deleted files go once no backup can refer to them", async (t) => {
   const far = await startWithRemote(t);
@@ -82,7 +82,7 @@ test("Collection: nothing is written or deleted on a remote that another cluster
   await far.put("far/next", 100);
   await far.pass(10_000);
   await far.remove("far/next");
-  await far.service.remotes.remove("offsite");
+  await far.service.remotes.remove("offsite", emptying);
   await far.cluster.until(() => far.record() === undefined, "the remote is forgotten");
   assert.deepEqual(far.store.objects, before);
   await far.assertReadable();

@@ -8,7 +8,7 @@ import { term } from "../../../node/base/ids.ts";
 import { readMeta } from "../../../node/catalog/tables/meta.ts";
 import { MemoryMarkLog } from "../../remote/support/ownership.ts";
 import { createTestRemotes } from "../../remote/support/test-remotes.ts";
-import { offsite, signal, startWithRemote } from "./support/remote-cluster.ts";
+import { emptying, offsite, signal, startWithRemote } from "./support/remote-cluster.ts";
 
 const objectionMs = 6000;
 
@@ -51,14 +51,14 @@ test("Copies: after an election, a removal and a prune wait until a copy has had
   far.store.faults.set("down", 1);
   await far.pass(2000);
   far.store.faults.clear();
-  await far.service.remotes.remove("offsite");
+  await far.service.remotes.remove("offsite", emptying);
   const pruned = far.prune();
   await far.pass(objectionMs - 1000);
   assert.deepEqual(far.stored(), before);
   await far.service.remotes.cancelRemoval("offsite");
   await far.cluster.until(() => far.stored().length < before.length, "the wait is over");
   await pruned;
-  await far.service.remotes.remove("offsite");
+  await far.service.remotes.remove("offsite", emptying);
   await far.cluster.until(() => far.record() === undefined, "the remote is forgotten");
   assert.deepEqual([...far.store.objects.keys()], []);
 });
@@ -95,7 +95,7 @@ test("Copies: a new remote stays if only its proof times out, since the leader m
 test("Copies: below level 6, where none can be ruled out, a remote can be given up but not emptied", async (t) => {
   const far = await startWithRemote(t, { level: 5 });
   const { remotes } = far.service;
-  for (const isDryRun of [true, false]) await assert.rejects(remotes.remove("offsite", { isDryRun }), /raise-level/);
+  for (const isDryRun of [true, false]) await assert.rejects(remotes.remove("offsite", { ...emptying, isDryRun }), /raise-level/);
   assert.equal(far.record()?.state, "active");
   assert.equal((await remotes.remove("offsite", { acceptLoss: true })).state, "removed");
 });
@@ -119,7 +119,7 @@ test("Copies: once the original has objected, only what was stored since is dele
   far.store.objects.set(unknown, Buffer.from("unknown"));
   await assert.rejects(far.prune(), /--take-over/);
   far.store.objects.delete(unknown);
-  await remotes.remove("offsite");
+  await remotes.remove("offsite", emptying);
   await far.pass(2 * objectionMs);
   assert.deepEqual([far.left(), far.record()?.state], [far.inherited, "draining"]);
 

@@ -3,7 +3,7 @@ import { dirname } from "node:path";
 import { test } from "node:test";
 import { waitForAbort } from "../../../node/base/flow/abort.ts";
 import { readRemoteTotals } from "../../../node/catalog/remotes/read-remotes.ts";
-import { offsite, partBytes, type RemoteCluster, signal, startWithRemote } from "./support/remote-cluster.ts";
+import { emptying, offsite, partBytes, type RemoteCluster, signal, startWithRemote } from "./support/remote-cluster.ts";
 
 /** Does the work of the leader's rule scan, which an in-process cluster does not run. */
 async function followRules({ cluster, replication }: RemoteCluster, ...names: string[]): Promise<void> {
@@ -24,7 +24,7 @@ test("Drain: cold files return to the nodes, and the remote is left empty, also 
     far.store.beforeCall = undefined;
     far.lead(1);
   };
-  await far.service.remotes.remove("offsite");
+  await far.service.remotes.remove("offsite", emptying);
   await followRules(far, "far/small", "far/cold");
   await far.cluster.until(() => far.record() === undefined, "the remote is forgotten");
   assert.deepEqual([...far.store.objects.keys()], []);
@@ -39,7 +39,7 @@ test("Drain: an upload in flight is given up, and its parts are removed", async 
   far.store.beforeCall = ({ method }, signal) =>
     method === "putPart" ? Promise.race([drained, waitForAbort(signal)]) : undefined;
   await far.cluster.until(() => far.count("putPart") === 4, "parts are in flight");
-  await far.service.remotes.remove("offsite");
+  await far.service.remotes.remove("offsite", emptying);
   await followRules(far, "far/large");
   await far.pass(5000);
   resolve();
@@ -52,7 +52,7 @@ test("Drain: the remote's replica stays until a node has a copy that is really i
   const { blob } = await far.put("far/file", 100);
   await far.untilUploaded();
   await far.cluster.node(0).blobs.remove([blob.blobId]);
-  await far.service.remotes.remove("offsite");
+  await far.service.remotes.remove("offsite", emptying);
   await followRules(far, "far/file");
   await far.cluster.until(() => far.record() === undefined, "the remote is forgotten");
   await far.assertReadable();
@@ -68,7 +68,7 @@ test("Drain: after a cancellation the remote is used again", async (t) => {
     await far.service.remotes.cancelRemoval("offsite");
     await followRules(far, "far/file");
   };
-  await far.service.remotes.remove("offsite");
+  await far.service.remotes.remove("offsite", emptying);
   await followRules(far, "far/file");
   await far.cluster.until(() => far.totals().presentFiles === 1, "the file is uploaded again");
   assert.ok(far.store.objects.has("owner"));
@@ -111,7 +111,7 @@ test("Drain: the objects stay until the other remotes have the files, and a back
   far.store.beforeCall = ({ method, key }) => {
     if (method === "delete" && key.startsWith("data/")) events.push("delete");
   };
-  await remotes.remove("offsite");
+  await remotes.remove("offsite", emptying);
   await followRules(far, "far/file");
   await far.cluster.until(() => far.record() === undefined, "the remote is forgotten");
   // The file, the two copies of the rows, and the backup.
@@ -133,7 +133,7 @@ for (const state of ["full", "being removed"])
     await remotes.backUp("other", signal);
     far.cluster.remote.faults.set("full", 1);
     if (state !== "full") await far.replication.propose({ type: "set-remote", remoteId: record.id, state: "draining" });
-    await remotes.remove("offsite");
+    await remotes.remove("offsite", emptying);
     await followRules(far, "far/file");
     await far.pass(20_000);
     assert.equal(far.dataKeys().length, 1);

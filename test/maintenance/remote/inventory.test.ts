@@ -6,7 +6,7 @@ import type { ObjectId } from "../../../node/catalog/model/remote-types.ts";
 import { encodeRemotes } from "../../../node/catalog/remotes/write-remotes.ts";
 import { isRemotesKey } from "../../../node/catalog/tables/remote-keys.ts";
 import { MemoryRemote, type RemoteCall } from "../../remote/support/memory-remote.ts";
-import { offsite, type RemoteCluster, signal, startWithRemote } from "./support/remote-cluster.ts";
+import { emptying, offsite, type RemoteCluster, signal, startWithRemote } from "./support/remote-cluster.ts";
 
 const bytes = Buffer.from("bytes");
 const often = { listEveryMs: 1000, probeEveryMs: 1000 };
@@ -128,7 +128,7 @@ test("Inventory: a removal leaves what is unknown, with the objects and keys tha
   far.store.objects.set(`backups/${randomUUID()}`, bytes);
   await untilInventoried(far);
   await far.remove("far/file");
-  assert.equal((await far.service.remotes.remove("offsite")).leavesObjects, true);
+  assert.equal((await far.service.remotes.remove("offsite", emptying)).leavesObjects, true);
   await far.cluster.until(() => far.record() === undefined, "the remote is forgotten");
   assert.deepEqual(
     ["backups/", "data/", "owner"].map((prefix) => keysIn(far, prefix).length),

@@ -63,7 +63,7 @@ export async function testEndToEnd(t: TestContext, settings: RemoteStoreSettings
 
     // After the restart, the removal would otherwise wait for a copy to object.
     await remotes.set("offsite", { takeOver: true });
-    await remotes.remove("offsite");
+    await remotes.remove("offsite", { deleteObjects: true });
     await until("the remote is removed", async () => (await remotes.list()).length === 0);
     assert.deepEqual(await keys(), []);
     assert.ok(await areOnlyOn(false));

@@ -106,7 +106,7 @@ function isKeptByNode(world: World, file: FileRecord): boolean {
 export const drainRemote: Fault = {
   inject(world, random) {
     const { name } = random.pick(world.buckets);
-    operate(world, random, ({ remotes }) => remotes.remove(name));
+    operate(world, random, ({ remotes }) => remotes.remove(name, { deletesObjects: true, consent: "all" }));
     return () => {
       if (random.happens(0.8)) operate(world, random, ({ remotes }) => remotes.cancelRemoval(name));
     };

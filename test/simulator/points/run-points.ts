@@ -87,7 +87,7 @@ export async function setUpBackup(world: World, random: SeededRandom): Promise<B
     if (record?.historyMs === historyMs) return true;
     if (record === undefined)
       await addRemote(world, bucket.name, random, { isBackup: true, backupEveryMs, scrubRequestsPerDay: 100 });
-    else await client.call((service) => service.remotes.set(bucket.name, { historyMs }));
+    else await client.call((service) => service.remotes.set(bucket.name, { historyMs }, { consent: "all" }));
     return false;
   });
   const recoveryKey = newestKey(await keysOf(world, random.pick(remotes.records), random));

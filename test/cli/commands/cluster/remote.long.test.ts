@@ -117,7 +117,7 @@ test("remote: remove lists the rules that name it, can be cancelled, and can giv
   const { stdout } = await operate("remove offsite");
   assert.match(
     stdout,
-    new RegExp(`draining.*\\n.* free\\n.* then deleted.*\\n.*\\n  ${api.client.clientId}  photos/\\n$`),
+    new RegExp(`draining.*\\n.* free\\nnothing is deleted.*\\n.*\\n  ${api.client.clientId}  photos/\\n$`),
   );
   assert.deepEqual(await states(), ["draining"]);
   await assert.rejects(client.rules.plan({ folder: "docs/", remote: "offsite" }), /being removed/);
@@ -132,7 +132,7 @@ test("remote: remove --wait exits with 5 if a copy objects, or if objects stay",
   const { replication } = api.cluster.node(0);
   const note = { type: "note-owner", remoteId: readRemotes(replication.catalog)[0]?.id ?? assert.fail() } as const;
   await replication.propose({ ...note, isForeign: false, isContested: true });
-  const contested = await operate("remove offsite --wait");
+  const contested = await operate("remove offsite --delete --wait");
   assert.deepEqual([contested.code, /is not emptied[^]*--take-over/.test(contested.stderr)], [5, true]);
 
   await replication.propose({ ...note, isForeign: true });
@@ -141,7 +141,7 @@ test("remote: remove --wait exits with 5 if a copy objects, or if objects stay",
     await replication.propose({ type: "forget-remote", remoteId: note.remoteId, acceptLoss: false });
     return await list();
   };
-  const foreign = await operate("remove offsite --wait");
+  const foreign = await operate("remove offsite --delete --wait");
   assert.deepEqual([foreign.code, /is removed, but objects stay/.test(foreign.stderr)], [5, true]);
 });
 
@@ -273,11 +273,12 @@ test("remote: points lists the history, and a shorter period or a removal says w
     /c .* point +5 +0 +recent, newest point, hourly, daily +a restore takes this *\n *d .* partial +5 +1 +recent/,
   );
   assert.match((await operate("ls")).stdout, /30 d, back to \d{4}-/);
-  assert.match((await operate("remove offsite --dry-run")).stdout, /gives up its history there: 4 backups/);
+  assert.match((await operate("remove offsite --delete --dry-run")).stdout, /4 recovery points on offsite will be/);
+  assert.equal((await operate("remove offsite --delete")).code, 2);
   const asked = await operate("set offsite --history 5d");
-  assert.match(asked.stderr, /would delete 1 backup\s+a .*--force/s);
+  assert.match(asked.stderr, /1 recovery point on offsite will be deleted.*--force/s);
   assert.deepEqual([asked.code, (await remotes.list())[0]?.historySeconds], [2, 30 * 86_400]);
-  assert.match((await operate("set offsite --history 5d --force")).stderr, /will delete 1 backup\s+a /);
+  assert.match((await operate("set offsite --history 5d --force")).stderr, /1 recovery point on offsite will be deleted/);
   assert.equal((await remotes.list())[0]?.historySeconds, 5 * 86_400);
 });
 

@@ -79,11 +79,12 @@ export function mirrorRoutes({ service, config }: ApiOptions): readonly Route[] 
       .describe("Make a mirror the backup, and the backup a mirror. It can be repeated, also after it is done")
       .problems("remote-unknown", "remote-unusable", "node-mismatch", "precondition-failed", "invalid-header")
       .headers(headers)
+      .consent()
       .body(promotionRequest, config.limits)
       .parameter(mirrorParameter)
-      .json(200, "The change is committed", mirrorProgress, async ({ exchange, body, name }) => {
+      .json(200, "The change is committed", mirrorProgress, async ({ exchange, body, name, consent }) => {
         const { standby: isStandby = false, acceptDataLoss: acceptLoss = false } = body;
-        const request = { ...membershipContextOf(exchange), isStandby, acceptLoss };
+        const request = { ...membershipContextOf(exchange), isStandby, acceptLoss, consent };
         const waiting = await service.remotes.mirrors.promote(name, request);
         audit(exchange, acceptLoss ? "force-promote-mirror" : "promote-mirror", name);
         return { name, done: waiting === undefined };

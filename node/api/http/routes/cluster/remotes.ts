@@ -37,6 +37,7 @@ import type { Exchange } from "../../../exchange.ts";
 import type { ApiOptions } from "../../../options.ts";
 import { sendJson } from "../../../response.ts";
 import { disconnectSignal, sendSlowly } from "../../../transfer/slow-response.ts";
+import { consequencesJson } from "../../consent.ts";
 import { clientRoute, operatorRoute } from "../../declare-route.ts";
 import { backupKind, backupListJson, historyJson, protectionJson, verificationJson } from "../../json/backup-json.ts";
 import { jsonResponse } from "../../openapi/common-schemas.ts";
@@ -54,6 +55,7 @@ const removeQuery = z.strictObject({
   "accept-data-loss": z.enum(["", "1", "true"]).optional().meta({
     description: "If present, the remote is forgotten at once, and the files that only it holds are lost",
   }),
+  deleteObjects: flag("Delete the remote's objects and recovery points. Otherwise the store keeps them"),
 });
 const verifyQuery = z.strictObject({
   after: z.string().max(200).optional().meta({ description: "`next` of the previous response" }),
@@ -127,9 +129,10 @@ export function remoteRoutes({ service, config }: ApiOptions): readonly Route[] 
         "invalid-header",
       )
       .headers(headers)
+      .consent()
       .body(remoteEdit, config.limits)
       .parameter(remoteParameter)
-      .json(200, "The changed remote", changedRemote, async ({ exchange, body, remoteName }) => {
+      .json(200, "The changed remote", changedRemote, async ({ exchange, body, remoteName, consent }) => {
         const { credentials, rotateKey, takeOver, acceptDataLoss: acceptLoss } = body;
         const address = body.address === undefined ? undefined : addressOf(body.address);
         if (acceptLoss && address === undefined)
@@ -149,14 +152,15 @@ export function remoteRoutes({ service, config }: ApiOptions): readonly Route[] 
           ...(body.protect !== undefined && { isProtected: body.protect }),
           ...(body.handOver !== undefined && { isHandingOver: body.handOver }),
         };
-        const remote = await service.remotes.set(remoteName, change, membershipContextOf(exchange));
+        const remote = await service.remotes.set(remoteName, change, { ...membershipContextOf(exchange), consent });
         audit(exchange, rotateKey ? "rotate-remote-key" : "set-remote", remote.record.name);
         return { ...remoteJson(remote), ...remote.rotation, keptBackups: remote.keptBackups };
       }),
     operatorRoute("removeRemote", "delete", onePath)
-      .describe("Remove a remote. Its replicas move to the nodes first")
-      .problems("remote-unknown", "node-mismatch", "precondition-failed", "invalid-header")
+      .describe("Remove a remote. Its replicas move to the nodes first, and its store keeps its objects")
+      .problems("remote-unknown", "node-mismatch", "not-enough-space", "precondition-failed", "invalid-header")
       .headers(headers)
+      .consent()
       .query(removeQuery)
       .parameter(remoteParameter)
       .respond(
@@ -164,11 +168,14 @@ export function remoteRoutes({ service, config }: ApiOptions): readonly Route[] 
           200: jsonResponse("With `dryRun`: what the removal would need or lose", remoteRemoval),
           202: jsonResponse("The change is committed; `GET /v1/cluster/remotes` shows its progress", remoteRemoval),
         },
-        async ({ exchange, query, remoteName }) => {
-          const how = { isDryRun: query.dryRun, acceptLoss: query["accept-data-loss"] !== undefined };
+        async ({ exchange, query, remoteName, consent }) => {
+          const { dryRun: isDryRun, deleteObjects: deletesObjects } = query;
+          const how = { isDryRun, deletesObjects, acceptLoss: query["accept-data-loss"] !== undefined, consent };
+          if (how.acceptLoss && deletesObjects)
+            throw new DepositoError("invalid-query", "'deleteObjects': cannot be combined with 'accept-data-loss'");
           const removal = await service.remotes.remove(remoteName, { ...membershipContextOf(exchange), ...how });
           if (!how.isDryRun) audit(exchange, how.acceptLoss ? "give-up-remote" : "drain-remote", removal.name);
-          const json: RemoteRemoval = { ...removal, history: historyJson(removal.history), rules: [...removal.rules] };
+          const json: RemoteRemoval = { ...removal, history: historyJson(removal.history), rules: [...removal.rules], consequences: consequencesJson(removal.consequences) };
           sendJson(exchange, how.isDryRun ? 200 : 202, json);
         },
       ),
