@@ -56,7 +56,7 @@ const protect = z
   .meta({
     description:
       "Protects the backup and its mirrors: shorter settings take effect after seven days, and no request deletes recovery points. " +
-      "False takes effect after seven days too, and true cancels whatever waits. Needs cluster level 10",
+      "Default: true for a new backup. Later, false takes effect after seven days too, and true cancels whatever waits. Needs cluster level 10",
   });
 
 const protection = z
@@ -343,7 +343,8 @@ export const remoteRemoval = z
     }),
     leavesObjects,
     detaches: onlyTrue.optional().meta({
-      description: "Nothing is deleted there, because `deleteObjects` is not set. The recovery key still opens the points",
+      description:
+        "Nothing is deleted there, because `deleteObjects` is not set. The recovery key still opens the points",
     }),
     history: remoteHistory.optional(),
     backups: count.optional().meta({ description: "How many backups go with the remote. Omitted by older nodes" }),

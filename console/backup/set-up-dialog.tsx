@@ -70,7 +70,7 @@ function StoreForm({ api, onAdded }: { readonly api: OperatorClient; readonly on
   const offersFolder = asksHistory && new Set(cluster.value?.nodes.map(({ machine }) => machine)).size === 1;
   const asksProtection = isNew && (cluster.value?.level ?? 0) >= featureLevels.protection;
   const [isTicked, setTicked] = useState(true);
-  const protect = asksProtection && isTicked ? true : undefined;
+  const protect = asksProtection ? isTicked : undefined;
   const leastDays = protect ? protectedDays : 0;
   const [chosenDays, setHistoryDays] = useState(30);
   const historyDays = Math.max(chosenDays, leastDays);
@@ -101,7 +101,7 @@ function StoreForm({ api, onAdded }: { readonly api: OperatorClient; readonly on
             <p class="dim">
               {strings.toFolder}{" "}
               <InlineCommand
-                command={`deposito remote add usb /mnt/usb/backup --backup${protect ? " --protect" : ""}`}
+                command={`deposito remote add usb /mnt/usb/backup --backup${protect === false ? " --no-protect" : ""}`}
               />
             </p>
             <p class="dim">

@@ -96,7 +96,7 @@ test("Export: from a backup", async (t) => {
   const { server, originals, put } = await filledServer(t);
   const { remotes } = operatorOf(server);
   const [address, credentials] = [`${store.s3Url}/offsite`, { accessKeyId: root.id, secretAccessKey: root.secret }];
-  await remotes.add({ name: "offsite", address, credentials, backup: true, keepBackups: 20 });
+  await remotes.add({ name: "offsite", address, credentials, backup: true, protect: false, keepBackups: 20 });
   await remotes.completeBackup("offsite");
   const [monday, mondayTime] = [{ ...originals }, new Date().toISOString()];
   const { recoveryKey = "" } = await remotes.set("offsite", { rotateKey: true });

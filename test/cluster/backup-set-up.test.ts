@@ -96,7 +96,7 @@ test("Backup set-up: every client's files keep their replicas as one node grows 
 });
 
 test("Backup set-up: only the same request gets the key again, put needs no store, and a removal leaves no trace", async (t) => {
-  const { store, client, operator, address, run, setUp } = await start(t);
+  const { store, client, operator, adminToken, address, run, setUp } = await start(t);
   await client.rules.set({ folder: "files/out/", remote: "none" });
   for (const name of ["files/a", "files/out/b"]) await client.put(name, name);
   const rules = await client.rules.list();
@@ -119,7 +119,8 @@ test("Backup set-up: only the same request gets the key again, put needs no stor
   await store.stop();
   await run(["put", "-", "--name", "files/c", "--wait"], "c");
   await store.start();
-  assert.match((await run(["remote", "remove", "offsite"])).stdout, /the nodes keep their replicas/);
+  const removal = await run(["remote", "remove", "offsite"], "", { DEPOSITO_ADMIN_TOKEN: adminToken });
+  assert.match(removal.stdout, /the nodes keep their replicas/);
   await untilPlaces(client, "files/a 1/1, files/c 1/1, files/out/b 1/1");
   assert.deepEqual(await client.rules.list(), rules);
 });
@@ -127,7 +128,7 @@ test("Backup set-up: only the same request gets the key again, put needs no stor
 test("Backup set-up: a protected backup says what waits, and its removal leaves the points", async (t) => {
   const { store, client, operator, adminToken, run, setUp } = await start(t);
   await client.put("files/a", "a");
-  assert.match((await run([...setUp, "--protect"])).stderr, /The backup is protected/);
+  assert.match((await run(setUp)).stderr, /The backup is protected/);
 
   const { stderr } = await run(["remote", "set", "offsite", "--history", "off", "--no-protect", "--force"]);
   assert.match(stderr, /lower settings take effect at .*The protection ends at /s);
@@ -146,7 +147,7 @@ test("Protection: only the admin token leads to a recovery key, the cluster's se
   const byPassword = new OperatorClient({ endpoints: [server.apiUrl], clientId: root.id, secret: root.secret });
   const credentials = { accessKeyId: root.id, secretAccessKey: root.secret };
   const place = (name: string) => ({ name, address: `${address}/${name}`, credentials });
-  await byPassword.remotes.add({ ...place("main"), backup: true, protect: true });
+  await byPassword.remotes.add({ ...place("main"), backup: true });
   await byPassword.mirrors.add(place("own"));
   const elsewhere = { address: `${store.s3Url}/lent/elsewhere` };
   const requests: readonly ((by: OperatorClient) => Promise<unknown>)[] = [
@@ -168,7 +169,7 @@ test("Protection: only the admin token leads to a recovery key, the cluster's se
 
 test("Protection: the refusal's advice helps an operator who has logged in as root", async (t) => {
   const { server, adminToken, run, setUp } = await start(t);
-  await run([...setUp, "--protect", "--detach"]);
+  await run([...setUp, "--detach"]);
   const shell = { DEPOSITO_PROFILES: join(temporaryFolder(t), "profiles.json"), LC_ALL: "C" };
   await runDeposito(["login", server.apiUrl, "--user", root.id], { ...shell, DEPOSITO_CLIENT_SECRET: root.secret });
 

@@ -29,7 +29,7 @@ async function start(t: TestContext) {
     return stdout + stderr;
   };
   await server.client().put("early", "early");
-  const key = /recovery key: (.*)/.exec(await run("remote add main @main --backup"))?.[1] ?? "";
+  const key = /recovery key: (.*)/.exec(await run("remote add main @main --backup --no-protect"))?.[1] ?? "";
   const operator = operatorOf(server);
   const problems = async () => (await operator.cluster()).problems ?? [];
   const move = (from: string, to: string) => fs.renameSync(at(from), at(to));

@@ -61,17 +61,17 @@ async function newMachine(t: TestContext) {
 type Machine = Awaited<ReturnType<typeof newMachine>>;
 
 /** Returns what the command has printed. */
-async function addLent(serving: Machine, lending: Machine, name: string, flag: string): Promise<string> {
+async function addLent(serving: Machine, lending: Machine, name: string, ...flags: string[]): Promise<string> {
   const { url, keyId, secret } = readLoan(lending.lent);
   const key = { AWS_ACCESS_KEY_ID: keyId, AWS_SECRET_ACCESS_KEY: secret };
-  const added = await serving.run(["remote", "add", name, url, flag], key);
+  const added = await serving.run(["remote", "add", name, url, ...flags], key);
   assert.equal(added.code, 0, added.stderr);
   return added.stdout;
 }
 
 /** Returns the recovery key. */
 async function addStandby(serving: Machine, standby: Machine, name: string): Promise<string> {
-  const printed = await addLent(serving, standby, name, "--standby");
+  const printed = await addLent(serving, standby, name, "--standby", "--no-protect");
   return /recovery key: (.*)/.exec(printed)?.[1] ?? assert.fail(printed);
 }
 

@@ -116,7 +116,7 @@ test("Console: it manages mirrors, shows the protection, and removes the backup 
   const addressOf = (bucket: string) => `http://127.0.0.1:${store.s3Port}/${bucket}`;
   const key = { accessKeyId: root.id, secretAccessKey: root.secret };
   await new DepositoClient(login).put("photos/cat", "a cat");
-  await remotes.add({ name: "far", address: addressOf("first"), credentials: key, backup: true });
+  await remotes.add({ name: "far", address: addressOf("first"), credentials: key, backup: true, protect: false });
   await remotes.completeBackup("far");
   const user = await ConsoleUser.open(await openBrowser(t), api, { reducedMotion: "reduce" });
   const { page } = user;

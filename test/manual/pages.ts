@@ -124,7 +124,7 @@ export const pages: Readonly<Record<string, Page>> = {
     },
   },
   "docs/guide/06-backup.md": {
-    placeholders: { "--backup --protect": "--backup --protect > added.txt" },
+    placeholders: { "backup --backup": "backup --backup > added.txt" },
     before: {
       // The reader has logged in on page 1, and has no admin token.
       "deposito remote add": `mkdir -p /mnt/usb/backup; ${storedCat}
@@ -176,7 +176,7 @@ export const pages: Readonly<Record<string, Page>> = {
     },
   },
   "docs/how-to/backup.md": {
-    placeholders: { "--backup --protect": "--backup --protect | sed -n 's|^recovery key: ||p' > key.txt" },
+    placeholders: { "bucket --backup": "bucket --backup | sed -n 's|^recovery key: ||p' > key.txt" },
     before: { "export AWS": `${remote}; ${storedCat}` },
     after: { "deposito backup": "[ -s metadata.backup ]" },
   },
@@ -214,7 +214,7 @@ export const pages: Readonly<Record<string, Page>> = {
     },
     before: {
       "deposito lend": `${storedCat}
-        stand_by() { eval "$("$NODE" "$MAIN" lend $1 --show --json | jq -r .command | sed "s|add [^ ]*|add $2|") \${3:---standby --protect}"; }`,
+        stand_by() { eval "$("$NODE" "$MAIN" lend $1 --show --json | jq -r .command | sed "s|add [^ ]*|add $2|") \${3:---standby}"; }`,
       "deposito take-over /mnt/spare /mnt/rehearsal":
         "stand_by /mnt/spare spare | sed -n 's|^recovery key: ||p' > key.txt",
       "deposito take-over /mnt/spare /data": "stop 1; holds photos/cat.jpg miaow; stop 0",

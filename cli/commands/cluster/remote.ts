@@ -199,7 +199,10 @@ function withSettings(command: Command, defaultRegion: string): Command {
         (text) => (text === "off" ? 0 : durationParser(730)(text)),
       ),
     )
-    .option("--protect", "let no request erase the history within 7 days; cancels changes that wait")
+    .option(
+      "--protect",
+      "let no request erase the history within 7 days, as for every new backup; cancels changes that wait",
+    )
     .option("--no-protect", "do without that; an existing protection ends after 7 days");
 }
 

@@ -57,7 +57,7 @@ export async function addRemote(
   const fields = { name, ...address, settings, standby, ...(historyMs !== undefined && { historyMs }) };
   const sharesDisk = await checkFolder(options, address, credentials, request);
   const repeated = isBackup && (await findSameBackup(options, fields, credentials));
-  if (repeated && (!isProtected || repeated.protection !== undefined)) {
+  if (repeated && [undefined, repeated.protection !== undefined].includes(isProtected)) {
     const { keys } = await inStep("open the remote", () => remotes.open(repeated));
     const seen = await tryAgain(options, { address, credentials });
     return { ...summaryOf(replication.catalog, repeated), recoveryKey: formatRecoveryKey(keys), ...seen, sharesDisk };
@@ -76,16 +76,14 @@ export async function addRemote(
     });
     const [secrets, keys] = [await remotes.secrets(), newKeyring(random)];
     const sealed = { sealedCredentials: secrets.sealCredentials(credentials), sealedKeys: secrets.sealKeys(keys) };
-    const getsHistory =
-      isBackup &&
-      request.settings?.keepBackups === undefined &&
-      hasFeature(readLevel(replication.catalog), "recoveryPoints");
+    const level = readLevel(replication.catalog);
+    const getsHistory = isBackup && request.settings?.keepBackups === undefined && hasFeature(level, "recoveryPoints");
     return {
       type: "add-remote",
       remote: { name, ...address, ...sealed, keyCheck: keyCheckOf(keys), settings },
       isBackup,
       isStandby,
-      isProtected,
+      isProtected: (isProtected ?? (isBackup && hasFeature(level, "protection"))) || undefined,
       historyMs: historyMs ?? (getsHistory ? defaultHistoryMs : undefined),
     };
   });

@@ -28,8 +28,8 @@ export interface NewRemote extends RemotePlace, ConnectionChange {
   readonly isBackup?: true | undefined;
   /** Needs `isBackup`. */
   readonly isStandby?: true;
-  /** Needs `isBackup`. */
-  readonly isProtected?: true;
+  /** True needs `isBackup`. Default: true for a backup. */
+  readonly isProtected?: boolean;
   readonly credentials: RemoteCredentials;
   readonly historyMs?: number;
   readonly settings?: SettingsChange;

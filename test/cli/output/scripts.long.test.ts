@@ -27,7 +27,7 @@ test("Scripts: the commands on a node's data print JSON, and finish without a re
   for (const name of ["files/a", "files/b"]) await server.client().put(name, "hello");
   const { remotes } = new OperatorClient({ endpoints: [server.apiUrl], clientId: root.id, secret: root.secret });
   const [address, credentials] = [`${store.s3Url}/offsite`, { accessKeyId: root.id, secretAccessKey: root.secret }];
-  await remotes.add({ name: "offsite", address, credentials, backup: true });
+  await remotes.add({ name: "offsite", address, credentials, backup: true, protect: false });
   const { recoveryKey = "" } = await remotes.set("offsite", { rotateKey: true });
   await remotes.completeBackup("offsite");
   await server.stop();

@@ -34,7 +34,8 @@ export async function startWithBackup(t: TestContext) {
   const { remotes } = service;
   const place = (name: string) => ({ ...offsite, name, bucket: name });
   const settings = { backupEveryMs: 0, keepBackups: 1 };
-  const added = await remotes.add({ ...place("usb"), isBackup: true, settings, historyMs: 30 * 86_400_000 });
+  const historyMs = 30 * 86_400_000;
+  const added = await remotes.add({ ...place("usb"), isBackup: true, isProtected: false, settings, historyMs });
   const secrets = { recoveryKey: parseRecoveryKey(added.recoveryKey), encryptionKeys: [] };
   const backup = () => readBackupRemote(replication.catalog) ?? assert.fail("no backup");
   const mirror = (name: string) => readMirrorByName(replication.catalog, name)?.mirror;

@@ -23,7 +23,12 @@ export async function testEndToEnd(t: TestContext, settings: RemoteStoreSettings
     const server = await InProcessServer.create(t);
     await server.start();
     const client = server.client();
-    const { remotes } = new OperatorClient({ endpoints: [server.apiUrl], clientId: root.id, secret: root.secret });
+    const { remotes } = new OperatorClient({
+      endpoints: [server.apiUrl],
+      clientId: root.id,
+      secret: root.secret,
+      confirm: () => true,
+    });
     const store = new S3Store({ ...settings, prefix: "cluster" });
     t.after(() => store.close());
     const keys = async () => (await store.list("", undefined, signal)).objects.map(({ key }) => key);

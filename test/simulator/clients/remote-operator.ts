@@ -42,7 +42,13 @@ export function addRemote(
     ...schedule,
   };
   const address = { url: "https://remote.example", bucket: name, prefix: "", region: "simulated" };
-  const request = { name, ...address, credentials: remoteCredentials, settings, ...(isBackup && { isBackup }) };
+  const request = {
+    name,
+    ...address,
+    credentials: remoteCredentials,
+    settings,
+    ...(isBackup && { isBackup, isProtected: false }),
+  };
   return callNode(world, random.pick(world.nodes).id, ({ remotes }) => remotes.add(request));
 }
 

@@ -251,6 +251,23 @@ test("remote: only a new backup without a count gets a history by default, and o
   }
 });
 
+test("remote: a new backup or standby is protected unless that is declined, and cold storage is not", async () => {
+  for (const [flags, isProtected] of [
+    [" --backup --detach", true],
+    [" --standby --detach", true],
+    [" --backup --detach --no-protect", false],
+    ["", false],
+  ] as const) {
+    const { remotes, operate } = await start();
+    await operate(`add offsite ${address}${flags}`);
+    assert.deepEqual(
+      (await remotes.list()).map(({ protection }) => protection !== undefined),
+      [isProtected],
+      flags,
+    );
+  }
+});
+
 /** A remote with the points `a` to `c` of the last days, and then the partial backup `d`. */
 async function startWithHistory() {
   const user = await start();
@@ -278,7 +295,10 @@ test("remote: points lists the history, and a shorter period or a removal says w
   const asked = await operate("set offsite --history 5d");
   assert.match(asked.stderr, /1 recovery point on offsite will be deleted.*--force/s);
   assert.deepEqual([asked.code, (await remotes.list())[0]?.historySeconds], [2, 30 * 86_400]);
-  assert.match((await operate("set offsite --history 5d --force")).stderr, /1 recovery point on offsite will be deleted/);
+  assert.match(
+    (await operate("set offsite --history 5d --force")).stderr,
+    /1 recovery point on offsite will be deleted/,
+  );
   assert.equal((await remotes.list())[0]?.historySeconds, 5 * 86_400);
 });
 

@@ -20,6 +20,8 @@ import {
 } from "../../../support/in-process-cluster.ts";
 
 export const partBytes = 64 * 1024;
+/** The request that removes a remote with its objects. */
+export const emptying = { deletesObjects: true, consent: "all" } as const;
 export const { signal } = new AbortController();
 export const offsite = {
   name: "offsite",

@@ -101,7 +101,7 @@ export function remoteRoutes({ service, config }: ApiOptions): readonly Route[] 
           settings: settingsOf(body),
           ...(body.backup && { isBackup: body.backup }),
           ...(body.standby && { isBackup: body.standby, isStandby: body.standby }),
-          ...(body.protect && { isProtected: body.protect }),
+          ...(body.protect !== undefined && { isProtected: body.protect }),
           ...historyOf(body),
         };
         const { recoveryKey, keepsVersions, sharesDisk, ...remote } = await service.remotes.add(
@@ -175,7 +175,12 @@ export function remoteRoutes({ service, config }: ApiOptions): readonly Route[] 
             throw new DepositoError("invalid-query", "'deleteObjects': cannot be combined with 'accept-data-loss'");
           const removal = await service.remotes.remove(remoteName, { ...membershipContextOf(exchange), ...how });
           if (!how.isDryRun) audit(exchange, how.acceptLoss ? "give-up-remote" : "drain-remote", removal.name);
-          const json: RemoteRemoval = { ...removal, history: historyJson(removal.history), rules: [...removal.rules], consequences: consequencesJson(removal.consequences) };
+          const json: RemoteRemoval = {
+            ...removal,
+            history: historyJson(removal.history),
+            rules: [...removal.rules],
+            consequences: consequencesJson(removal.consequences),
+          };
           sendJson(exchange, how.isDryRun ? 200 : 202, json);
         },
       ),
