@@ -10,6 +10,9 @@
 import type { BlobId, LogIndex } from "../../base/ids.ts";
 import type { CommandOf } from "../commands/command-types.ts";
 import type { CheckedBlob, WrittenBlob } from "../commands/remote-commands.ts";
+import { applyPatch } from "../folders/folder.ts";
+import { readFolderRow } from "../folders/read-folders.ts";
+import { putFolder } from "../folders/write-folders.ts";
 import type {
   ObjectEntry,
   RemoteId,
@@ -34,6 +37,7 @@ import {
   rulesOfVersion,
   withRemoteReplica,
 } from "../remotes/follow-rule.ts";
+import { namesGoneRemote } from "../remotes/opt-outs.ts";
 import { readObject, readRemote } from "../remotes/read-remotes.ts";
 import { changeObject, putObjectEntry } from "../remotes/write-remotes.ts";
 import type { Draft } from "../tables/draft.ts";
@@ -41,7 +45,13 @@ import { readFileByBlob } from "../tables/read-rows.ts";
 
 const done: Outcome = { type: "done" };
 
-export function decideAssignRemote(draft: Draft, { blobIds }: CommandOf<"assign-remote">): Outcome {
+export function decideAssignRemote(draft: Draft, index: LogIndex, command: CommandOf<"assign-remote">): Outcome {
+  const { blobIds, folders = [] } = command;
+  for (const { clientId, folder } of folders) {
+    const row = readFolderRow(draft, clientId, folder);
+    if (row !== undefined && namesGoneRemote(draft, row))
+      putFolder(draft, index, clientId, { ...row, rules: applyPatch(row.rules, { remote: null }), optOut: undefined });
+  }
   for (const blobId of blobIds) {
     const file = readFileByBlob(draft, blobId);
     const changed = file && followRemoteRule(draft, file, rulesOfVersion(draft, file));

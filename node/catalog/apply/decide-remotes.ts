@@ -52,7 +52,7 @@ import {
 
 export function decideRemotes(draft: Draft, index: LogIndex, command: RemoteCommand): Outcome {
   if (command.type === "add-remote") return addRemote(draft, index, command);
-  if (command.type === "assign-remote") return decideAssignRemote(draft, command);
+  if (command.type === "assign-remote") return decideAssignRemote(draft, index, command);
   if (command.type === "finish-remote-scan") {
     if (readRemoteScanDue(draft) === command.dueSince) putRemoteScanDue(draft, undefined);
     return { type: "done" };
@@ -282,6 +282,9 @@ function forgetRemote(
     putRemote(draft, id, { ...remote, state: "lost", changedBy: index, ...rest });
     putRemoteScanDue(draft, index);
   }
+  // The scan also removes the rules that name the remote.
+  if (totals.rules > 0 && remote.state !== "lost" && hasFeature(draft.cluster.level, "harmlessRemovals"))
+    putRemoteScanDue(draft, index);
   if (remote.isBackup && remote.protection !== undefined && remote.backups.length > 0)
     for (const other of readRemotes(draft).filter(({ isBackup, state }) => !isBackup && state !== "lost"))
       putRemote(draft, other.id, withInheritedProtection(other, at));

@@ -15,7 +15,7 @@ import type { CatalogReader, CatalogView, FileRecord, WallMs } from "../model/ty
 import { parseBucketKey, unconfirmedOptOutRange } from "../tables/keys.ts";
 import { readClient } from "../tables/read-rows.ts";
 import type { FolderRules, Rules } from "../tables/rules.ts";
-import { readBackupRemote, remoteByRule } from "./read-remotes.ts";
+import { readBackupRemote, readRemote, remoteByRule } from "./read-remotes.ts";
 
 export type RuledVersion = Pick<FileRecord, "clientId" | "name" | "attributes" | "remote">;
 
@@ -66,6 +66,11 @@ export function exemptLocked<T extends Pick<Rules, "remote">>(
   if (optOut === undefined || !isLocked(file, optOut.at)) return rules;
   const isExempt = file.remote?.isBackup || (!optOut.isConfirmed && remoteByRule(view, rules) === undefined);
   return isExempt ? { ...rules, remote: undefined } : rules;
+}
+
+/** Whether the rule names a remote that was removed or given up. */
+export function namesGoneRemote(view: CatalogView, { rules }: Folder): boolean {
+  return typeof rules?.remote === "number" && (readRemote(view, rules.remote)?.state ?? "lost") === "lost";
 }
 
 export interface UnconfirmedOptOut {

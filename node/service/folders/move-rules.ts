@@ -214,7 +214,7 @@ function portableRules(view: CatalogView, rows: readonly FolderRules[], hasVersi
       ? (trashPeriodMs(row) ?? (s3VersionsMs === undefined ? undefined : "inherited"))
       : undefined;
     // No new rule may name a remote that is being removed.
-    const remote: Rules["remote"] = row.remote && (remoteByRule(view, row) === undefined ? "none" : row.remote);
+    const remote: Rules["remote"] = row.remote === "none" ? "none" : remoteByRule(view, row);
     const rules = { replicas, later, removeAfterMs, s3VersionsMs, trashMs, endUploadsMs, remote, encryption };
     return patchRules([], folder, rules);
   });

@@ -81,7 +81,8 @@ async function withstand(t: TestContext, seed: number, isProtected: boolean): Pr
     },
     async () => store(anyName()).faults.set("nearly-full", random.pick([0, 0, 1])),
   ];
-  const removal = () => remotes.remove(backupName(), { ...accepted, ...random.pick([{}, { acceptLoss: true }, { deletesObjects: true }]) });
+  const removal = () =>
+    remotes.remove(backupName(), { ...accepted, ...random.pick([{}, { acceptLoss: true }, { deletesObjects: true }]) });
   const steps = 54;
   const endMs = cluster.clock.wallMs() + 7 * dayMs;
   for (let step = 0; step < steps; step++) {
@@ -185,6 +186,23 @@ test("Removal: an unprotected backup keeps its points too, also if a deletion wa
   assert.equal(readRemoteByName(replication.catalog, "usb"), undefined);
   await assertRestores("usb", ids);
 });
+
+for (const request of [{}, { deletesObjects: true }, { acceptLoss: true }])
+  test(`Removal: the backup takes the folders of cold storage again, after ${JSON.stringify(request)}`, async (t) => {
+    const { cluster, remotes, settle, pass, write } = await startWithHistory(t, false);
+    const { rules } = cluster.node(0).service;
+    const { record } = await settle(remotes.add({ ...offsite, name: "cold", bucket: "cold" }));
+    await rules.set(cluster.grant, "cold/", { remote: record.id });
+    await rules.set(cluster.grant, "cold/out/", { remote: "none" });
+    await write({ "cold/a": 100, "cold/out/b": 100 });
+    await cluster.until(async () => (await remotes.list())[1]?.stored.files === 1, "the file is in cold storage");
+
+    await settle(remotes.remove("cold", { ...accepted, ...request }));
+    for (let count = 0; count < 4; count++) await pass(6 * hourMs);
+
+    assert.partialDeepStrictEqual((await cluster.record(0, "cold/a")).remote, { isBackup: true, state: "present" });
+    assert.equal((await cluster.record(0, "cold/out/b")).remote, undefined);
+  });
 
 test("Settings: those that shorten the backup's reach need consent, also through a promotion", async (t) => {
   const { remotes, settle, addMirror, untilMirrored } = await startWithHistory(t, false);
