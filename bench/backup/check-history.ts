@@ -31,7 +31,7 @@ export async function measureHistoryCheck(workDir: string, files: number, points
   const secret = randomUUID();
   const [s3, api, peer] = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
   const access = { endpoints: [`http://${api}`], clientId, secret, retry: { idleTimeoutMs: maxWaitMs } };
-  const [client, operator] = [new DepositoClient(access), new OperatorClient(access)];
+  const [client, operator] = [new DepositoClient(access), new OperatorClient({ ...access, confirm: () => true })];
   const serve = (env: NodeJS.ProcessEnv) =>
     start(
       folder,

@@ -84,7 +84,7 @@ async function backUp(folder: string, address: string, store: (client: DepositoC
   await fetchWhenReady(`http://${api}/readyz`, {}, maxWaitMs);
   const access = { endpoints: [`http://${api}`], clientId, secret, retry: { idleTimeoutMs: maxWaitMs } };
   await store(new DepositoClient(access));
-  const { remotes } = new OperatorClient(access);
+  const { remotes } = new OperatorClient({ ...access, confirm: () => true });
   const { key: credentials } = await markFolder(address);
   const { recoveryKey } = await remotes.add({ name: "disk", address, credentials, backup: true });
   await remotes.completeBackup("disk");

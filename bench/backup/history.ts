@@ -91,7 +91,7 @@ export async function* measureSearch(folder: string, files: number) {
   server.environment = { ...server.environment, remoteTuning: { packQuietMs: 0, packWaitMs: 0, pollMs: 100 } };
   await server.start();
   const access = { endpoints: [server.apiUrl], clientId: root.id, secret: root.secret };
-  const [client, { remotes }] = [new DepositoClient(access), new OperatorClient(access)];
+  const [client, { remotes }] = [new DepositoClient(access), new OperatorClient({ ...access, confirm: () => true })];
   const address = mkdtempSync(join(folder, "remote-"));
   const { key: credentials } = await markFolder(address);
   await remotes.add({

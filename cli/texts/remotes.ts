@@ -20,8 +20,6 @@ export const englishRemotes = {
   mountFirst: (parent: string) => `${parent} does not exist. Mount the disk, and run this on the server's machine.`,
   prepareHint: "Run this on the server's machine, as a user who may write to that folder.",
   folderHasNoKey: "a folder needs no key: leave out --credentials",
-  sharesDisk: (path: string) =>
-    `${path} is on the same disk as the server's data, and would be lost with it. Is the backup's disk mounted?`,
   onSystemDisk: (path: string) => `${path} is on the root file system. Is the backup's disk mounted?`,
   keepsVersions:
     "the bucket keeps versions, so what the cluster deletes there still takes space. Give it a lifecycle rule with " +
@@ -209,8 +207,6 @@ export const portugueseRemotes: typeof englishRemotes = {
   mountFirst: (parent) => `${parent} não existe. Monte o disco e execute isto na máquina do servidor.`,
   prepareHint: "Execute isto na máquina do servidor, como um usuário que possa gravar nessa pasta.",
   folderHasNoKey: "uma pasta não precisa de chave: omita --credentials",
-  sharesDisk: (path) =>
-    `${path} está no mesmo disco que os dados do servidor, e se perderia com ele. O disco do backup está montado?`,
   onSystemDisk: (path) => `${path} está no sistema de arquivos raiz. O disco do backup está montado?`,
   keepsVersions:
     "o bucket guarda versões, então o que o cluster apaga lá continua ocupando espaço. Dê a ele uma regra de ciclo de " +

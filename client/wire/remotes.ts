@@ -159,7 +159,7 @@ export const addedRemote = z
   .object({
     ...remoteEntry.shape,
     recoveryKey: z.string().meta({ description: "Opens the remote without the cluster. It is returned only once" }),
-    sharesDisk: onlyTrue.optional().meta({ description: "A warning: the folder is on a disk that holds the data too" }),
+    sharesDisk: onlyTrue.optional().meta({ description: "The folder is on a disk that holds the data too" }),
     keepsVersions: onlyTrue.optional().meta({
       description:
         "A warning: the bucket keeps versions, so deleting frees no space. It needs a lifecycle rule with " +

@@ -16,7 +16,7 @@ import { until } from "../support/until.ts";
 
 function operatorOf(server: InProcessServer): OperatorClient {
   const adminToken = readServerDirectory(server.directory).secrets["DEPOSITO_ADMIN_TOKEN"] ?? "";
-  return new OperatorClient({ endpoints: [server.apiUrl], adminToken });
+  return new OperatorClient({ endpoints: [server.apiUrl], adminToken, confirm: () => true });
 }
 
 async function start(t: TestContext) {
@@ -33,10 +33,12 @@ test("Backup to a folder: it catches up after its disk was away, moves, and a co
   const { server, other, operator, disks, path, run } = await start(t);
   const large = randomBytes(9e6);
   await server.client().put("large", large);
-  const setUp = ["remote", "add", "usb", path, "--backup"];
-  const added = await run(...setUp);
+  const setUp = ["remote", "add", "usb", path, "--backup", "--no-protect"];
+  const refused = await run(...setUp);
+  assert.match(refused.stderr, /on the same disk as the server's data.*--force/s);
+  assert.deepEqual([refused.code, fs.readdirSync(disks), await operator.remotes.list()], [2, [], []]);
+  const added = await run(...setUp, "--force");
   assert.equal(added.code, 0, added.stderr);
-  assert.match(added.stderr, /on the same disk as the server's data/);
   assert.doesNotMatch(added.stdout, /AWS_|--region/);
   assert.equal((await run(...setUp, "--detach")).stdout, added.stdout);
   const { problems, backup, failureCost } = await operator.cluster();
@@ -53,7 +55,7 @@ test("Backup to a folder: it catches up after its disk was away, moves, and a co
   fs.renameSync(moved, path);
   await until("it catches up", async () => (await operator.remotes.list())[0]?.stored.files === 2);
   fs.renameSync(path, moved);
-  const changed = await run("remote", "set", "usb", "--address", moved);
+  const changed = await run("remote", "set", "usb", "--address", moved, "--force");
   assert.equal(changed.code, 0, changed.stderr);
   await operator.remotes.completeBackup("usb");
   await server.stop();
@@ -73,7 +75,7 @@ test("Backup to a folder: files that a revert has brought back are stored once, 
   const client = server.client();
   const files = Object.entries({ large: randomBytes(5e6), small: randomBytes(100), empty: Buffer.alloc(0) });
   for (const [name, bytes] of files) await client.put(`files/${name}`, bytes);
-  const { stdout } = await run("remote", "add", "usb", path, "--backup");
+  const { stdout } = await run("remote", "add", "usb", path, "--backup", "--force");
   const key = { DEPOSITO_RECOVERY_KEY: /key: (.*)/.exec(stdout)?.[1] ?? "" };
   const succeed = async (command: ReturnType<typeof run>) => {
     const { code, stderr } = await command;

@@ -24,6 +24,8 @@ async function start(t: TestContext) {
   /** Returns all that the command has printed. `@` stands for the folder of the disks. */
   const run = async (line: string, exitCode = 0) => {
     const args = line.split(" ").map((word) => word.replace("@", `${disks}/`));
+    // Here, those disks are the data's own.
+    if (/^remote (add|set) .*@/.test(line)) args.push("--force");
     const { code, stdout, stderr } = await runDeposito(args, environmentOf([server.apiUrl], credentials));
     assert.equal(code, exitCode, `${line}: ${stdout}${stderr}`);
     return stdout + stderr;

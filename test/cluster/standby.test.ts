@@ -183,7 +183,7 @@ test("Standby: no promotion ends a hand-over, or shortens the history in silence
   const { first } = await startPair(t);
   const { remotes, mirrors } = first.operator;
   const disk = join(first.folder, "usb");
-  assert.equal((await first.run(["remote", "add", "usb", disk, "--mirror", "--limit-rate", "1"])).code, 0);
+  assert.equal((await first.run(["remote", "add", "usb", disk, "--mirror", "--limit-rate", "1", "-f"])).code, 0);
   await mirrors.promote("usb");
 
   const refused = await first.run(["remote", "hand-over", "second"]);

@@ -124,7 +124,8 @@ export const pages: Readonly<Record<string, Page>> = {
     },
   },
   "docs/guide/06-backup.md": {
-    placeholders: { "backup --backup": "backup --backup > added.txt" },
+    // The reader's /mnt/usb is a second disk.
+    placeholders: { "backup --backup": "backup --backup --force > added.txt" },
     before: {
       // The reader has logged in on page 1, and has no admin token.
       "deposito remote add": `mkdir -p /mnt/usb/backup; ${storedCat}
@@ -168,6 +169,7 @@ export const pages: Readonly<Record<string, Page>> = {
     },
   },
   "docs/how-to/backup-to-a-folder.md": {
+    placeholders: { "backup --backup": "backup --backup --force" },
     before: { "deposito remote add": `mkdir -p /mnt/usb; ${storedCat}` },
     after: {
       "deposito remote add": `[ -s /mnt/usb/backup/owner ]; ${remote}; export AWS_ACCESS_KEY_ID=… AWS_SECRET_ACCESS_KEY=…
@@ -185,6 +187,7 @@ export const pages: Readonly<Record<string, Page>> = {
     after: { "deposito remote remove": "holds photos/cat.jpg miaow" },
   },
   "docs/how-to/mirrors.md": {
+    placeholders: { "backup --mirror": "backup --mirror --force" },
     before: {
       "export AWS": `DEPOSITO_BUCKETS=bucket,another-bucket start 1 server /mnt/remote; ${storedCat}; mkdir -p /mnt/usb
         export AWS_ACCESS_KEY_ID=… AWS_SECRET_ACCESS_KEY=…

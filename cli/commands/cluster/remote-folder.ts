@@ -27,7 +27,7 @@ export async function withFolder<Result extends { readonly name: string; readonl
     throw error;
   });
   const { name: remote, sharesDisk } = result;
-  if (sharesDisk) output.warning({ warning: "remote-shares-disk", remote }, texts.sharesDisk(path));
-  else if (isOnSystemDisk) output.warning({ warning: "remote-on-system-disk", remote }, texts.onSystemDisk(path));
+  if (isOnSystemDisk && !sharesDisk)
+    output.warning({ warning: "remote-on-system-disk", remote }, texts.onSystemDisk(path));
   return result;
 }

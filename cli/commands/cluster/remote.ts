@@ -111,7 +111,8 @@ export function addRemote(program: Command): void {
       }),
     )
     .option("--mirror", "keep a copy of the backup there, with its history")
-    .option("--detach", "with --backup or --standby: do not wait for the uploads");
+    .option("--detach", "with --backup or --standby: do not wait for the uploads")
+    .option("-f, --force", "skip the confirmation for a folder on the disk that holds the data");
   clusterCommand(withSettings(add, " (default: AWS_REGION, or us-east-1)"), {
     ...settingRules,
     "--backup": "always",
@@ -119,6 +120,7 @@ export function addRemote(program: Command): void {
     "--mirror": { conflicts: ["--standby", "--backup"] },
     "--copy-every": { needs: ["--mirror"] },
     "--warn-after": { needs: ["--mirror"] },
+    "--force": "always",
     "--detach": { needs: ["--backup"] },
   }).run(addOne);
   clusterCommand(

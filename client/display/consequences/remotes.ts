@@ -12,6 +12,8 @@ const period = ({ oldest, newest }: Points, to: string): string =>
   oldest === newest ? timeText(oldest) : `${timeText(oldest)} ${to} ${timeText(newest)}`;
 
 const en = {
+  "folder-shares-disk": ({ subject }: { readonly subject: string }) =>
+    `${subject} is on the same disk as the server's data, and would be lost with it. Is the backup's disk mounted?`,
   "points-deleted": (points: Points) =>
     `${counted(points.count, "recovery point")} on ${points.subject} will be deleted for good (${period(points, "to")}).`,
   "points-lose-files": ({ subject, remote }: Dependence) =>
@@ -21,6 +23,8 @@ const en = {
 };
 
 const pt: typeof en = {
+  "folder-shares-disk": ({ subject }) =>
+    `${subject} está no mesmo disco que os dados do servidor, e se perderia com ele. O disco do backup está montado?`,
   "points-deleted": (points) =>
     `Exclusão definitiva de ${counted(points.count, "ponto", "pontos")} de recuperação em ${points.subject} (${period(points, "a")}).`,
   "points-lose-files": ({ subject, remote }) =>

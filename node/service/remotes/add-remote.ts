@@ -18,9 +18,10 @@ import { keyCheckOf, newKeyring } from "../../remote/format/keyring.ts";
 import { formatRecoveryKey } from "../../remote/format/recovery-key.ts";
 import { type Deletion, isFolder, type RemoteCredentials } from "../../remote/types.ts";
 import type { ServiceOptions } from "../options.ts";
+import { requireConsent } from "../request/consent.ts";
 import { type MembershipContext, proposeOnce } from "../request/propose-once.ts";
 import { findRemote, summaryOf } from "./find-remote.ts";
-import { checkFolder } from "./folder-remote.ts";
+import { checkFolder, onDataDisk } from "./folder-remote.ts";
 import { requireHistoryLevel } from "./history.ts";
 import { changeOnce, requireUnchanged } from "./operator-request.ts";
 import { protectionFields, requireTokenIfProtected } from "./protection.ts";
@@ -69,6 +70,7 @@ export async function addRemote(
     requireFreeName(options, name);
     requireTokenIfProtected(options, context, "adding a remote other than a mirror");
     refuseOverlap(options, address);
+    requireConsent(context.consent, onDataDisk(address, sharesDisk));
     deletion = await tryStore(options, { address, credentials, isThorough: true }, async (store, signal, seen) => {
       await requireEmpty(store, signal);
       await refuseEnclosingRemote(options, { address, credentials }, signal);

@@ -17,13 +17,13 @@ import { type Keyring, keyCheckOf, rotateKeyring } from "../../remote/format/key
 import { formatRecoveryKey } from "../../remote/format/recovery-key.ts";
 import { dataKey } from "../../remote/layout.ts";
 import { noPreviousOwner, type Owner, readOwner } from "../../remote/owner.ts";
-import { isFolder, type RemoteStore } from "../../remote/types.ts";
+import { isFolder, type RemoteCredentials, type RemoteStore } from "../../remote/types.ts";
 import type { ServiceOptions } from "../options.ts";
-import { requireConsent } from "../request/consent.ts";
+import { type Consequence, requireConsent } from "../request/consent.ts";
 import { type MembershipContext, proposeOnce } from "../request/propose-once.ts";
 import { refuseOverlap } from "./add-remote.ts";
 import { findRemote, summaryOf } from "./find-remote.ts";
-import { checkFolder } from "./folder-remote.ts";
+import { checkFolder, onDataDisk } from "./folder-remote.ts";
 import { requireHistoryLevel, shortenedReach } from "./history.ts";
 import { changeOnce, requireUnchanged } from "./operator-request.ts";
 import { protectionFields, requireTokenIfProtected } from "./protection.ts";
@@ -31,7 +31,7 @@ import { standbyFields } from "./standby.ts";
 import { inStep, tryStore, withDeadline } from "./try-store.ts";
 import type { RemoteChange, RemoteOperations } from "./types.ts";
 
-type Fields = Omit<CommandOf<"set-remote">, "type" | "remoteId">;
+type Tried = Omit<CommandOf<"set-remote">, "type" | "remoteId"> & { readonly consequences?: readonly Consequence[] };
 
 const comparisonMs = 10_000;
 /** The record's own credentials may be the ones that the request replaces. */
@@ -55,8 +55,9 @@ export async function changeRemote(
     const protection = protectionFields(options, isProtected);
     const standby = await standbyFields(options, before, change);
     const needsTrial = Object.values(others).some((value) => value !== undefined);
-    const tried = needsTrial ? await tryChange(options, before, change) : {};
-    requireConsent(context.consent, shortenedReach(before, { ...standby.settings, historyMs }, clock.wallMs()));
+    const { consequences = [], ...tried } = needsTrial ? await tryChange(options, before, change) : {};
+    const shortened = shortenedReach(before, { ...standby.settings, historyMs }, clock.wallMs());
+    requireConsent(context.consent, [...consequences, ...shortened]);
     return { type: "set-remote", remoteId: before.id, ...standby, ...protection, historyMs, ...tried };
   });
   const record = findRemote(replication.catalog, name);
@@ -96,7 +97,7 @@ async function endTakeOver({ replication }: ServiceOptions, { id: remoteId }: Re
 }
 
 /** Returns the command's fields, which apply only to the record as it was tried. */
-async function tryChange(options: ServiceOptions, before: RemoteRecord, change: RemoteChange): Promise<Fields> {
+async function tryChange(options: ServiceOptions, before: RemoteRecord, change: RemoteChange): Promise<Tried> {
   const { replication, remotes, random } = options;
   const { address, region = before.region, addressing = before.addressing, rotateKey, takeOver } = change;
   const secrets = await remotes.secrets();
@@ -105,9 +106,7 @@ async function tryChange(options: ServiceOptions, before: RemoteRecord, change: 
     credentials: change.credentials ?? secrets.openCredentials(before.sealedCredentials),
   }));
   if (address !== undefined) refuseOverlap(options, address, before);
-  const isBackup = before.isBackup || isFolder(before);
-  if (address ?? change.credentials ?? change.region ?? change.addressing)
-    await checkFolder(options, { ...before, ...address }, credentials, { ...change, isBackup });
+  const consequences = await checkChangedFolder(options, before, change, credentials);
   const newCertificate = address !== undefined && isFolder(address) ? "" : change.caCertificate;
   const caCertificate = (newCertificate ?? before.caCertificate) || undefined;
   const trial = {
@@ -130,6 +129,7 @@ async function tryChange(options: ServiceOptions, before: RemoteRecord, change: 
   if (rotateKey && !takeOver) await requireOwnedForRotation(options, before, owner, clusterId);
   const newKeys = rotateKey && rotateKeyring(keys, random);
   return {
+    consequences,
     seen: before.changedBy,
     ...address,
     region,
@@ -139,6 +139,19 @@ async function tryChange(options: ServiceOptions, before: RemoteRecord, change: 
     ...(newKeys && { sealedKeys: secrets.sealKeys(newKeys), keyCheck: keyCheckOf(newKeys) }),
     ...(takeOver && { takeOverFrom: owner && owner.clusterId !== clusterId ? owner.clusterId : noPreviousOwner }),
   };
+}
+
+async function checkChangedFolder(
+  options: ServiceOptions,
+  before: RemoteRecord,
+  change: RemoteChange,
+  credentials: RemoteCredentials,
+): Promise<readonly Consequence[]> {
+  const { address } = change;
+  if ((address ?? change.credentials ?? change.region ?? change.addressing) === undefined) return [];
+  const isBackup = before.isBackup || isFolder(before);
+  const sharesDisk = await checkFolder(options, { ...before, ...address }, credentials, { ...change, isBackup });
+  return address === undefined ? [] : onDataDisk(address, sharesDisk);
 }
 
 /** A new key in a copy's catalog would reach nobody, and one in a rehearsal's would pass for the recovery key. */

@@ -7,10 +7,19 @@ import { readLevel } from "../../catalog/tables/read-rows.ts";
 import { nodeOnDisk } from "../../maintenance/health/remote-state.ts";
 import { isFolder, type RemoteAddress, type RemoteCredentials } from "../../remote/types.ts";
 import type { ServiceOptions } from "../options.ts";
+import { type Consequence, consequence } from "../request/consent.ts";
 import { withDeadline } from "./try-store.ts";
 import type { ConnectionChange } from "./types.ts";
 
 const unusable = (message: string) => new DepositoError("remote-unusable", message);
+
+/** If a disk is not mounted, its folder lies on the disk below, which may be the data's. */
+export function onDataDisk(
+  { bucket: path }: Pick<RemoteAddress, "bucket">,
+  sharesDisk: boolean,
+): readonly Consequence[] {
+  return sharesDisk ? [consequence("folder-shares-disk", path)] : [];
+}
 
 /**
  * Only reads, and lets any bucket pass. Returns whether the folder shares a disk with a node.

@@ -18,12 +18,12 @@ import { hasSuccessor } from "../../maintenance/remote/find-successor.ts";
 import { relatedOwner } from "../../remote/owner.ts";
 import { isFolder, type RemoteAddress, type RemoteCredentials } from "../../remote/types.ts";
 import type { ServiceOptions } from "../options.ts";
-import { requireConsent } from "../request/consent.ts";
+import { type Consent, requireConsent } from "../request/consent.ts";
 import type { MembershipContext } from "../request/propose-once.ts";
 import { refuseOverlap, requireFreeName } from "./add-remote.ts";
 import { changeRemote } from "./change-remote.ts";
 import { findMirror } from "./find-remote.ts";
-import { checkFolder } from "./folder-remote.ts";
+import { checkFolder, onDataDisk } from "./folder-remote.ts";
 import { shortenedReach } from "./history.ts";
 import { changeOnce } from "./operator-request.ts";
 import { requireTokenIfProtected } from "./protection.ts";
@@ -52,7 +52,7 @@ export async function addMirror(
     requireFreeName(options, name);
     refuseOverlap(options, address);
     if (isFolder(address)) await refuseKnownFolder(options, backup, credentials);
-    tried = await tryPlace(options, backup, { address, credentials, request });
+    tried = await tryPlace(options, backup, { address, credentials, request, consent: context.consent });
     const sealedCredentials = (await remotes.secrets()).sealCredentials(credentials);
     const settings = { ...defaultSettings(address), ...request.settings };
     return { type: "add-mirror", place: { name, ...address, sealedCredentials }, settings, at: clock.wallMs() };
@@ -65,6 +65,7 @@ interface Place {
   readonly address: RemoteAddress;
   readonly credentials: RemoteCredentials;
   readonly request: ConnectionChange;
+  readonly consent: Consent | undefined;
   /** Set if the catalog counts backups there, which an empty store would make untrue. */
   readonly mustHaveCopy?: boolean;
 }
@@ -73,6 +74,7 @@ interface Place {
 async function tryPlace(options: ServiceOptions, backup: RemoteRecord, place: Place) {
   const { address, credentials, request, mustHaveCopy } = place;
   const sharesDisk = await checkFolder(options, address, credentials, { ...request, isBackup: true });
+  requireConsent(place.consent, onDataDisk(address, sharesDisk));
   const { keys } = await inStep("open the backup", () => options.remotes.open(backup));
   const trial = { address, credentials, isThorough: true };
   const { keepsVersions } = await tryStore(options, trial, async (store, signal, seen) => {
@@ -169,7 +171,9 @@ export async function changeMirror(
     if (change.address !== undefined) refuseOverlap(options, address, mirror);
     if (isFolder(address)) await refuseKnownFolder(options, backup, credentials, mirror);
     const mustHaveCopy = change.address !== undefined && mirror.backups.length > 0;
-    await tryPlace(options, backup, { address, credentials, request: change, mustHaveCopy });
+    // The present address was accepted when it was set.
+    const consent = change.address === undefined ? "all" : context.consent;
+    await tryPlace(options, backup, { address, credentials, request: change, mustHaveCopy, consent });
     return { ...fields, place: { ...address, sealedCredentials: secrets.sealCredentials(credentials) } };
   });
   return findMirror(options.replication.catalog, name);

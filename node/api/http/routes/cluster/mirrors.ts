@@ -39,13 +39,14 @@ export function mirrorRoutes({ service, config }: ApiOptions): readonly Route[] 
       .describe("Add a store that gets a copy of the backup. It must be empty, or have been a mirror of this backup")
       .problems("name-taken", "remote-unusable", "node-mismatch", "node-busy", "precondition-failed", "invalid-header")
       .headers(headers)
+      .consent()
       .body(addMirrorRequest, config.limits)
-      .json(201, "The mirror", addedMirror, async ({ exchange, body }) => {
+      .json(201, "The mirror", addedMirror, async ({ exchange, body, consent }) => {
         const { name, credentials } = body;
         refuseStorageClass(config, name);
         const { keepsVersions, sharesDisk, ...added } = await service.remotes.mirrors.add(
           { name, ...addressOf(body.address), ...connectionOf(body), credentials, settings: settingsOf(body) },
-          membershipContextOf(exchange),
+          { ...membershipContextOf(exchange), consent },
         );
         audit(exchange, "add-mirror", name);
         return { ...mirrorJson(added), ...(keepsVersions && { keepsVersions }), ...(sharesDisk && { sharesDisk }) };
@@ -54,12 +55,13 @@ export function mirrorRoutes({ service, config }: ApiOptions): readonly Route[] 
       .describe("Change a mirror's credentials, address or settings. New credentials and addresses are tried first")
       .problems("remote-unknown", "remote-unusable", "name-taken", "precondition-failed", "invalid-header")
       .headers(headers)
+      .consent()
       .body(mirrorEdit, config.limits)
       .parameter(mirrorParameter)
-      .json(200, "The changed mirror", mirrorEntry, async ({ exchange, body, name }) => {
+      .json(200, "The changed mirror", mirrorEntry, async ({ exchange, body, name, consent }) => {
         const address = body.address === undefined ? undefined : addressOf(body.address);
         const change = { address, ...connectionOf(body), credentials: body.credentials, settings: settingsOf(body) };
-        const changed = await service.remotes.mirrors.set(name, change, membershipContextOf(exchange));
+        const changed = await service.remotes.mirrors.set(name, change, { ...membershipContextOf(exchange), consent });
         audit(exchange, "set-mirror", changed.mirror.name);
         return mirrorJson(changed);
       }),

@@ -89,8 +89,9 @@ export function remoteRoutes({ service, config }: ApiOptions): readonly Route[] 
       .describe("Add an empty bucket or prefix of an S3 store as a remote, after writing, reading and deleting there")
       .problems("name-taken", "remote-unusable", "node-mismatch", "node-busy", "precondition-failed", "invalid-header")
       .headers(headers)
+      .consent()
       .body(addRemoteRequest, config.limits)
-      .json(201, "The remote and its recovery key", addedRemote, async ({ exchange, body }) => {
+      .json(201, "The remote and its recovery key", addedRemote, async ({ exchange, body, consent }) => {
         const { name, credentials } = body;
         refuseStorageClass(config, name);
         const request = {
@@ -104,10 +105,10 @@ export function remoteRoutes({ service, config }: ApiOptions): readonly Route[] 
           ...(body.protect !== undefined && { isProtected: body.protect }),
           ...historyOf(body),
         };
-        const { recoveryKey, keepsVersions, sharesDisk, ...remote } = await service.remotes.add(
-          request,
-          membershipContextOf(exchange),
-        );
+        const { recoveryKey, keepsVersions, sharesDisk, ...remote } = await service.remotes.add(request, {
+          ...membershipContextOf(exchange),
+          consent,
+        });
         audit(exchange, "add-remote", name);
         return {
           ...remoteJson(remote),
