@@ -97,7 +97,11 @@ function describe({ output }: Session, removal: RemoteRemoval, { dryRun, acceptD
     ];
   const state = dryRun ? texts.wouldDrain(stored.files, size) : texts.draining(name, stored.files, size);
   const space = texts.space(sizeText(removal.neededBytes, locale), sizeText(removal.freeBytes, locale));
-  const objects = removal.detaches ? texts.detaches : removal.leavesObjects ? texts.objectsStay : texts.deletesObjects(name);
+  const objects = removal.detaches
+    ? texts.detaches
+    : removal.leavesObjects
+      ? texts.objectsStay
+      : texts.deletesObjects(name);
   if (removal.backup && onlyThere.files === 0) return [texts.endsBackup(name, stored.files, size), objects];
   return [state, space, ...(onlyThere.files > 0 ? [texts.keepOneReplica(onlyThere.files)] : []), objects, ...ruleLines];
 }

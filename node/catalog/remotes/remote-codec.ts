@@ -217,7 +217,10 @@ const mirrorField = rowWithExtras<Omit<MirrorRecord, keyof MirrorExtras>, Mirror
 );
 
 type RemoteExtras = RemoteEvidence &
-  Pick<RemoteRecord, "isBackup" | "historyMs" | "agedMs" | "standby" | "isOnOwnMachine" | "mirrors" | "protection" | "isDetaching">;
+  Pick<
+    RemoteRecord,
+    "isBackup" | "historyMs" | "agedMs" | "standby" | "isOnOwnMachine" | "mirrors" | "protection" | "isDetaching"
+  >;
 const remoteLayout: Layout<Omit<RemoteRecord, keyof RemoteExtras>> = {
   id: remoteIdField,
   state: choice(remoteStates),

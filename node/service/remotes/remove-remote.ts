@@ -126,7 +126,11 @@ function emptyRemoval(name: string): Removal {
   };
 }
 
-async function describeRemoval(options: ServiceOptions, record: RemoteRecord, request: RemovalRequest): Promise<Removal> {
+async function describeRemoval(
+  options: ServiceOptions,
+  record: RemoteRecord,
+  request: RemovalRequest,
+): Promise<Removal> {
   const { replication, gossip, self, limits } = options;
   const totals = readRemoteTotals(replication.catalog, record.id);
   // An earlier request may have chosen otherwise.

@@ -95,7 +95,8 @@ test("Copies: a new remote stays if only its proof times out, since the leader m
 test("Copies: below level 6, where none can be ruled out, a remote can be given up but not emptied", async (t) => {
   const far = await startWithRemote(t, { level: 5 });
   const { remotes } = far.service;
-  for (const isDryRun of [true, false]) await assert.rejects(remotes.remove("offsite", { ...emptying, isDryRun }), /raise-level/);
+  for (const isDryRun of [true, false])
+    await assert.rejects(remotes.remove("offsite", { ...emptying, isDryRun }), /raise-level/);
   assert.equal(far.record()?.state, "active");
   assert.equal((await remotes.remove("offsite", { acceptLoss: true })).state, "removed");
 });

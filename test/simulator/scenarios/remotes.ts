@@ -85,7 +85,9 @@ export async function verifyRemotes(world: World, members: readonly NodeId[], ti
     const keys = [...memory.objects.keys()].filter(isCollectable);
     const isRemoved = async () => {
       if (world.checks.remotes.records.some((record) => record.name === name && record.state === "active"))
-        await callNode(world, coordinator(), ({ remotes }) => remotes.remove(name, { deletesObjects: true, consent: "all" }));
+        await callNode(world, coordinator(), ({ remotes }) =>
+          remotes.remove(name, { deletesObjects: true, consent: "all" }),
+        );
       return !world.checks.remotes.isAdded(name);
     };
     const state = () => placementOf(world.checks.remotes.unsettledFiles());
