@@ -60,13 +60,16 @@ function requireRemovable(options: ServiceOptions, record: RemoteRecord, request
   // The protection goes with its remote.
   if (record.protection !== undefined) requireTokenIfProtected(options, request, "removing it");
   if (request.acceptLoss || record.state === "lost") return;
-  const protectedRemote = readProtected(options.replication.catalog);
+  const { catalog } = options.replication;
+  const protectedRemote = readProtected(catalog);
+  // Without any backup, the remote has only replicas, which return to the nodes first.
+  const hasPoints = readRemotes(catalog).some(({ backups }) => backups.length > 0);
   const raise = "upgrade every node, and then run deposito node raise-level";
   if (request.deletesObjects) requireUnprotected(protectedRemote);
-  else if (protectedRemote === undefined && !canDetach(options))
+  else if (protectedRemote === undefined && hasPoints && !canDetach(options))
     throw new DepositoError(
       "node-mismatch",
-      `below cluster level 11, a removal would delete the objects on ${record.name}: ${raise}`,
+      `below cluster level 11, a removal would delete what recovery points need on ${record.name}: ${raise}`,
     );
   if (record.state === "active" && !needsProof(options))
     throw new DepositoError(
@@ -145,6 +148,7 @@ async function describeRemoval(
     freeBytes += Math.max(0, usableBytesOf(free ?? 0, limits));
     assignedBytes += replication.totals().nodes.get(id)?.missingBytes ?? 0;
   }
+  const detaches = !request.deletesObjects && (canDetach(options) || readProtected(replication.catalog) !== undefined);
   const removal: Omit<Removal, "consequences"> = {
     name: record.name,
     state: record.state,
@@ -156,8 +160,8 @@ async function describeRemoval(
     freeBytes,
     // `neededBytes` is only an upper bound, so a removal may finish with less.
     ...(record.state === "active" && isFreeKnown && totals.onlyBytes > freeBytes && { lacksSpace: true }),
-    leavesObjects: leavesObjects || !request.deletesObjects,
-    ...(!request.deletesObjects && { detaches: true }),
+    leavesObjects: leavesObjects || detaches,
+    ...(detaches && { detaches }),
     history,
     ...(record.mirrors && { mirrors: record.mirrors.map(({ name }) => name) }),
     backups: record.backups.filter(isFinished).length,

@@ -20,7 +20,7 @@ import { newestKey } from "../../../node/remote/format/keyring.ts";
 import { MemoryRemote } from "../../remote/support/memory-remote.ts";
 import { createTestRemotes } from "../../remote/support/test-remotes.ts";
 import { collect } from "../../support/in-process-cluster.ts";
-import { offsite, signal, startWithRemote } from "../remote/support/remote-cluster.ts";
+import { emptying, offsite, signal, startWithRemote } from "../remote/support/remote-cluster.ts";
 import { newSealingKeys } from "./support.ts";
 
 const noneMissing = { excluded: 0, waiting: 0, unavailable: 0, versions: 0 };
@@ -230,7 +230,7 @@ test("Backup status: a foreign, refusing, draining or removed remote does not co
     assert.partialDeepStrictEqual(said(), { state, reason });
   }
   report();
-  await service.remotes.remove(offsite.name);
+  await service.remotes.remove(offsite.name, emptying);
   assert.partialDeepStrictEqual(said(), { state: "none", reason: "draining" });
   // An in-process cluster does not run the leader's rule scan.
   await replication.propose({ type: "assign-remote", blobIds: [(await cluster.record(0, "far/a")).blob.blobId] });

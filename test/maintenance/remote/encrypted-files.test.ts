@@ -4,7 +4,7 @@ import { parseFileName } from "../../../node/catalog/model/names.ts";
 import { FileKey } from "../../../node/encryption/file-key.ts";
 import { collect, someBytes } from "../../support/in-process-cluster.ts";
 import { testKey } from "../../support/test-keys.ts";
-import { partBytes, signal, startWithRemote } from "./support/remote-cluster.ts";
+import { emptying, partBytes, signal, startWithRemote } from "./support/remote-cluster.ts";
 
 const customerKey = new FileKey(Buffer.alloc(32, 7));
 
@@ -42,7 +42,7 @@ test("Encrypted files: they survive a repair, a remote as their only holder, and
   await replicate(3);
   await assertReadable();
 
-  await service.remotes.remove("offsite");
+  await service.remotes.remove("offsite", emptying);
   await replication.propose({ type: "assign-remote", blobIds: (await records()).map(({ blob }) => blob.blobId) });
   await cluster.until(() => far.record() === undefined, "the remote is forgotten");
   await assertReadable();
