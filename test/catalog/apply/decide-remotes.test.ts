@@ -169,12 +169,8 @@ test("Remotes: one that a rule names is removed only after draining, and the rul
   assert.match(detailOf(catalog, beginObject(remoteId, id(1))), /is being removed/);
   assert.match(detailOf(catalog, forget), /has 1 files/);
   assignAll(catalog);
-  applyAll(
-    catalog,
-    { type: "finish-remote-scan", dueSince: readRemoteScanDue(catalog) ?? logIndex(0) },
-    forget,
-    forget,
-  );
+  applyAll(catalog, forget, forget);
+  applyAll(catalog, { type: "finish-remote-scan", dueSince: readRemoteScanDue(catalog) ?? logIndex(0) });
   put(catalog, "b", "y", 2);
   assert.deepEqual([placeOf(catalog, 1), placeOf(catalog, 2), remoteRows(catalog)], ["2: 2", "2: 2", 0]);
   assert.match(detailOf(catalog, { type: "set-remote", remoteId, state: "active" }), /has been removed/);
