@@ -56,7 +56,9 @@ export const pages: Readonly<Record<string, Page>> = {
       "npm pack": "it needs a registry; `npm run packed` packs and installs the same file",
       "npm run release": "it needs a registry; `npm run packed` builds and runs the same archive",
       mkdir: "it needs root and systemd",
-      docker: "it needs Docker; test/image/ runs the same compose file",
+      cp: "it needs root and systemd",
+      "docker build": "it needs Docker; test/image/ runs the same compose file",
+      "docker compose": "it needs Docker; test/image/ runs the same compose file",
     },
   },
   "docs/guide/05-https.md": {
