@@ -120,8 +120,8 @@ export const english = {
     `${paths.length === 1 ? "This local file has different content" : `These ${paths.length} local files have different content`}: ${paths.slice(0, 5).join(", ")}${paths.length > 5 ? ", …" : ""}. ${paths.length === 1 ? "It" : "They"} will be replaced.`,
   confirmRemoval: (prefix: string, count: number, file?: string) =>
     `Remove ${file === undefined ? "" : `the file ${file} and `}${count === 1 ? "the file" : `all ${count} files`} under ${prefix}?`,
-  confirmClientRemoval: (client: string, files: number, size: string) =>
-    `Remove the client ${client} with ${files === 1 ? "its file" : `all its ${files} files`}, ${size}? This cannot be undone.`,
+  clientRemoval: (client: string, files: number, size: string) =>
+    `The client ${client} will be removed with ${files === 1 ? "its file" : `all its ${files} files`}, ${size}. This cannot be undone.`,
   fileOrFolder: (file: string, folder: string) =>
     `deposito rm ${file} removes the file, deposito rm -r ${folder} removes the folder, and --force removes both without asking`,
 
@@ -491,8 +491,6 @@ export const english = {
   needsRecursiveHint: (prefix: string) => `deposito rm --recursive ${prefix}`,
   needsForce: (prefix: string, count: number, file?: string) =>
     `${file === undefined ? "" : `${file} is a file, and `}${count === 1 ? "1 file is" : `${count} files are`} under ${prefix}, and there is no terminal to confirm on`,
-  clientNeedsForce: (client: string, files: number, size: string) =>
-    `${client} has ${files === 1 ? "1 file" : `${files} files`}, ${size}, and there is no terminal to confirm on`,
   needsForceHint: "add --force to remove without confirmation",
   emptyInput: (name: string, size: string) => `standard input was empty, so ${name} (${size}) was not replaced`,
   emptyInputHint: (name: string) =>
@@ -594,8 +592,6 @@ export const english = {
     wouldDelete: (blobs: string) => `would delete ${blobs}`,
     deleting: (blobs: string) => `deleting ${blobs} in the background`,
     risk: "They may be the only copies of files that were written after the restored backup, even of locked ones.",
-    confirm: "Delete them for good?",
-    needsForce: "add --force to delete them",
   },
   lending: englishLending,
   local: englishLocal,

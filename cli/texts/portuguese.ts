@@ -122,8 +122,8 @@ export const portuguese: Texts = {
     `${paths.length === 1 ? "Este arquivo local tem conteúdo diferente" : `Estes ${paths.length} arquivos locais têm conteúdo diferente`}: ${paths.slice(0, 5).join(", ")}${paths.length > 5 ? ", …" : ""}. ${paths.length === 1 ? "Ele será substituído" : "Eles serão substituídos"}.`,
   confirmRemoval: (prefix, count, file) =>
     `Remover ${file === undefined ? "" : `o arquivo ${file} e `}${count === 1 ? "o arquivo" : `os ${count} arquivos`} em ${prefix}?`,
-  confirmClientRemoval: (client, files, size) =>
-    `Remover o cliente ${client} com ${files === 1 ? "seu arquivo" : `todos os seus ${files} arquivos`}, ${size}? Esta ação não pode ser desfeita.`,
+  clientRemoval: (client, files, size) =>
+    `O cliente ${client} será removido com ${files === 1 ? "seu arquivo" : `todos os seus ${files} arquivos`}, ${size}. Esta ação não pode ser desfeita.`,
   fileOrFolder: (file, folder) =>
     `deposito rm ${file} remove o arquivo, deposito rm -r ${folder} remove a pasta e --force remove ambos sem pedir confirmação`,
 
@@ -489,8 +489,6 @@ export const portuguese: Texts = {
   needsRecursiveHint: (prefix) => `deposito rm --recursive ${prefix}`,
   needsForce: (prefix, count, file) =>
     `${file === undefined ? "" : `${file} é um arquivo, e `}há ${count === 1 ? "1 arquivo" : `${count} arquivos`} em ${prefix}, e não há terminal para pedir confirmação`,
-  clientNeedsForce: (client, files, size) =>
-    `${client} tem ${files === 1 ? "1 arquivo" : `${files} arquivos`}, ${size}, e não há terminal para pedir confirmação`,
   needsForceHint: "use --force para remover sem confirmação",
   emptyInput: (name, size) => `a entrada padrão estava vazia, por isso ${name} (${size}) não foi substituído`,
   emptyInputHint: (name) => `o comando antes do pipe falhou? deposito put /dev/null --name ${name} esvazia o arquivo`,
@@ -590,8 +588,6 @@ export const portuguese: Texts = {
     wouldDelete: (blobs) => `apagaria ${blobs}`,
     deleting: (blobs) => `apagando ${blobs} em segundo plano`,
     risk: "Podem ser as únicas cópias de arquivos gravados depois do backup restaurado, mesmo de arquivos bloqueados.",
-    confirm: "Apagá-los definitivamente?",
-    needsForce: "acrescente --force para apagá-los",
   },
   lending: portugueseLending,
   local: portugueseLocal,

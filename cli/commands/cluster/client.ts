@@ -7,7 +7,7 @@ import type { ClientEdit, ClientEntry, ClientRemoval } from "../../../client/ind
 import { clusterCommand } from "../../cluster-command.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import { parseByteSize } from "../../options/common-options.ts";
-import { canPrompt, confirm } from "../../output/confirm.ts";
+import { requireConsent } from "../../output/confirm.ts";
 import type { Output } from "../../output/output.ts";
 import { recoveryCommand } from "../../profile/recovery-command.ts";
 import type { CommonOptions, Session } from "../../session.ts";
@@ -20,10 +20,6 @@ interface SetOptions extends AddOptions {
   readonly label?: string;
   readonly disable?: boolean;
   readonly enable?: boolean;
-}
-
-interface RemoveOptions extends CommonOptions {
-  readonly force?: boolean;
 }
 
 const quotaOption = [
@@ -111,11 +107,13 @@ async function add(session: Session, label: string | undefined, { quota }: AddOp
   output.result({ ...client, line }, line);
 }
 
-async function remove(session: Session, id: string, { force = false }: RemoveOptions): Promise<void> {
+async function remove(session: Session, id: string): Promise<void> {
   const { output, signal } = session;
   const operator = session.operator();
   const client = await operator.client(id, { signal });
-  if (!force && !(await confirmRemoval(session, client))) return;
+  const { clientId, label, files, bytes } = client;
+  const name = label === null ? clientId : `${clientId} (${label})`;
+  await requireConsent(session, [output.texts.clientRemoval(name, files, sizeText(bytes, output.texts.locale))]);
   const progress = await output.openProgress(1, undefined);
   const transfer = progress.start(id);
   let remaining: ClientRemoval;
@@ -123,20 +121,7 @@ async function remove(session: Session, id: string, { force = false }: RemoveOpt
     remaining = await operator.removeClient(id, { signal });
     transfer.update(client.files - remaining.files, client.files);
   } while (!remaining.removed);
-  const { clientId, label, files, bytes } = client;
   output.result({ clientId, label, files, bytes, removed: true }, `${output.texts.outcomes.removed}  ${clientId}`);
-}
-
-async function confirmRemoval(session: Session, client: ClientEntry): Promise<boolean> {
-  const { texts } = session.output;
-  const { clientId, label, files, bytes } = client;
-  const textArgs = [
-    label === null ? clientId : `${clientId} (${label})`,
-    files,
-    sizeText(bytes, texts.locale),
-  ] as const;
-  if (!canPrompt(session)) throw new CommandError("usage", texts.clientNeedsForce(...textArgs), texts.needsForceHint);
-  return await confirm(session, texts.confirmClientRemoval(...textArgs));
 }
 
 function editOf({ label, quota, disable, enable }: SetOptions): ClientEdit {

@@ -12,7 +12,7 @@ test("Command line: client remove reports the client's usage, and with --force r
   const asOperator = (...args: string[]) => runCommand(args, { ...environment, DEPOSITO_ADMIN_TOKEN: adminToken });
   const unconfirmed = await asOperator("client", "remove", clientId);
   assert.equal(unconfirmed.code, 2);
-  assert.match(unconfirmed.stderr, new RegExp(`${clientId}.* has 3 files, 3 B, and there is no terminal`));
+  assert.match(unconfirmed.stderr, new RegExp(`${clientId}.* with all its 3 files, 3 B[^]*--force`));
   assert.deepEqual((await client.account()).files, 3);
   const removed = await asOperator("client", "remove", clientId, "--force", "--json");
   assert.deepEqual([removed.code, JSON.parse(removed.stdout).files], [0, 3], removed.stderr);
