@@ -1,12 +1,11 @@
 import assert from "node:assert/strict";
-import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, type TestContext, test } from "node:test";
 import { DepositoError } from "../../../../node/base/errors.ts";
 import type { ListRequest } from "../../../../node/service/read/list-types.ts";
 import { temporaryFolder } from "../../../support/serve.ts";
 import { jsonLines, startCliUser } from "../../support/cli-user.ts";
-import { contentOf } from "../../support/folders.ts";
+import { contentOf, longAgo, write } from "../../support/folders.ts";
 
 describe("Commands on a folder of more than one page", async () => {
   const { api, client, run } = await startCliUser();
@@ -87,14 +86,14 @@ describe("Commands that download many small files", async () => {
       calls.filter((url) => !url.startsWith("/v1/records?")),
       [],
     );
-    writeFileSync(join(folder, "small", "101"), "other bytes");
+    write(folder, { "small/101": "other bytes" }, longAgo);
     assert.equal((await get()).code, 0);
     assert.deepEqual([contentOf(join(folder, "small")), singleRequests()], [files, []]);
   });
 
   test("sync downloads them in a few requests, and replaces local files that differ", async (t) => {
     const folder = temporaryFolder(t);
-    writeFileSync(join(folder, "101"), "other bytes");
+    write(folder, { "101": "other bytes" }, longAgo);
     calls = [];
     const { code } = await run(["sync", "small/", folder]);
     assert.deepEqual([code, contentOf(folder), singleRequests()], [0, files, []]);
