@@ -2,14 +2,15 @@
 
 import { readFileSync } from "node:fs";
 import { z } from "zod";
+import { actions } from "../../client/base/rights.ts";
 import { shellQuote } from "../../client/display/shell-quote.ts";
 import { describeRight } from "../options/right-options.ts";
 import { callAdmin, readAdmin } from "./admin-call.ts";
 import { type Call, ignoring, type McCommand, type McCommands, McError } from "./command.ts";
 import { readGroup } from "./groups.ts";
 import { readKeys } from "./keys.ts";
-import { rights, warnIfNarrowed } from "./narrowed-rights.ts";
 
+const rights = z.array(z.object({ prefix: z.string(), actions: z.array(z.enum(actions)) }));
 const user = z.object({
   status: z.string(),
   policyName: z.string().optional(),
@@ -29,7 +30,7 @@ const createPolicy: McCommand = {
   async run(call) {
     const [, name = "", file = ""] = call.operands;
     const body = readFileSync(file);
-    await warnIfNarrowed(call, () => callAdmin(call, "add-canned-policy", { method: "PUT", query: { name }, body }));
+    await callAdmin(call, "add-canned-policy", { method: "PUT", query: { name }, body });
     call.print(`Created policy \`${name}\` successfully.`, policyFields(name));
   },
 };
@@ -88,7 +89,7 @@ export const adminCommands: McCommands = {
     usage: "ALIAS POLICY",
     async run(call) {
       const [, name = ""] = call.operands;
-      await warnIfNarrowed(call, () => callAdmin(call, "remove-canned-policy", { method: "DELETE", query: { name } }));
+      await callAdmin(call, "remove-canned-policy", { method: "DELETE", query: { name } });
       call.print(`Removed policy \`${name}\` successfully.`, policyFields(name));
     },
   },
@@ -153,12 +154,10 @@ function changeAttachments(change: string, done: string, preposition: string): M
       if ((user === undefined) === (group === undefined))
         throw new McError("name either the user with --user, or the group with --group");
       const policies = call.operands.slice(1);
-      await warnIfNarrowed(call, () =>
-        callAdmin(call, `idp/builtin/policy/${change}`, {
-          method: "POST",
-          sealed: { policies, user, group },
-        }).catch(ignoring("XMinioAdminPolicyChangeAlreadyApplied")),
-      );
+      await callAdmin(call, `idp/builtin/policy/${change}`, {
+        method: "POST",
+        sealed: { policies, user, group },
+      }).catch(ignoring("XMinioAdminPolicyChangeAlreadyApplied"));
       const lines = [
         `${done} Policies: [${policies.join(" ")}]`,
         `${preposition} ${user === undefined ? `Group: ${group}` : `User: ${user}`}`,
@@ -175,7 +174,7 @@ async function replacePolicies(call: Call): Promise<void> {
   if (userOrGroup === undefined) throw new McError(`${subject} is not supported: write user=USER or group=GROUP`);
   const isGroup = kind === "group";
   const query = { policyName, userOrGroup, isGroup: String(isGroup) };
-  await warnIfNarrowed(call, () => callAdmin(call, "set-user-or-group-policy", { method: "PUT", query }));
+  await callAdmin(call, "set-user-or-group-policy", { method: "PUT", query });
   call.print(`Policy \`${policyName}\` is set on ${kind} \`${userOrGroup}\``, {
     policy: policyName,
     isGroup,

@@ -3,7 +3,6 @@
 import { z } from "zod";
 import { callAdmin, readAdmin } from "./admin-call.ts";
 import type { Call, McCommand, McCommands } from "./command.ts";
-import { warnIfNarrowed } from "./narrowed-rights.ts";
 
 const group = z.object({ status: z.string(), members: z.array(z.string()).nullable(), policy: z.string() });
 
@@ -64,7 +63,7 @@ async function updateMembers(
 ): Promise<{ readonly groupName: string; readonly members: readonly string[] }> {
   const [, groupName = "", ...members] = call.operands;
   const body = Buffer.from(JSON.stringify({ group: groupName, members, isRemove }));
-  await warnIfNarrowed(call, () => callAdmin(call, "update-group-members", { method: "PUT", body }));
+  await callAdmin(call, "update-group-members", { method: "PUT", body });
   return { groupName, members };
 }
 

@@ -1,12 +1,6 @@
-/** The texts about versions that files have left behind in a folder, and of `deposito purge`, in both languages. */
+/** The texts of `deposito purge`, in both languages. */
 
 export const englishLeftBehind = {
-  found: (folder: string, example: string) =>
-    `whoever may read ${folder} can also read earlier versions of files that were moved or deleted, alone or with their bucket, such as ${example}.`,
-  unchecked: (folder: string) =>
-    `whoever may read ${folder} can also read its earlier versions. Not all could be checked for files that were moved or deleted.`,
-  advice: (command: string) =>
-    `If those must stay private, delete them for good. This also empties the folder's trash: ${command}`,
   purgeCount: (folder: string, count: number) =>
     `this permanently deletes ${count} earlier ${count === 1 ? "version" : "versions"} in ${folder}`,
   abortCount: (folder: string, count: number, size: string) =>
@@ -19,12 +13,6 @@ export const englishLeftBehind = {
 };
 
 export const portugueseLeftBehind: typeof englishLeftBehind = {
-  found: (folder, example) =>
-    `quem pode ler ${folder} também pode ler versões anteriores de arquivos que foram movidos ou excluídos, sozinhos ou com seu bucket, como ${example}.`,
-  unchecked: (folder) =>
-    `quem pode ler ${folder} também pode ler suas versões anteriores. Não foi possível procurar arquivos movidos ou excluídos em todas.`,
-  advice: (command) =>
-    `Se elas devem continuar privadas, exclua-as de vez. Isso também esvazia a lixeira da pasta: ${command}`,
   purgeCount: (folder, count) =>
     `isto exclui permanentemente ${count} ${count === 1 ? "versão anterior" : "versões anteriores"} em ${folder}`,
   abortCount: (folder, count, size) =>

@@ -26,8 +26,6 @@ export const englishUsers = {
   listHint: "deposito user ls shows the users and their rights",
   stillAllowed: (name: string, folder: string, actions: string) =>
     `in ${folder}, a right on a parent folder, a policy or --admin still allows ${name} this: ${actions}. See deposito user ls`,
-  narrowed: (name: string, folder: string) =>
-    `S3 listings by ${name} may now omit files in ${folder} without an error, so a mirror such as rclone sync deletes its copies of them. Point each mirror at a folder that ${name} may still list as a whole`,
   signedOut: (name: string) =>
     `The sessions, temporary keys and links to single files of ${name} have ended. Their keys and links to folders still work, and they can sign in again: --disable stops all that.`,
   administrator: (groups: readonly string[] | undefined) =>
@@ -84,8 +82,6 @@ export const portugueseUsers: typeof englishUsers = {
   listHint: "deposito user ls mostra os usuários e seus direitos",
   stillAllowed: (name, folder, actions) =>
     `em ${folder}, um direito em uma pasta acima, uma política ou --admin ainda permite a ${name}: ${actions}. Veja deposito user ls`,
-  narrowed: (name, folder) =>
-    `as listagens S3 de ${name} agora podem omitir arquivos de ${folder} sem erro, então um espelho como rclone sync apaga suas cópias deles. Aponte cada espelho para uma pasta que ${name} ainda possa listar por inteiro`,
   signedOut: (name) =>
     `As sessões, as chaves temporárias e os links para arquivos avulsos de ${name} foram encerrados. Suas chaves e seus links para pastas continuam valendo, e a pessoa pode entrar de novo: --disable impede tudo isso.`,
   administrator: (groups) =>

@@ -12,7 +12,7 @@ export const right = z
     }),
     actions: z.array(z.enum(actions)).min(1).max(actions.length).readonly().meta({
       description:
-        "`list`: see names, sizes and times; `get`: read files and their versions; `add`: deposit under new names; `put`: also replace and edit; `delete`: delete files and versions; `lock`: set retention and legal holds; `bucket`: create and delete buckets, and change their tags and CORS; `configure`: change rules and versioning, and publish",
+        "`list`: see names, sizes and times; `get`: read files; `add`: deposit under new names; `put`: also replace and edit; `delete`: delete files and versions; `lock`: set retention and legal holds; `bucket`: create and delete buckets, and change their tags and CORS; `configure`: change rules and versioning, and publish. `list` and `get` cover earlier versions and the trash only beside `put` or `delete`",
     }),
   })
   .meta({ id: "Right" });

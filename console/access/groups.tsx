@@ -180,7 +180,6 @@ function GroupDialog({ client, group, policies, onClose, onSaved }: GroupDialogP
         chosen={without(group?.policies ?? [], shownAsFolders)}
       />
       <UserChoices client={client} label={strings.members} chosen={group?.members ?? []} />
-      {group !== undefined && <p class="dim">{access.users.narrowedByGroup}</p>}
       {group !== undefined && <Choice label={strings.disabled} name="disabled" defaultChecked={group.disabled} />}
     </Confirm>
   );

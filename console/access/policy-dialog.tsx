@@ -1,7 +1,6 @@
 /** The dialogs that edit a named policy and a bucket's policy. Neither saves a draft before it has shown its preview. */
 
 import { useState } from "preact/hooks";
-import { narrowedFolders } from "../../client/base/rights.ts";
 import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
 import type { DepositoClient } from "../../client/index.ts";
 import type { Policy } from "../../client/wire/policy.ts";
@@ -41,8 +40,6 @@ export function PolicyDialog({
   const isBlank = draft.folders === undefined ? draft.document.trim() === "" : isEmpty(draft.folders);
   const { preview, error, isValid } = usePreview(client, name === "" || isBlank ? undefined : { name, ...draft });
   const isTaken = policy === undefined && typeof preview?.current === "string";
-  const isNarrowed =
-    preview?.folders !== undefined && narrowedFolders(policy?.rights ?? [], preview.folders.rights).length > 0;
   const save = async () => {
     await requireUnchanged(client, { name, ...draft }, policy?.document ?? null);
     await client.policies.set(name, draft);
@@ -98,7 +95,6 @@ export function PolicyDialog({
       ) : (
         <Effects preview={preview} nobody={strings.affectsNobody} />
       )}
-      {isNarrowed && <p class="caution">{users.narrowedByGroup}</p>}
       <ErrorMessage error={error} />
     </Confirm>
   );

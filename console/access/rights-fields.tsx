@@ -20,7 +20,6 @@ import {
 } from "../state/access/rights-draft.ts";
 import { readSubfolders } from "../state/files/folders.ts";
 import { text } from "../text/text.ts";
-import { LeftBehindNote } from "./left-behind-note.tsx";
 import { actionsText, scopeText } from "./rights-list.tsx";
 
 const maxSuggestions = 200;
@@ -72,16 +71,9 @@ export function RightsFields({ rows, holder, onChange }: RightsFieldsProps) {
         />
       ))}
       <div role="status">
-        {deniedSubfolders.length > 0 && <p class="caution">{policies.namesStayListed}</p>}
         {deniedSubfolders.some((prefix) => allows(rights, "configure", prefix)) && (
           <p class="caution">{policies.rulesAreDenied}</p>
         )}
-        {/* Nothing is hidden from whoever may read all files, and the advice would empty every trash. */}
-        {rights
-          .filter(({ prefix, actions }) => prefix !== "" && actions.includes("get"))
-          .map(({ prefix }) => (
-            <LeftBehindNote key={prefix} prefix={prefix} />
-          ))}
       </div>
       <button ref={addButton} type="button" class="button" onClick={() => onChange(withNewRow(rows))}>
         {strings.addFolder}

@@ -1,7 +1,6 @@
 /** The Access page's dialogs that add a user, edit a user's rights, and set a new password. */
 
 import { useId, useState } from "preact/hooks";
-import { narrowedFolders } from "../../client/base/rights.ts";
 import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
 import type { DepositoClient, User } from "../../client/index.ts";
 import type { Policy } from "../../client/wire/policy.ts";
@@ -86,7 +85,6 @@ export function EditRightsDialog({ client, user, policies: all, onClose, onSaved
       onConfirm={save}
     >
       <RightsFields rows={rows} holder="user" onChange={setRows} />
-      {narrowedFolders(user.rights, rights).length > 0 && <p class="caution">{strings.narrowed}</p>}
       <PolicyChoices
         client={client}
         except={existing?.name}

@@ -7,7 +7,7 @@ import { MenuButton, type MenuGroups } from "../components/menu.tsx";
 import { LinkDialog } from "../links/link-dialog.tsx";
 import { startTimeTravel } from "../past/time-picker.tsx";
 import { SettingsDialog } from "../rules/settings-dialog.tsx";
-import { may, mayLink } from "../state/access/own-key.ts";
+import { may, mayLink, mayReadVersions } from "../state/access/own-key.ts";
 import { downloadFolder, isZipRunning } from "../state/files/folder-download.ts";
 import { mayWithin } from "../state/files/own-folders.ts";
 import { publicCoverage } from "../state/files/public-folders.ts";
@@ -38,10 +38,12 @@ export function FolderMenu({ folder }: { readonly folder: string }) {
         ? [{ label: publish.open, icon: "globe" as const, isDisabled: folder === "", run: () => setDialog("publish") }]
         : []),
     ],
-    [
-      { label: strings.trash, icon: "trash", run: () => navigate(trashLink(folder)) },
-      { label: text.value.past.title, icon: "history", run: () => void startTimeTravel(folder) },
-    ],
+    mayReadVersions(folder)
+      ? [
+          { label: strings.trash, icon: "trash", run: () => navigate(trashLink(folder)) },
+          { label: text.value.past.title, icon: "history", run: () => void startTimeTravel(folder) },
+        ]
+      : [],
     [
       {
         label: strings.download,

@@ -1,7 +1,7 @@
 /** The pages in the header, in their order there, with the key that leads to each. */
 
 import { computed } from "@preact/signals";
-import { hasNoRights, mayAnywhere } from "./access/own-key.ts";
+import { hasNoRights, mayAnywhere, mayReadVersions } from "./access/own-key.ts";
 import { activityClient } from "./activity.ts";
 import { accessLink, activityLink, bucketsLink, clusterLink, filesLink, trashLink } from "./route.ts";
 import { account, owner } from "./session.ts";
@@ -28,7 +28,7 @@ function isOffered(view: Page["view"]): boolean {
   if (view === "activity" || view === "cluster") return activityClient.value !== undefined;
   if (view !== "trash" && view !== "buckets") return true;
   if (owner.value === undefined || hasNoRights.value) return false;
-  if (view === "trash") return mayAnywhere("list");
+  if (view === "trash") return mayReadVersions("");
   return account.value?.user === undefined || mayAnywhere("configure");
 }
 

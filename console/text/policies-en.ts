@@ -18,8 +18,6 @@ export const policiesEn = {
   removeDetail: "Only a policy that is attached to nobody can be removed.",
   detail: "“No access” overrides every right that a user has from elsewhere.",
   translated: "The rights in the table decide access in place of this text. Once you change it, it applies as written.",
-  namesStayListed:
-    "Whoever may list the folder above can still see the names of these files in an S3 program, but cannot open them. To hide the names too, use a separate bucket.",
   taken: "A policy has this name already. Choose another name.",
   changed: "The policy was changed meanwhile. Close this dialog and open it again.",
 

@@ -21,8 +21,6 @@ export const policiesPt: typeof policiesEn = {
   detail: "“Sem acesso” prevalece sobre qualquer outro direito do usuário.",
   translated:
     "Os direitos da tabela decidem o acesso no lugar deste texto. Depois de alterado, ele vale como está escrito.",
-  namesStayListed:
-    "Quem pode listar a pasta acima ainda pode ver os nomes destes arquivos em um programa S3, mas não abri-los. Para ocultar também os nomes, use um bucket separado.",
   taken: "Já existe uma política com este nome. Escolha outro nome.",
   changed: "A política foi alterada nesse meio-tempo. Feche esta janela e abra-a de novo.",
 

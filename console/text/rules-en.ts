@@ -118,13 +118,6 @@ export const rulesEn = {
     },
     public: { all: "Public", some: "Partly public", none: "Private", hidden: "Not shown to this key" },
   },
-  leftBehind: {
-    found: (example: string) =>
-      `Whoever may read this folder can also read earlier versions of files that were moved or deleted, alone or with their bucket, such as ${example}.`,
-    unchecked:
-      "Whoever may read this folder can also read its earlier versions. Not all could be checked for files that were moved or deleted.",
-    advice: "If those must stay private, delete them for good. This also empties the folder's trash:",
-  },
   fields: {
     replicas: "Replica count",
     after: "after",

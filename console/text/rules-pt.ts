@@ -117,13 +117,6 @@ export const rulesPt: RulesText = {
     },
     public: { all: "Público", some: "Público em parte", none: "Privado", hidden: "Não é mostrado a esta chave" },
   },
-  leftBehind: {
-    found: (example) =>
-      `Quem pode ler esta pasta também pode ler versões anteriores de arquivos que foram movidos ou excluídos, sozinhos ou com seu bucket, como ${example}.`,
-    unchecked:
-      "Quem pode ler esta pasta também pode ler suas versões anteriores. Não foi possível procurar arquivos movidos ou excluídos em todas.",
-    advice: "Se elas devem continuar privadas, exclua-as de vez. Isso também esvazia a lixeira da pasta:",
-  },
   fields: {
     replicas: "Número de réplicas",
     after: "após",

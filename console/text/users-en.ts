@@ -17,10 +17,6 @@ export const usersEn = {
   save: "Save",
 
   rights: "Rights",
-  narrowedByGroup:
-    "If a member is left with only a subfolder, S3 listings may omit the other files without an error. A mirror such as rclone sync then deletes its copies of them.",
-  narrowed:
-    "S3 listings will omit the files that this user loses, without an error. A mirror such as rclone sync then deletes its copies of them.",
   rightsHelp: "A folder includes its subfolders. Enter / for all files.",
   addFolder: "Add folder",
   removeRow: (position: number) => `Remove row ${position}`,

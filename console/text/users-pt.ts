@@ -18,10 +18,6 @@ export const usersPt: typeof usersEn = {
   save: "Salvar",
 
   rights: "Direitos",
-  narrowedByGroup:
-    "Se um membro ficar só com uma subpasta, as listagens S3 podem omitir os outros arquivos sem erro. Um espelho como rclone sync então exclui suas cópias deles.",
-  narrowed:
-    "As listagens S3 omitirão, sem erro, os arquivos que este usuário perder. Um espelho como rclone sync então exclui suas cópias deles.",
   rightsHelp: "Uma pasta inclui suas subpastas. Digite / para todos os arquivos.",
   addFolder: "Adicionar pasta",
   removeRow: (position) => `Remover a linha ${position}`,

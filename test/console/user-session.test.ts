@@ -33,7 +33,7 @@ test("Console: a user's session", async (t) => {
       [may("get", "photos/a"), may("get", "docs/a"), may("add", "photos/a"), mayAnywhere("list"), mayAnywhere("add")],
       [true, false, false, true, false],
     );
-    assert.deepEqual(views(), ["files", "trash", "access"]);
+    assert.deepEqual(views(), ["files", "access"]);
     await signInAs("nobody");
     assert.deepEqual(views(), ["files", "access"]);
     await signInAs("everything", [{ prefix: "", actions: presetActions.full }]);

@@ -9,7 +9,6 @@ import { repeated } from "../../options/right-options.ts";
 import { type SearchOptions, searchOption } from "../../options/search-option.ts";
 import type { Output } from "../../output/output.ts";
 import type { CommonOptions, Session } from "../../session.ts";
-import { warnOfNarrowed } from "./narrowed.ts";
 
 interface AddOptions extends CommonOptions {
   readonly member?: readonly string[];
@@ -113,10 +112,7 @@ async function set(session: Session, name: string, options: SetOptions): Promise
   };
   if (Object.values(edit).every((value) => value === undefined))
     throw new CommandError("usage", output.texts.users.nothingToChange, output.texts.groups.nothingToChangeHint);
-  const client = session.client();
-  await warnOfNarrowed(session, { users: options.member ?? [], groups: [name] }, async () =>
-    print(output, [await client.setGroup(name, edit, { signal })]),
-  );
+  await print(output, [await session.client().setGroup(name, edit, { signal })]);
 }
 
 function print(output: Output, groups: readonly Group[]): Promise<void> {

@@ -12,7 +12,6 @@ import { durationParser } from "../../options/duration.ts";
 import { type SearchOptions, searchOption } from "../../options/search-option.ts";
 import { readChosenSecret } from "../../options/secret-input.ts";
 import type { CommonOptions } from "../../session.ts";
-import { warnOfLeftBehind } from "./left-behind.ts";
 import { describeExceptions } from "./policy.ts";
 
 interface AddOptions extends CommonOptions {
@@ -91,7 +90,6 @@ export function addKey(program: Command): void {
     // Whoever chose the secret has it, and the output may go to a log.
     if (secret === undefined) session.output.result(created, [created.keyId, created.secret]);
     else session.output.result({ ...created, secret: undefined }, created.keyId);
-    await warnOfLeftBehind(session, folders);
   });
   clusterCommand(
     key

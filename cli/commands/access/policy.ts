@@ -21,7 +21,6 @@ import {
 import { type SearchOptions, searchOption } from "../../options/search-option.ts";
 import type { Output } from "../../output/output.ts";
 import type { CommonOptions, Session } from "../../session.ts";
-import { warnOfNarrowed } from "./narrowed.ts";
 
 interface Options extends CommonOptions, RightOptions {
   readonly bucket?: true;
@@ -175,8 +174,7 @@ async function change(
       return bucket ? policies.removeForBucket(name, { signal }) : policies.remove(name, { signal });
     return bucket ? policies.setForBucket(name, document, { signal }) : policies.set(name, { document }, { signal });
   };
-  if (!dryRun)
-    await warnOfNarrowed(session, preview.affectsAllKeys ? "all" : { users: preview.users, groups: [] }, apply);
+  if (!dryRun) await apply();
   const outcome = document === undefined ? `${outcomes.removed}  ${name}` : texts.saved(name);
   output.result({ ...target, ...preview, dryRun }, [dryRun ? texts.dryRun : outcome, ...effectsOf(output, preview)]);
 }
@@ -209,10 +207,7 @@ async function changeHolder(
   if (verb === "detach" && !(user === undefined ? groups : users).includes(holder))
     throw new CommandError("conflict", texts.notAttached(name, holder), texts.listHint);
   const edit = { [verb]: [name] };
-  const affected = user === undefined ? { users: [], groups: [holder] } : { users: [holder], groups: [] };
-  await warnOfNarrowed(session, affected, () =>
-    user === undefined ? client.setGroup(holder, edit, { signal }) : client.setUser(holder, edit, { signal }),
-  );
+  await (user === undefined ? client.setGroup(holder, edit, { signal }) : client.setUser(holder, edit, { signal }));
   output.result({ name, user, group, attached: verb === "attach" }, texts[`${verb}ed`](name, holder));
   if (verb === "attach" || user === undefined) return;
   const { groups: joined = [] } = await client.user(user, { signal });

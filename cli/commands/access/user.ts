@@ -1,7 +1,7 @@
 /** `deposito user add|ls|can|set|remove|password`: manages the people who share a client's files. */
 
 import type { Command } from "commander";
-import { actions, allows, narrowedFolders } from "../../../client/base/rights.ts";
+import { actions, allows } from "../../../client/base/rights.ts";
 import { timeText } from "../../../client/display/format.ts";
 import { shellQuote } from "../../../client/display/shell-quote.ts";
 import type { Right, User } from "../../../client/index.ts";
@@ -27,7 +27,6 @@ import {
 import { canPrompt, confirm } from "../../output/confirm.ts";
 import type { Cells, Output } from "../../output/output.ts";
 import type { CommonOptions, Session } from "../../session.ts";
-import { warnOfLeftBehind } from "./left-behind.ts";
 import { describeExceptions } from "./policy.ts";
 import { addUserCan } from "./user-can.ts";
 
@@ -142,11 +141,6 @@ async function add(session: Session, name: string, options: AddOptions): Promise
   await printUser(output, await client.addUser({ name, password: chosen.password, rights, admin }, { signal }), chosen);
   if (rights.length === 0 && !admin) output.note(users.noRights(shellQuote(name)));
   output.note(users.signIn(`deposito login ${shellQuote(session.endpoints[0] ?? "")} --user ${shellQuote(name)}`));
-  await warnOfLeftBehind(session, readablePrefixes(rights));
-}
-
-function readablePrefixes(rights: readonly Right[]): readonly string[] {
-  return rights.filter((right) => right.actions.includes("get")).map(({ prefix }) => prefix);
 }
 
 async function list(session: Session, { search }: SearchOptions): Promise<void> {
@@ -169,8 +163,7 @@ async function set(session: Session, name: string, options: SetOptions): Promise
   const client = session.client();
   // Asked first, so that the rights are not read minutes before they are written.
   const chosen = hasPassword ? await readNewPassword(session, options, { mayGenerate: false }) : undefined;
-  const previous = folders.length === 0 ? undefined : await client.user(name, { signal });
-  const before = previous?.rights;
+  const before = folders.length === 0 ? undefined : (await client.user(name, { signal })).rights;
   // A mistyped folder must not look like a success while the intended one stays open.
   const mistyped = revoke.find((folder) => folder !== "" && !before?.some(({ prefix }) => prefix.startsWith(folder)));
   if (mistyped !== undefined) throw new CommandError("conflict", users.nothingToRevoke(name, mistyped), users.listHint);
@@ -190,9 +183,6 @@ async function set(session: Session, name: string, options: SetOptions): Promise
   if (admin === false || (disable && user.admin)) output.note(users.othersStay);
   if (signOut && !user.disabled) output.note(users.signedOut(user.person?.displayName ?? user.name));
   for (const folder of folders) reportWiderRights(session, user, folder, given, revoke.includes(folder));
-  for (const folder of narrowedFolders(previous?.effectiveRights ?? [], user.effectiveRights))
-    output.warning({ warning: "narrowed", folder }, users.narrowed(user.name, folder || "/"));
-  await warnOfLeftBehind(session, readablePrefixes(given));
 }
 
 function reportLastingKeys(output: Output, { name, lastingKeys: keys }: User, areRemoved = false): void {

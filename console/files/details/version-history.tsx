@@ -13,7 +13,7 @@ import { Confirm } from "../../components/dialog.tsx";
 import { ErrorMessage } from "../../components/error-message.tsx";
 import { Time } from "../../components/time.tsx";
 import { bytes, dateTime } from "../../format.ts";
-import { may } from "../../state/access/own-key.ts";
+import { may, mayReadVersions } from "../../state/access/own-key.ts";
 import { applyChange } from "../../state/files/listing.ts";
 import { warningsOf } from "../../state/files/move.ts";
 import { readSettings } from "../../state/rules/rules.ts";
@@ -42,7 +42,7 @@ export function VersionHistory({ name, version }: VersionHistoryProps) {
   const [asked, setAsked] = useState<Entry>();
   const { data: all = [] } = useQuery(`${version} ${limit}`, async (signal) => {
     const entries = client.peek()?.versions.entries(name, { followMoves: true, signal });
-    return entries === undefined ? [] : await take(entries, limit + 1);
+    return entries === undefined || !mayReadVersions(name) ? [] : await take(entries, limit + 1);
   });
   // Skip versions that were restored under the same name: each is listed at its later position, or is the current file.
   const versions = all

@@ -42,6 +42,15 @@ export function mayAnywhere(action: Action): boolean {
   return ownRights.value?.some(({ prefix }) => may(action, prefix)) ?? true;
 }
 
+/** Whether a right reaches the trash and the S3 versions of a name, or of something in a folder. */
+export function mayReadVersions(name: string): boolean {
+  const reaches = ({ prefix, actions: given }: Right) =>
+    (name.startsWith(prefix) || prefix.startsWith(name)) &&
+    may("list", prefix) &&
+    (given.includes("put") || given.includes("delete"));
+  return ownRights.value?.some(reaches) ?? true;
+}
+
 /** Whether a policy may leave the caller no right in some part of the folder. `may` ignores such exceptions. */
 export function mayLackAllRightsIn(folder: string): boolean {
   const { denied = [], limited = [] } = account.value?.exceptions ?? {};

@@ -10,7 +10,7 @@ import { enclosingIn, outermost } from "./sorted-prefixes.ts";
  * Stored by position, so new actions may only be appended.
  *
  *   list        see names, sizes and times
- *   get         read bytes, metadata and tags, also of noncurrent versions
+ *   get         read bytes, metadata and tags; beside `put` or `delete`, also of noncurrent versions
  *   add         deposit under a new name
  *   put         also replace and edit files
  *   delete      delete files and versions

@@ -4,6 +4,7 @@ import { hash } from "node:crypto";
 import { systemClock } from "../../base/clock.ts";
 import { bucketOf } from "../../catalog/folders/folder.ts";
 import { builtInRights } from "../../catalog/tables/policies.ts";
+import { documentAllowing } from "../../service/access/policies.ts";
 import { prefixOf } from "../../service/folders/object-names.ts";
 import { Access } from "../../service/policy/access.ts";
 import { Principal } from "../../service/policy/principal.ts";
@@ -26,6 +27,8 @@ export function warnOfLostVersions(
   );
   if (versioned.size === 0) return;
   const written = new Map<string, Source["written"]>([...builtInRights].map(([name, rights]) => [name, { rights }]));
+  // The import redefines this policy, so that it reads versions as it did in MinIO.
+  written.set("readonly", { document: documentAllowing(["s3:GetObject", "s3:GetObjectVersion"]), isExact: true });
   for (const { name, document } of policies) written.set(name, { document, isExact: true });
 
   // Thousands of users may share a policy that covers thousands of buckets.

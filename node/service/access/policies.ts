@@ -19,7 +19,7 @@ import { readLevel } from "../../catalog/tables/read-rows.ts";
 import { type FolderPage, type FoldersQuery, listFolders } from "../folders/folder-list.ts";
 import type { ServiceOptions } from "../options.ts";
 import { bindStatement } from "../policy/bind-statement.ts";
-import { foldersOfDocument } from "../policy/folder-policy.ts";
+import { closesFolders, foldersOfDocument } from "../policy/folder-policy.ts";
 import { anyVariable, type PolicyStatement, parsePolicy } from "../policy/parse-policy.ts";
 import { Principal } from "../policy/principal.ts";
 import { isSameDocument } from "../policy/same-document.ts";
@@ -166,7 +166,8 @@ export function policyOperations(options: ServiceOptions & ListingOptions) {
     async summarize({ document, rights, isTranslated }: Policy) {
       if (isTranslated) return { rights };
       await ticks.acquire();
-      const sets = [parsePolicy(JSON.parse(document), "user").map(bindForAnybody)];
+      const hidesNames = closesFolders(document);
+      const sets = [parsePolicy(JSON.parse(document), "user").map((each) => bindForAnybody(each, hidesNames))];
       return { ...summaryOfPolicy(new Principal({ sets, hasDocuments: true })), folders: foldersOfDocument(document) };
     },
     /** One page of what `entryOf` returns for the buckets' own rows. It returns undefined to omit a bucket. */
@@ -233,12 +234,12 @@ async function holdersOf(lists: AccessLists, name: string, limit: number | undef
 }
 
 /** Turns each variable into a text that names it, so that a summary shows `home/{aws:username}/`. */
-function bindForAnybody(statement: PolicyStatement) {
+function bindForAnybody(statement: PolicyStatement, hidesNames: boolean) {
   const named = (texts: readonly string[]) => texts.map((text) => text.replaceAll(anyVariable, (all) => all.slice(1)));
   const conditions = statement.conditions.map((each) => ({ ...each, values: named(each.values) }));
   return bindStatement(
     { ...statement, resources: named(statement.resources), conditions },
-    { origin: "", userName: undefined },
+    { origin: "", userName: undefined, hidesNames },
   );
 }
 

@@ -243,6 +243,14 @@ export class Access {
     return !(["list", "add", "delete"] as const).some(isLeft);
   }
 
+  /** The folders whose names no listing may show, each with the `Deny` that says so. See `Statement.hidesNames`. */
+  hiddenFolders(): readonly { readonly folder: string; readonly deny: Statement }[] {
+    return this.#principal.statements
+      .concerning("s3:GetObject", "get")
+      .flatMap(({ denies }) => denies.filter(({ hidesNames }) => hidesNames))
+      .flatMap((deny) => deny.prefixes("s3:GetObject", "get").map((folder) => ({ folder, deny })));
+  }
+
   /** See `Principal.hasRightIn`. */
   hasRightIn(prefix: string): boolean {
     return this.#principalAt(prefix).hasRightIn(prefix);

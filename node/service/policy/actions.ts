@@ -107,6 +107,11 @@ export function currentReadOf(action: S3Action | undefined): S3Action | undefine
   return ofCurrent !== action && facts.has(ofCurrent) ? ofCurrent : undefined;
 }
 
+/** Whether the action shows earlier versions, which include the trash. */
+export function readsVersions(action: S3Action | undefined): boolean {
+  return action === "s3:ListBucketVersions" || action?.startsWith("s3:GetObjectVersion") === true;
+}
+
 export function isListing(action: S3Action | undefined): boolean {
   return action === "s3:ListBucket" || action === "s3:ListBucketVersions";
 }

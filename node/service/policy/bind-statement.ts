@@ -32,6 +32,8 @@ export interface Binding extends Variables {
   readonly origin: string;
   /** The folder of the bucket whose policy this is. The statement applies nowhere else. */
   readonly bucket?: string;
+  /** See `Statement.hidesNames`. */
+  readonly hidesNames?: boolean;
 }
 
 /** About how much memory a document takes once it is parsed and bound. */
@@ -109,6 +111,7 @@ export function bindStatement(written: PolicyStatement, binding: Binding): State
     effect,
     source,
     bucket,
+    hidesNames: binding.hidesNames === true,
     meaning: () => JSON.stringify([bucket, [...actions], isNotResource, resources, conditions]),
     concerns: (action) =>
       action === undefined

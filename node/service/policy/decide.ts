@@ -45,6 +45,8 @@ export interface Statement {
   readonly source: string;
   /** The folder of the bucket whose policy it belongs to. Empty or absent for other statements. */
   readonly bucket?: string;
+  /** Set if its document `closesFolders`. Unlike at Amazon, a `Deny` then also refuses listings that would show its names. */
+  readonly hidesNames?: boolean;
   /** Whether it is about this action or right, on any name. */
   readonly concerns: (action: S3Action | undefined, right: RightName) => boolean;
   /** How far it applies to a question that it concerns. */

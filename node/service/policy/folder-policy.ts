@@ -3,8 +3,9 @@
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import { bucketOf } from "../../catalog/folders/folder.ts";
 import { type Action, actions, allows, normalizeRights, type Rights } from "../../catalog/model/rights.ts";
-import { actionsOfRight, factsOf, isListing, type S3Action, s3Actions } from "./actions.ts";
+import { actionsOfRight, factsOf, isListing, readsVersions, type S3Action, s3Actions } from "./actions.ts";
 import { parsePolicy } from "./parse-policy.ts";
+import { reachesVersions } from "./presets.ts";
 import { isSameDocument } from "./same-document.ts";
 
 export interface PolicyFolders {
@@ -22,6 +23,8 @@ const probes: readonly S3Action[] = [
   "s3:GetBucketObjectLockConfiguration",
 ];
 
+const listings = s3Actions.filter(isListing);
+
 /** These act on all files of a bucket: a policy publishes them, and a lifecycle rule deletes them. */
 const bucketWideChanges: readonly S3Action[] = [
   ...actionsOfRight.configure,
@@ -30,9 +33,12 @@ const bucketWideChanges: readonly S3Action[] = [
   "s3:PutBucketOwnershipControls",
 ];
 
-/** `rights` must be normalized. @throws {DepositoError} `invalid-body` for what no document can say */
-export function documentOfFolders({ rights, denied }: PolicyFolders): string {
-  const unfit = [...rights.map(({ prefix }) => prefix), ...denied].find((prefix) => /[*?]|\$\{|[^/]$/.test(prefix));
+/**
+ * `rights` must be normalized. `hasVersions` says which of them reach earlier versions.
+ * @throws {DepositoError} `invalid-body` for what no document can say
+ */
+export function documentOfFolders({ rights, denied }: PolicyFolders, hasVersions = reachesVersions): string {
+  const unfit = [...rights.map(({ prefix }) => prefix), ...denied].find(isUnfit);
   if (unfit !== undefined)
     throw new DepositoError(
       "invalid-body",
@@ -52,14 +58,14 @@ export function documentOfFolders({ rights, denied }: PolicyFolders): string {
     ...levels.values().flatMap((same) => {
       const given = same.flatMap((right) => right.actions);
       const prefixes = same.map(({ prefix }) => prefix);
+      const isGiven = (action: string) => hasVersions({ actions: given }) || !readsVersions(action as S3Action);
       return [
-        onFiles("Allow", actionsFor(given), prefixes),
-        ...(given.includes("list") ? onListings("Allow", prefixes) : []),
+        onFiles("Allow", actionsFor(given).filter(isGiven), prefixes),
+        ...(given.includes("list") ? onListings("Allow", listings.filter(isGiven), prefixes) : []),
       ];
     }),
     ...(buckets.length > 0 ? [onFiles("Allow", probes, buckets)] : []),
-    ...(denied.length > 0 ? [onFiles("Deny", ["s3:*"], denied), ...onListings("Deny", denied)] : []),
-    ...denialsAround(denied),
+    ...denialsOf(denied),
   ];
   if (Statement.length === 0) throw new DepositoError("invalid-body", "the policy is empty: name at least one folder");
   return JSON.stringify({ Version: "2012-10-17", Statement }, undefined, 2);
@@ -86,14 +92,19 @@ function onFiles(Effect: string, Action: readonly string[], prefixes: readonly s
 }
 
 /** `photos/*` also names its bucket, but `photos/2026/*` does not. So the listing of a subfolder needs a condition. */
-function onListings(Effect: string, prefixes: readonly string[]): readonly object[] {
+function onListings(Effect: string, Action: readonly string[], prefixes: readonly string[]): readonly object[] {
   const subfolders = prefixes.filter((prefix) => prefix !== bucketOf(prefix));
   return [...Map.groupBy(subfolders, (prefix) => bucketOf(prefix))].map(([bucket, inside]) => ({
     Effect,
-    Action: s3Actions.filter(isListing),
+    Action,
     Resource: [arn + bucket.slice(0, -1)],
     Condition: { StringLike: { "s3:prefix": inside.map((prefix) => `${prefix.slice(bucket.length)}*`) } },
   }));
+}
+
+function denialsOf(denied: readonly string[]): readonly object[] {
+  if (denied.length === 0) return [];
+  return [onFiles("Deny", ["s3:*"], denied), ...onListings("Deny", listings, denied), ...denialsAround(denied)];
 }
 
 /** A `Deny` on a subfolder does not name its bucket, whose settings would still reach the files. */
@@ -101,6 +112,22 @@ function denialsAround(denied: readonly string[]): readonly object[] {
   const subfolders = denied.filter((prefix) => prefix !== bucketOf(prefix));
   const Resource = [...new Set(subfolders.map((prefix) => arn + bucketOf(prefix).slice(0, -1)))];
   return Resource.length === 0 ? [] : [{ Effect: "Deny", Action: bucketWideChanges, Resource }];
+}
+
+/**
+ * Whether the document's `Deny` statements are those that `documentOfFolders` writes for folders without any access.
+ * The document must be a valid policy.
+ */
+export function closesFolders(document: string): boolean {
+  if (!document.includes('"Deny"')) return false;
+  const { Statement = [] } = JSON.parse(document) as { Statement?: { Effect: string; Resource?: string | string[] }[] };
+  const denials = [Statement].flat().filter(({ Effect }) => Effect === "Deny");
+  const denied = [denials[0]?.Resource ?? []].flat().map((resource) => resource.slice(arn.length, -1));
+  return !denied.some(isUnfit) && isSameDocument(JSON.stringify(denials), JSON.stringify(denialsOf(denied)));
+}
+
+function isUnfit(folder: string): boolean {
+  return /[*?]|\$\{|[^/]$/.test(folder);
 }
 
 /** Undefined unless `documentOfFolders` gives the same document again, so that editing the folders loses nothing. */
@@ -116,7 +143,9 @@ export function foldersOfDocument(document: string): PolicyFolders | undefined {
       rights: normalizeRights(found.flatMap(({ effect, right }) => (effect === "Allow" ? right : []))),
       denied: found.flatMap(({ effect, right }) => (effect === "Deny" ? right.prefix : [])),
     };
-    return isSameDocument(documentOfFolders(folders), document) ? folders : undefined;
+    // In the documents of releases up to 0.10, every right reaches earlier versions.
+    const forms = [reachesVersions, () => true];
+    return forms.some((each) => isSameDocument(documentOfFolders(folders, each), document)) ? folders : undefined;
   } catch (error) {
     if (hasCode(error, "invalid-body")) return undefined;
     throw error;

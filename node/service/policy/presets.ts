@@ -1,7 +1,7 @@
 /** Expands rights on folders, the simple way to give access, to statements. */
 
-import { enclosingPrefix, type Permission, prefixesOf, type Rights } from "../../catalog/model/rights.ts";
-import { metricsAction } from "./actions.ts";
+import { enclosingPrefix, type Permission, prefixesOf, type Right, type Rights } from "../../catalog/model/rights.ts";
+import { metricsAction, readsVersions, type S3Action } from "./actions.ts";
 import type { Exception, RightName, Statement } from "./decide.ts";
 
 /** What keys could do in earlier releases beyond the rights of their preset, and programs rely on. Users have none. */
@@ -21,10 +21,24 @@ export const allExceptions: ReadonlySet<RightName> = new Set([
   ...policyExceptions,
 ]);
 
+/**
+ * Whether the right's `list` and `get` also cover earlier versions. Whoever may replace or delete files must be able to
+ * undo that. A mere reader must not get the files that were deleted before the right was given.
+ */
+export function reachesVersions({ actions }: Pick<Right, "actions">): boolean {
+  return actions.includes("put") || actions.includes("delete");
+}
+
 export function statementOfRights(rights: Rights, source: string, exceptions: readonly RightName[] = []): Statement {
   // An exception holds in all of a key's folders.
   const actionOf = (right: RightName) =>
     right === "any" || allExceptions.has(right) ? undefined : (right as Parameters<typeof prefixesOf>[1]);
+  let onVersions: Rights | undefined;
+  const rightsFor = (action: S3Action | undefined): Rights => {
+    if (!readsVersions(action)) return rights;
+    onVersions ??= rights.every(reachesVersions) ? rights : rights.filter(reachesVersions);
+    return onVersions;
+  };
   return {
     effect: "Allow",
     source,
@@ -33,12 +47,12 @@ export function statementOfRights(rights: Rights, source: string, exceptions: re
       action === "s3:ListAllMyBuckets"
         ? prefixesOf(rights).includes("")
         : action !== metricsAction && (!allExceptions.has(right) || exceptions.includes(right)),
-    applies({ right, name, isPrefix }) {
-      const action = actionOf(right);
-      if (enclosingPrefix(rights, action, name) !== undefined) return "all";
-      return isPrefix && prefixesOf(rights, action).some((prefix) => prefix.startsWith(name)) ? "some" : "none";
+    applies({ action: asked, right, name, isPrefix }) {
+      const [given, action] = [rightsFor(asked), actionOf(right)];
+      if (enclosingPrefix(given, action, name) !== undefined) return "all";
+      return isPrefix && prefixesOf(given, action).some((prefix) => prefix.startsWith(name)) ? "some" : "none";
     },
-    prefixes: (_action, right) => prefixesOf(rights, actionOf(right)),
+    prefixes: (action, right) => prefixesOf(rightsFor(action), actionOf(right)),
   };
 }
 

@@ -29,6 +29,7 @@ import {
 } from "./bucket-statements.ts";
 import type { SessionClaimValues } from "./claims.ts";
 import type { Statement } from "./decide.ts";
+import { closesFolders } from "./folder-policy.ts";
 import { parsePolicy } from "./parse-policy.ts";
 import { allOrNone } from "./patterns.ts";
 import { allExceptions, policyExceptions, presetExceptions, statementOfRights, withMetrics } from "./presets.ts";
@@ -301,7 +302,10 @@ export function statementsOf({ origin: name, written }: Source, variables: Varia
   if (written.isExact !== true) return [statementOfRights(written.rights ?? [], `the translated rights of ${origin}`)];
   const { document } = written;
   const key = `${name.length} ${name}${document}`;
-  const compile = () => parsePolicy(JSON.parse(document), "user").map((each) => sharingBinder(each, { origin }));
+  const compile = () => {
+    const place = { origin, hidesNames: closesFolders(document) };
+    return parsePolicy(JSON.parse(document), "user").map((each) => sharingBinder(each, place));
+  };
   return (compiled.get(key) ?? compiled.set(key, compile(), compiledBytes(document))).map((bind) => bind(variables));
 }
 

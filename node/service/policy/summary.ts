@@ -229,7 +229,7 @@ function takesAway(granted: readonly string[], denial: Statement, right: Action,
   const isDenied = (action: S3Action) =>
     denial.concerns(action, right) && denial.applies({ ...question, action }) === "all";
   if (!actionsOfRight[right].every(isDenied)) return false;
-  if (right !== "list") return true;
+  if (right !== "list" || denial.hidesNames === true) return true;
   // S3 allows or refuses a listing whole, so the listing of a folder above may still show the names.
   const bucket = bucketOf(question.name);
   const above = enclosingIn(granted, question.name) ?? "";

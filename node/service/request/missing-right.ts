@@ -3,7 +3,7 @@
 import { DepositoError } from "../../base/errors.ts";
 import type { Action } from "../../catalog/model/rights.ts";
 import type { Details } from "../policy/access.ts";
-import type { S3Action } from "../policy/actions.ts";
+import { readsVersions, type S3Action } from "../policy/actions.ts";
 import type { Decision, Statement } from "../policy/decide.ts";
 import type { Grant } from "./grant.ts";
 
@@ -71,6 +71,12 @@ export function lackOf(grant: Grant, action: Action, name: string, details?: Det
     return new DepositoError(
       "forbidden",
       `${mayNot(grant, action, name)}: ${shownSource(grant, statement, name)} denies it`,
+    );
+  const [needed] = access.actionsFor(action, details);
+  if (readsVersions(needed) && details?.isCurrent !== true)
+    return new DepositoError(
+      "forbidden",
+      `${mayNot(grant, action, `earlier versions of ${name || "all files"}`)}: ask an administrator for the right to write there, or for ${needed}`,
     );
   return missingRight(grant, action, name, hasDocuments ? access.actionsFor(action, details).join(" and ") : undefined);
 }

@@ -44,13 +44,11 @@ test("mc: the older commands and keys on standard input make a bucket and a user
     ["admin user add s", "ana\np@ss/word:%41\n"],
     ["admin policy attach s readwrite --user ana"],
     ["admin policy add s list list.json"],
+    ["admin policy set s list user=ana"],
   ] as const) {
     const { code, stderr } = await mc(line, input);
     assert.deepEqual([line, code, stderr], [line, 0, ""]);
   }
-  const narrowed = await mc("admin policy set s list user=ana");
-  assert.equal(narrowed.code, 0);
-  assert.match(narrowed.stderr, /^mc: S3 listings by ana may now omit files in \/ .*\n$/);
 
   assert.equal(statSync(join(server.folder, "config.json")).mode & 0o777, 0o600);
   assert.match((await mc("ls ana/photos")).stdout, / 0B 2026\/\n$/);

@@ -121,6 +121,14 @@ function allows(rights: Rights, action: Action, path: string, isWhole: boolean):
   );
 }
 
+/** Rights on a folder list and read earlier versions only if they may also replace or delete there. */
+function onVersions(rights: Rights): Rights {
+  const writes = (prefix: Prefix) =>
+    rights.some((each) => each.prefix === prefix && (each.actions.includes("put") || each.actions.includes("delete")));
+  const isLeft = (action: Action) => action !== "list" && action !== "get";
+  return rights.map((right) => (writes(right.prefix) ? right : { ...right, actions: right.actions.filter(isLeft) }));
+}
+
 const parentOf = (holder: Holder) => holders.find((user) => holder === `${user}-bot`);
 
 /** What a holder may do at one moment. */
@@ -139,6 +147,8 @@ export interface Abilities {
   readonly hasPolicy?: boolean;
   /** A key with the preset `add` may lock what it uploads. */
   readonly locksUploads?: boolean;
+  /** What is left for the trash and S3 versions. */
+  readonly ofVersions?: Abilities;
 }
 
 export const noAbilities: Abilities = { may: () => false, mayWithin: () => false };
@@ -250,9 +260,11 @@ export class Accounts {
    * The rights of the holder and of its parent, each with those of their policies. A person has those of the newest token
    * and of the credential's own. All must allow a request.
    */
-  #limitsOf(holder: Holder, token?: Token): Rights[] {
+  #limitsOf(holder: Holder, token?: Token, ofFolders = (rights: Rights) => rights): Rights[] {
+    const ofPolicy = (name: PolicyName) =>
+      name === "readonly" ? ofFolders(builtInPolicies.readonly) : (this.#policies.get(name) ?? []);
     const given = (to: Holder, attached: readonly PolicyName[], groups: readonly string[] = []) =>
-      [...attached.flatMap((name) => this.#policies.get(name) ?? []), ...this.ofBucketPolicies(to)].filter(
+      [...attached.flatMap(ofPolicy), ...this.ofBucketPolicies(to)].filter(
         ({ group }) => group === undefined || groups.includes(group),
       );
     return [holder, parentOf(holder) ?? []].flat().flatMap((each): Rights[] => {
@@ -263,7 +275,10 @@ export class Accounts {
       if (parentOf(each) !== undefined) return [rights];
       const group = isMember ? this.#group : undefined;
       return [
-        [...(isAdmin ? builtInPolicies.readwrite : rights), ...given(each, [...own, ...(group?.policies ?? [])])],
+        [
+          ...(isAdmin ? builtInPolicies.readwrite : ofFolders(rights)),
+          ...given(each, [...own, ...(group?.policies ?? [])]),
+        ],
       ];
     });
   }
@@ -283,7 +298,13 @@ export class Accounts {
   abilities(holder: Holder, listed?: string, narrowing?: Rights, token?: Token): Abilities {
     const isInDisabledGroup = this.#group?.isDisabled && this.#accounts.get(parentOf(holder) ?? holder)?.isMember;
     if (!this.isActive(holder) || isInDisabledGroup) return noAbilities;
-    const limits = this.#limitsOf(holder, token);
+    const within = (limits: Rights[]) => this.#abilitiesWithin(holder, limits, listed, narrowing);
+    const whole = within(this.#limitsOf(holder, token));
+    const { may, mayWithin } = within(this.#limitsOf(holder, token, onVersions));
+    return { ...whole, ofVersions: { ...whole, may, mayWithin } };
+  }
+
+  #abilitiesWithin(holder: Holder, limits: Rights[], listed?: string, narrowing?: Rights): Abilities {
     if (narrowing !== undefined) limits.push([...narrowing]);
     const ofBucket = this.ofBucketPolicies(holder);
     const applies = ({ prefix, isDenied }: Rights[number]) => !isDenied || listed?.startsWith(prefix) !== false;

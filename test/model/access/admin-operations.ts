@@ -115,7 +115,6 @@ export const adminOperations = {
   adminAddUser: sealed("PUT", "add-user?accessKey=eve", () => ({ secretKey: "a password" })),
   adminUser: plain("GET", "user-info?accessKey=OTHER"),
   adminUsers: plain("GET", "list-users"),
-  adminUserRights: plain("GET", "deposito-user-rights"),
   adminDisable: plain("PUT", "set-user-status?accessKey=OTHER&status=disabled"),
   adminRemoveUser: plain("DELETE", "remove-user?accessKey=OTHER"),
   adminSetPolicy: plain("PUT", "add-canned-policy?name=first", policyDocument([{ prefix: "", actions: ["get"] }])),

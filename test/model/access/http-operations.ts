@@ -12,8 +12,11 @@ import {
   type Context,
   deletesBucket,
   enough,
+  listingVersions,
   listsInFolder,
   type Operation,
+  ofNamedVersion,
+  ofVersions,
   onBucket,
   onFolder,
   onName,
@@ -113,7 +116,7 @@ const files = {
     refusedWith: ({ may, hasDocument }, { name }) =>
       actions.some((action) => may(action, name)) ? 403 : hasDocument ? undefined : 404,
   },
-  getVersion: get(({ name, version }) => `files/${name}?version=${version}`, onName("get")),
+  getVersion: get(({ name, version }) => `files/${name}?version=${version}`, ofNamedVersion(onName("get"))),
   head: { request: ({ name }) => http("HEAD", `files/${name}`), rule: onName("get") },
   record: get(({ name }) => `records/${name}`, seesRecord),
   verify: get(({ name }) => `records/${name}?verify=true`, all(seesRecord, enough(onName("get")))),
@@ -195,25 +198,25 @@ const batches = {
 const restoresName: Rule = (abilities, context) => writesTarget(abilities, { ...context, to: context.name });
 const revert = (query: string): Operation => ({
   request: ({ folder, past }) => http("POST", `reverts${query}`, { prefix: folder, to: past }),
-  rule: enough(onFolder("list", "get", "put", "delete")),
+  rule: enough(ofVersions(onFolder("list", "get", "put", "delete"))),
 });
 
 const history = {
-  versions: listing(({ folder }) => `versions?prefix=${folder}`),
-  trash: listing(({ folder }) => `versions?prefix=${folder}&deleted=true`),
+  versions: listingVersions(listing(({ folder }) => `versions?prefix=${folder}`)),
+  trash: listingVersions(listing(({ folder }) => `versions?prefix=${folder}&deleted=true`)),
   history: {
-    ...get(({ name }) => `versions/${name}?origins=true`, onName("list")),
+    ...get(({ name }) => `versions/${name}?origins=true`, ofVersions(onName("list"))),
     refusal: /"versions":\[\](?!,"events":\[\{)/,
   },
-  past: get(({ folder, past }) => `past?prefix=${folder}&at=${past}`, listsInFolder),
-  pastChanges: get(({ folder, past }) => `past?prefix=${folder}&at=${past}&changed=true`, listsInFolder),
+  past: get(({ folder, past }) => `past?prefix=${folder}&at=${past}`, ofVersions(listsInFolder)),
+  pastChanges: get(({ folder, past }) => `past?prefix=${folder}&at=${past}&changed=true`, ofVersions(listsInFolder)),
   restore: {
     request: ({ name, version }) => http("POST", `versions/${name}`, { version }),
-    rule: all(restoresName, enough(onName("get", "put"))),
+    rule: all(restoresName, enough(ofVersions(onName("get", "put")))),
   },
   restoreFrom: {
     request: ({ name, to, version }) => http("POST", `versions/${to}`, { version, from: name }),
-    rule: all(writesTarget, enough(onName("get", "put", "delete"), onTarget("get", "put"))),
+    rule: all(writesTarget, enough(ofVersions(onName("get", "put", "delete")), onTarget("get", "put"))),
   },
   planRevert: revert("?dryRun=true"),
   revert: revert(""),
@@ -225,7 +228,7 @@ const history = {
   space: get(() => "space", open),
   cleanUpVersions: {
     request: ({ folder }) => http("POST", "cleanups/versions", { prefix: folder }),
-    rule: onFolder("list", "delete"),
+    rule: ofVersions(onFolder("list", "delete")),
   },
   cleanUpUploads: {
     request: ({ folder }) => http("POST", "cleanups/uploads", { prefix: folder }),

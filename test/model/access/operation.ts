@@ -51,6 +51,7 @@ export interface Operation {
   readonly rule: Rule;
   /** For a listing: it has a file of the owner's listing if and only if the key has all of these actions for it. */
   readonly shows?: readonly Action[];
+  readonly showsVersions?: true;
   /** Set for a listing of S3, which a policy allows or refuses whole. */
   readonly hasPrefix?: true;
   /** The status if the rule refuses, where another one would mislead a program. */
@@ -93,6 +94,22 @@ const on =
   (...needed: readonly Action[]): Rule =>
   ({ may }, context) =>
     verdictOf(needed.every((action) => may(action, pathOf(context))));
+
+/** Only a right that may replace or delete reaches earlier versions. */
+export const ofVersions =
+  (rule: Rule): Rule =>
+  (abilities, context) =>
+    rule(abilities.ofVersions ?? abilities, context);
+
+/** The version that a request names may be the current one. */
+export const ofNamedVersion = (rule: Rule): Rule => all(rule, enough(ofVersions(rule)));
+
+/** For a listing of versions. */
+export const listingVersions = (operation: Operation): Operation => ({
+  ...operation,
+  rule: ofVersions(operation.rule),
+  showsVersions: true,
+});
 
 export const onName = on(({ name }) => name);
 export const onTarget = on(({ to }) => to);

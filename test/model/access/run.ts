@@ -395,8 +395,9 @@ class Sequence {
     const operation = operationNamed(what);
     const { response: ofOwner } = await this.#send(operation, { ...context, credentials: this.#nodes.owner });
     const filesIn = ({ text }: Response) => names.filter((name) => pathsIn(text).includes(name));
-    const expected = filesIn(ofOwner).filter((name) => operation.shows?.every((action) => abilities.may(action, name)));
-    const isExcused = !isAccepted(response) && operation.rule(abilities, context) === "open";
+    const { may } = (operation.showsVersions && abilities.ofVersions) || abilities;
+    const expected = filesIn(ofOwner).filter((name) => operation.shows?.every((action) => may(action, name)));
+    const isExcused = !isAccepted(response) && operation.rule(abilities, context) !== "allowed";
     const isList = operation.shows?.length === 1 && what in httpOperations;
     if (
       isList &&

@@ -11,8 +11,10 @@ import {
   type Context,
   deletesBucket,
   enough,
+  listingVersions,
   listsInFolder,
   type Operation,
+  ofNamedVersion,
   onBucket,
   onName,
   onTarget,
@@ -37,7 +39,7 @@ function onObject<Key extends string>(
       const query = [subresource, isOld ? `versionId=${context.versionId}` : ""].filter((part) => part !== "");
       return s3(method, [context.path(context.name), query.join("&")].join(query.length > 0 ? "?" : ""), headers, body);
     },
-    rule,
+    rule: isOld ? ofNamedVersion(rule) : rule,
     ...(subresource === "" && method !== "DELETE" && { refusedWith: () => 403 }),
   });
   return { [key]: operation(false), [`${key}OfVersion`]: operation(true) } as Record<
@@ -91,6 +93,8 @@ const copy = (query: (context: Context) => string, headers: Headers = {}, rule: 
     }),
   rule: all(onName("get"), writesTarget, rule),
 });
+const copyVersion = copy(({ versionId }) => `?versionId=${versionId}`);
+
 const deleteMany = (version: (context: Context) => string): Operation => ({
   request(context) {
     const [bucket, ...key] = context.path(context.name).split("/");
@@ -169,7 +173,7 @@ const objects = {
   putPublic: put(publicRead, publishes("to")),
   postForm: { request: form, rule: writesTarget, isSigned: true },
   s3Copy: copy(() => ""),
-  copyVersion: copy(({ versionId }) => `?versionId=${versionId}`),
+  copyVersion: { ...copyVersion, rule: ofNamedVersion(copyVersion.rule) },
   copyHeld: copy(() => "", hold, locksTarget),
   copyPublic: copy(() => "", publicRead, publishes("to")),
   deleteMany: deleteMany(() => ""),
@@ -241,10 +245,11 @@ const uploads = {
   completePublic: complete("createPublicUpload", "putPart"),
 } satisfies Record<string, Operation>;
 
-/** Only rights on folders give a narrowed view of the folders above them. */
+/** A listing is whole or refused, but that of all files may leave out whole buckets. */
 const listsPrefix: Rule = (abilities, context) => {
   const verdict = listsInFolder(abilities, context);
-  return verdict === "allowed" && abilities.hasDocument && !abilities.may("list", context.folder) ? "open" : verdict;
+  if (verdict !== "allowed" || abilities.may("list", context.folder)) return verdict;
+  return abilities.hasDocument || context.folder === "" ? "open" : "refused";
 };
 
 const listing = (query: string): Operation => ({
@@ -266,7 +271,7 @@ const listings = {
   listV1: listing(""),
   listV2: listing("list-type=2&metadata=true&"),
   listDelimited: listing("list-type=2&delimiter=/&"),
-  listVersions: listing("versions&metadata=true&"),
+  listVersions: listingVersions(listing("versions&metadata=true&")),
   listUploads: { request: listing("uploads&").request, rule: enough(listsPrefix) },
 } satisfies Record<string, Operation>;
 

@@ -161,7 +161,7 @@ test("Access: a user learns who stored and deleted a file only with the right to
   const steps: readonly Step[] = [
     { operation: "keepHistory", name, folder: "" },
     { account: "addUser", user: "ann", rights: [{ prefix: "bil", actions: ["list", "get", "put"] }] },
-    { account: "addUser", user: "bob", rights: [{ prefix: "bil", actions: ["list", "configure"] }] },
+    { account: "addUser", user: "bob", rights: [{ prefix: "bil", actions: ["list", "delete", "configure"] }] },
     { operation: "put", by: "ann", name },
     { operation: "delete", name },
     { operation: "versions", by: "bob", name, folder: "" },

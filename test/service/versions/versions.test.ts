@@ -184,16 +184,17 @@ test("Versions: a folder revert keeps a file whose version at the target time wa
   assert.equal(String(await cluster.retrieve(0, "full/again")), "new");
 });
 
-test("Versions: a key sees only the versions in its folder, and needs write permission to revert or delete them", async () => {
+test("Versions: a key sees only the versions in its folder, and needs write permission to read, revert or delete them", async () => {
   const [one = 0] = await put("a/x", "one", "two");
   await put("b/x", "one", "two");
   const [reading, adding, writing] = [await keyFor("read", "a/"), await keyFor("add", ""), await keyFor("write", "a/")];
-  assert.deepEqual(await refsOf({ prefix: "" }, {}, reading), [`a/x ${one}`]);
-  assert.equal(await bytesOf("a/x", one, reading), "one");
+  assert.deepEqual(await refsOf({ prefix: "" }, {}, writing), [`a/x ${one}`]);
+  assert.equal(await bytesOf("a/x", one, writing), "one");
   const { versions } = cluster.node(0).service;
   const ref = { name: parseFileName("a/x"), version: version(one) };
   const others = { name: parseFileName("b/x"), version: undefined };
   for (const grant of [reading, adding]) {
+    await assert.rejects(bytesOf("a/x", one, grant), { code: "forbidden" });
     await assert.rejects(versions.revert({ grant, ...ref }), { code: "forbidden" });
     await assert.rejects(versions.remove({ grant, isAborted: undefined, ...ref }), { code: "forbidden" });
   }

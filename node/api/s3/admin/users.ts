@@ -3,7 +3,7 @@
 import { z } from "zod";
 import { hasCode } from "../../../base/errors.ts";
 import type { StoredUser } from "../../../service/access/users.ts";
-import { jsonArray, jsonObject } from "../../transfer/long-json.ts";
+import { jsonObject } from "../../transfer/long-json.ts";
 import { type AdminCalls, type AdminRequest, adminCall, nameField, parseBody, statusField } from "./call.ts";
 
 const newUser = z.strictObject({
@@ -22,18 +22,6 @@ export const userCalls: AdminCalls = {
   }),
   "GET list-users": adminCall({ query: {}, encryptsResponse: true }, async ({ options, grant }) =>
     jsonObject(options.service.users.list(grant), (user) => [user.name, userJson(user)]),
-  ),
-  // MinIO has no such call. The image's `mc` compares its answers before and after a change. It warns if a user may now
-  // list fewer files, because a tool that mirrors with that user's key would take the hidden files for deleted.
-  "GET deposito-user-rights": adminCall(
-    { query: { after: z.string().optional() } },
-    async ({ options, grant }, { after }) => {
-      const { items, next } = options.service.users.page(grant, { after });
-      return {
-        users: jsonArray(items, ({ name, effectiveRights }) => ({ name, effectiveRights })),
-        next: () => next() ?? null,
-      };
-    },
   ),
   "PUT set-user-status": adminCall(
     { query: { ...query, status: statusField } },

@@ -25,6 +25,7 @@ import {
 import { requireAttributes, requireDeposit, requireOpen } from "../../../service/request/permissions.ts";
 import { requireWholeFolders } from "../../../service/request/scan-scope.ts";
 import { admitAction } from "../auth/admit-action.ts";
+import { requireNoHiddenFolder } from "../auth/whole-listing.ts";
 import { declaredType } from "../body/declared-checksum.ts";
 import { requireBucket, type S3Exchange, type S3Options } from "../exchange.ts";
 import { parseObjectMetadata } from "../object/attributes.ts";
@@ -134,6 +135,7 @@ export async function listUploads(options: S3Options, exchange: S3Exchange): Pro
   const resolved = resolvePrefix(options, exchange, prefix);
   if (bucket === allFilesBucket) requireWholeFolders(exchange.grant, "add", resolved);
   requireOpen(exchange.grant, "list", folder + resolved);
+  requireNoHiddenFolder(exchange, { prefix: resolved, delimiter });
   exchange.grant.includeOthersUploads(folder, { isPrefix: true });
   const slashes = prefix.slice(0, prefix.length - resolved.length);
   const keyOf = ({ target }: UploadEntry) => encode(slashes + target.slice(folder.length));

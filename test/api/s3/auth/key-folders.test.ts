@@ -67,8 +67,10 @@ test("Key with several folders: every listing shows all its files and no others"
   const xml = async (url: string) => (await s3.request("GET", url, { as })).text;
   assert.deepEqual(valuesOf(await xml("/"), "Name"), ["aaa", "empty", "mmm", "zzz"]);
   await s3.request("PUT", "/mmm?versioning", { body: versioning("Enabled") });
-  for (const url of ["/mmm?list-type=2", "/mmm?versions"])
-    assert.deepEqual(valuesOf(await xml(url), "Key"), ["in/1", "too/1"]);
+  for (const url of ["/mmm?list-type=2", "/mmm?versions"]) {
+    assert.deepEqual(valuesOf(await xml(url), "Code"), ["AccessDenied"]);
+    assert.deepEqual(valuesOf(await xml(`${url}&prefix=too/`), "Key"), ["too/1"]);
+  }
 });
 
 test("Key with several folders: a request that could be read as all files is refused", async () => {

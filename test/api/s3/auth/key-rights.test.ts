@@ -288,7 +288,8 @@ test("Keys: listings and usage show only the key's folder, also with a cursor or
   const buckets = (await s3.request("GET", "/", { as })).text;
   assert.deepEqual(buckets.match(/<Name>.*?<\/Name>/g), ["<Name>photos</Name>"]);
   assert.equal((await s3.request("GET", "/private", { as })).status, 403);
-  const objects = (await s3.request("GET", "/photos?list-type=2", { as })).text;
+  assert.equal((await s3.request("GET", "/photos?list-type=2", { as })).status, 403);
+  const objects = (await s3.request("GET", "/photos?list-type=2&prefix=2026/", { as })).text;
   assert.deepEqual(objects.match(/<Key>.*?<\/Key>/g), ["<Key>2026/a</Key>"]);
 });
 

@@ -59,7 +59,7 @@ test("A listing of all-files is refused, with the bucket's name, if a Deny would
       assert.match(text, /omit names in tls-only\//);
     }
     await owner(`GET /all-files?${query}&prefix=bkt/`);
-    await allow({ "bkt/open/": ["list", "put"] });
+    await allow({ "bkt/": ["list", "put"] });
     assert.equal((await user(`GET /all-files?${query}`)).status, 200, "a key without that bucket still lists its own");
   }
   await owner("DELETE /tls-only?policy");

@@ -208,7 +208,7 @@ test("S3 versioning: each version has its own tags and ACL", async () => {
   assert.deepEqual([size.status, idOf(size)], [200, one]);
 });
 
-test("S3 versioning: a key can read or delete a version only if it can do so with the object", async () => {
+test("S3 versioning: a key can read or delete a version only if it may write the object", async () => {
   const bucket = await newBucket("guarded");
   const id = await put(`${bucket}/in/a`, "one");
   const marker = String(idOf(await send("DELETE", `${bucket}/in/a`)));
@@ -225,8 +225,8 @@ test("S3 versioning: a key can read or delete a version only if it can do so wit
     const single = await Promise.all([send("GET", of(id), { as }), send("DELETE", of(marker), { as })]);
     return [...single.map(({ status }) => status), codeOf(many)];
   };
-  assert.deepEqual(await statuses(await keyFor("add", "guarded/in/")), [200, 403, "AccessDenied"]);
-  assert.deepEqual(await statuses(await keyFor("read", "guarded/")), [200, 403, "AccessDenied"]);
+  assert.deepEqual(await statuses(await keyFor("add", "guarded/in/")), [403, 403, "AccessDenied"]);
+  assert.deepEqual(await statuses(await keyFor("read", "guarded/")), [403, 403, "AccessDenied"]);
   assert.deepEqual(await statuses(await keyFor("write", "guarded/out/")), [403, 403, "AccessDenied"]);
   assert.equal((await send("GET", `${bucket}/in/a?versionId=${id}`)).text, "one");
   const versioned = await send("PUT", `${bucket}?versioning`, {

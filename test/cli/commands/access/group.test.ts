@@ -16,14 +16,3 @@ test("Command line: a group is added, changed, listed and removed", async () => 
   assert.equal((await run(["group", "remove", "our staff"])).code, 0);
   assert.deepEqual(await client.groups(), []);
 });
-
-test("group set: warns about mirrors for a member who keeps only a subfolder", async () => {
-  const { client, run } = await startCliUser();
-  const password = "a long password";
-  await client.addUser({ name: "bea", password, rights: [{ prefix: "photos/2026/", actions: ["list"] }] });
-  await client.addUser({ name: "caio", password });
-  await client.addGroup({ name: "staff", members: ["bea", "caio"], policies: ["readwrite"] });
-  const { stderr } = await run(["group", "set", "staff", "--remove-policy", "readwrite"]);
-  assert.match(stderr, /by bea .*mirror/);
-  assert.doesNotMatch(stderr, /caio/);
-});

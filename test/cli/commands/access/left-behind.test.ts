@@ -5,7 +5,7 @@ import { startCliUser } from "../../support/cli-user.ts";
 
 useCheapKeyDerivation();
 
-test("Giving a folder warns of what moved and deleted files left in it, and the suggested command deletes only that", async () => {
+test("purge --left-behind deletes only the earlier versions of files that were moved or deleted", async () => {
   const owner = await startCliUser();
   const { client } = owner;
   const run = (line: string) => owner.run(line.split(" "));
@@ -15,15 +15,6 @@ test("Giving a folder warns of what moved and deleted files left in it, and the 
   await client.move("team/moved/a", "private/a");
   await client.remove("team/reused/a");
   await client.put("team/reused/a", "the next tenant's");
-
-  const added = await run("user add ana --generate-password --read team/kept --read team/moved");
-  assert.deepEqual(
-    [added.code, added.stderr.match(/deposito purge.*/g)],
-    [0, ["deposito purge --left-behind team/moved/"]],
-  );
-  assert.match((await run("user set ana --read team/reused")).stderr, /such as team\/reused\/a\./);
-  const forAll = await run("key add backup --can read --folder /");
-  assert.deepEqual([forAll.code, forAll.stderr.match(/deposito purge.*/g)], [0, null]);
 
   assert.equal((await run("purge --left-behind team/")).code, 2);
   assert.match((await run("purge --left-behind team/ --force")).stdout, /: 3$/m);

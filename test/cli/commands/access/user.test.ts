@@ -191,13 +191,3 @@ test("user ls, set --sign-out, key ls: the operator sees a person from the provi
   await run(`user remove ${person.publicId} --force`);
   assert.doesNotMatch(await run("key ls"), /backup/);
 });
-
-test("user set: warns about mirrors when a right is narrowed, and not when a whole bucket is revoked", async () => {
-  const { addAna, run } = await startOwner();
-  await addAna("--read photos --read music");
-  assert.match(
-    (await run("user set ana --revoke photos --read photos/2026")).stderr,
-    /omit files in photos\/ .*mirror/,
-  );
-  assert.doesNotMatch((await run("user set ana --revoke music")).stderr, /mirror/);
-});

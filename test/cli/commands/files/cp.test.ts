@@ -64,7 +64,7 @@ test("HTTP: a retried copy returns the stored response even if the source is gon
     const { keyId: clientId, secret } = await client.addKey({ can, folder });
     return { clientId, secret };
   };
-  const [reader, ofFolder] = [await keyFor("read", ""), await keyFor("write", "open/")];
+  const [reader, ofFolder] = [await keyFor("read", "/"), await keyFor("write", "open/")];
   assert.equal((await copy("b", "c", reader)).status, 403);
   assert.equal((await copy("private/a", "open/a", ofFolder)).status, 404);
   assert.equal((await copy("b", "private/b", ofFolder)).status, 404);

@@ -6,11 +6,11 @@
 import { modifiedAtOf } from "../../../../catalog/model/record-updates.ts";
 import type { FileRecord } from "../../../../catalog/model/types.ts";
 import type { XmlFields } from "../../../../s3-format/xml/writer.ts";
-import { allFilesBucket, prefixOf } from "../../../../service/folders/object-names.ts";
+import { prefixOf } from "../../../../service/folders/object-names.ts";
 import type { ListPage } from "../../../../service/read/list-types.ts";
-import { requireWholeFolders } from "../../../../service/request/scan-scope.ts";
 import { floorToSecondMs } from "../../../headers/conditions.ts";
 import { isoTime } from "../../../iso-time.ts";
+import { requireWholeListing } from "../../auth/whole-listing.ts";
 import { requireStoredBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
 import { ownerOf } from "../../object/info.ts";
 import {
@@ -91,7 +91,7 @@ export async function listPage(
   const { prefix, delimiter, maxKeys } = params;
   const { grant, bucket, response } = exchange;
   const bucketPrefix = prefixOf(bucket);
-  if (bucket === allFilesBucket) requireWholeFolders(grant, "list", prefix);
+  requireWholeListing(exchange, params);
   const page =
     maxKeys === 0
       ? { records: [], prefixes: [], next: undefined }

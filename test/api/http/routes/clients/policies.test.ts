@@ -40,7 +40,7 @@ test("Policies: one made from folders is enforced, and is read back as those fol
   for (const line of [
     "PUT /photos/b",
     "DELETE /photos/b",
-    "GET /photos",
+    "GET /photos?delimiter=/",
     "GET /docs/school/a",
     "GET /docs?prefix=school/",
     "GET /docs?location",
@@ -50,6 +50,7 @@ test("Policies: one made from folders is enforced, and is read back as those fol
   for (const line of [
     "GET /photos/gifts/a",
     "PUT /photos/gifts/b",
+    "GET /photos",
     "GET /photos?prefix=gifts/",
     "GET /docs/a",
     "GET /docs",
@@ -57,8 +58,7 @@ test("Policies: one made from folders is enforced, and is read back as those fol
   ])
     assert.equal((await user(line)).status, 403, line);
   assert.equal((await user("PUT /photos/b", { headers: { "x-amz-acl": "public-read" } })).status, 403);
-  assert.match((await user("GET /photos")).text, /gifts\/a/);
-  assert.deepEqual((await read("users/alice")).exceptions.limited, [{ prefix: "photos/gifts/", actions: ["list"] }]);
+  assert.deepEqual((await read("users/alice")).exceptions.limited, []);
 });
 
 test("Policies: a folder without access cannot be opened or emptied through its bucket's settings", async () => {
