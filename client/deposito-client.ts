@@ -230,11 +230,15 @@ export class DepositoClient extends ClusterView {
     return await onNewerNode(abilities.users, this.connection.requestJson(request, checks.user));
   }
 
-  /** Removes a user with its sessions and service accounts. The files stay. `removeKeys` ends its `lastingKeys` too. */
+  /**
+   * Removes a user with its sessions and service accounts. The files stay. `removeKeys` says whether its `lastingKeys`
+   * end too. Without that option, keeping them needs consent.
+   */
   async removeUser(name: string, { signal, removeKeys }: Abortable & Pick<UserEdit, "removeKeys"> = {}): Promise<void> {
     // A disabled user cannot make another key before the removal.
     if (removeKeys) await this.setUser(name, { disabled: true, removeKeys }, { signal });
-    const request = { method: "DELETE", path: userPath(name), isChange: true, signal };
+    const headers = removeKeys === false ? { "deposito-consent": "*" } : {};
+    const request = { method: "DELETE", path: userPath(name), headers, isChange: true, signal };
     await onNewerNode(abilities.users, this.connection.requestNoContent(request));
   }
 

@@ -32,17 +32,16 @@ export const englishUsers = {
     groups === undefined ? "administrator" : `administrator (through ${groups.join(", ")})`,
   othersStay:
     "Users and client secrets that they made stay, as do keys with no recorded maker: check deposito user ls and deposito key ls.",
-  keysStay: (name: string, keys: string) =>
-    `these keys that ${name} made stay valid: ${keys}. To end one: deposito key remove ID`,
-  keysWillStay: (keys: string) => `These keys that they made stay valid, unless you add --remove-keys: ${keys}`,
+  keysWouldStay: (name: string, keys: string) =>
+    `nothing was changed, because these keys that ${name} made would keep their access: ${keys}`,
+  keysHint: "add --remove-keys to end these keys, or --keep-keys if programs depend on them",
   keysWillGo: (keys: string) => `These keys that they made, and their service accounts, will be removed too: ${keys}`,
   keysRemoved: (keys: string) => `These keys that they made, and their service accounts, were removed: ${keys}`,
   takenHint: "choose another name, or change that user with deposito user set",
   forbiddenHint: "managing users needs root or an administrator; deposito user password changes your own",
-  confirmRemoval: (name: string) => `Remove the user ${name} with their service accounts and links? The files stay.`,
-  confirmPersonRemoval: (name: string) =>
-    `Remove ${name} with their keys and links? The files stay. They can sign in again through the provider: --disable prevents that.`,
-  needsForce: (name: string) => `removing ${name} cannot be undone, and there is no terminal to confirm on`,
+  removal: (name: string) => `This removes the user ${name} with their service accounts and links. The files stay.`,
+  personRemoval: (name: string) =>
+    `This removes ${name} with their keys and links. The files stay. They can sign in again through the provider: --disable prevents that.`,
   notUser: "you are not logged in as a user, so there is no password to change",
   notUserHint:
     "deposito user set NAME --password changes a user's; DEPOSITO_ROOT_PASSWORD at the server's start changes the root's",
@@ -88,18 +87,15 @@ export const portugueseUsers: typeof englishUsers = {
     groups === undefined ? "administrador" : `administrador (por meio de ${groups.join(", ")})`,
   othersStay:
     "Os usuários e segredos de cliente que a pessoa criou ficam, assim como as chaves sem criador registrado: confira deposito user ls e deposito key ls.",
-  keysStay: (name, keys) =>
-    `estas chaves que ${name} criou continuam valendo: ${keys}. Para remover uma: deposito key remove ID`,
-  keysWillStay: (keys) =>
-    `Estas chaves que a pessoa criou continuam valendo, a menos que você acrescente --remove-keys: ${keys}`,
+  keysWouldStay: (name, keys) => `nada foi alterado, porque estas chaves que ${name} criou manteriam o acesso: ${keys}`,
+  keysHint: "acrescente --remove-keys para encerrar estas chaves, ou --keep-keys se algum programa depende delas",
   keysWillGo: (keys) => `Estas chaves que a pessoa criou, e suas contas de serviço, também serão removidas: ${keys}`,
   keysRemoved: (keys) => `Estas chaves que a pessoa criou, e suas contas de serviço, foram removidas: ${keys}`,
   takenHint: "escolha outro nome, ou altere esse usuário com deposito user set",
   forbiddenHint: "gerenciar usuários exige o root ou um administrador; deposito user password altera a sua senha",
-  confirmRemoval: (name) => `Remover o usuário ${name} com suas contas de serviço e seus links? Os arquivos ficam.`,
-  confirmPersonRemoval: (name) =>
-    `Remover ${name} com suas chaves e seus links? Os arquivos ficam. A pessoa pode entrar de novo pelo provedor: --disable impede isso.`,
-  needsForce: (name) => `a remoção de ${name} não pode ser desfeita, e não há terminal para confirmar`,
+  removal: (name) => `Isto remove o usuário ${name} com suas contas de serviço e seus links. Os arquivos ficam.`,
+  personRemoval: (name) =>
+    `Isto remove ${name} com suas chaves e seus links. Os arquivos ficam. A pessoa pode entrar de novo pelo provedor: --disable impede isso.`,
   notUser: "você não fez login como usuário, então não há senha a alterar",
   notUserHint:
     "deposito user set NOME --password altera a de um usuário; DEPOSITO_ROOT_PASSWORD ao iniciar o servidor altera a do root",

@@ -105,7 +105,10 @@ export const userEdit = z
     }),
     removeKeys: z
       .boolean()
-      .meta({ description: "If true, removes the user's `lastingKeys`, with their service accounts" }),
+      .meta({
+        description:
+          "Whether to remove the user's `lastingKeys`, with their service accounts. Without this field, disabling or demoting a user who has such keys needs consent",
+      }),
     policies: givenPolicies,
     attach: givenPolicies,
     detach: givenPolicies.meta({ description: "The names of the policies to detach" }),

@@ -18,5 +18,6 @@ export function LastingKeys({ user: { lastingKeys } }: { readonly user: User }) 
 }
 
 export function keyChoiceIn(form: HTMLFormElement): Pick<UserEdit, "removeKeys"> {
-  return new FormData(form).has("removeKeys") ? { removeKeys: true } : {};
+  // A form without the choice has shown no keys, so the server must ask about any that were made since.
+  return form.elements.namedItem("removeKeys") === null ? {} : { removeKeys: new FormData(form).has("removeKeys") };
 }

@@ -119,7 +119,7 @@ test("Proxies: an untrusted one is a problem once a policy has tested its addres
   // Time stands still, so a status from the node's cache would be outdated on a machine of any speed.
   const nowMs = clock.monotonicMs();
   const frozen = t.mock.method(clock, "monotonicMs", () => nowMs);
-  const isReportedAfter = async (Condition: object, headers: Record<string, string>) => {
+  const isReportedAfter = async (Condition: object, headers: Record<string, string>, status = 200) => {
     const Statement = { Effect: "Allow", Principal: "*", Action: "s3:GetObject", Resource: "*", Condition };
     const put = { method: "PUT", url: "/docs?policy", body: JSON.stringify({ Statement }) };
     const signed = signRequest({
@@ -130,7 +130,7 @@ test("Proxies: an untrusted one is a problem once a policy has tested its addres
       secret: root.secret,
     });
     assert.equal((await send(server.s3Url + put.url, { method: "PUT", body: put.body, headers: signed })).status, 204);
-    assert.equal((await send(`${server.s3Url}/docs/a`, { headers })).status, 200);
+    assert.equal((await send(`${server.s3Url}/docs/a`, { headers })).status, status);
     const { text } = await send(`http://127.0.0.1:${server.ports.api}/v1/cluster`, { headers: { authorization } });
     return text.includes('"code":"proxy-untrusted","severity":"warning"');
   };
@@ -138,6 +138,6 @@ test("Proxies: an untrusted one is a problem once a policy has tested its addres
 
   assert.equal(await isReportedAfter({ Null: { "aws:Referer": "true" } }, forwarded), false);
   assert.equal(await isReportedAfter(byAddress, {}), false);
-  assert.equal(await isReportedAfter(byAddress, forwarded), true);
+  assert.equal(await isReportedAfter(byAddress, forwarded, 403), true);
   frozen.mock.restore();
 });

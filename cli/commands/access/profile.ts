@@ -10,7 +10,7 @@ import { sizeText } from "../../../client/display/sizes.ts";
 import { DepositoClient, DepositoProblem } from "../../../client/index.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import { withOptionRules } from "../../options/option-rules.ts";
-import { canPrompt, confirm } from "../../output/confirm.ts";
+import { requireConsent } from "../../output/confirm.ts";
 import { trustCaCertificates } from "../../profile/certificate-authority.ts";
 import { shortRetry } from "../../profile/node-discovery.ts";
 import type { Profile } from "../../profile/profiles.ts";
@@ -147,13 +147,7 @@ async function remove(session: Session, name: string, { force }: ProfileOptions)
   const { output, profiles } = session;
   const { texts } = output;
   const loss = force === true ? undefined : await describeDataLoss(session, requireProfile(session, name));
-  if (loss !== undefined) {
-    const hint = texts.onlySecretHint(shellQuote(name));
-    if (!canPrompt(session)) throw new CommandError("usage", loss, hint);
-    output.note(loss);
-    output.note(`${texts.labels.hint} ${hint}`);
-    if (!(await confirm(session, texts.confirmProfileRemoval(name)))) return;
-  }
+  if (loss !== undefined) await requireConsent(session, [loss], texts.onlySecretHint(shellQuote(name)));
   requireProfile(session, name);
   profiles.remove(name);
   output.result({ profile: name, outcome: "removed" }, `${texts.outcomes.removed}  ${name}`);

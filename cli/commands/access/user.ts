@@ -24,7 +24,7 @@ import {
   readNewPassword,
   withPasswordOptions,
 } from "../../options/secret-input.ts";
-import { canPrompt, confirm } from "../../output/confirm.ts";
+import { requireConsent } from "../../output/confirm.ts";
 import type { Cells, Output } from "../../output/output.ts";
 import type { CommonOptions, Session } from "../../session.ts";
 import { describeExceptions } from "./policy.ts";
@@ -32,18 +32,17 @@ import { addUserCan } from "./user-can.ts";
 
 type AddOptions = CommonOptions & RightOptions & PasswordOptions & { readonly admin?: boolean };
 
-interface SetOptions extends AddOptions {
+interface KeyOptions {
+  readonly removeKeys?: boolean;
+  readonly keepKeys?: boolean;
+}
+
+interface SetOptions extends AddOptions, KeyOptions {
   readonly revoke?: readonly string[];
   readonly password?: boolean;
   readonly disable?: boolean;
   readonly enable?: boolean;
   readonly signOut?: boolean;
-  readonly removeKeys?: boolean;
-}
-
-interface RemoveOptions extends CommonOptions {
-  readonly force?: boolean;
-  readonly removeKeys?: boolean;
 }
 
 const hints: Hints = ({ users }) => ({
@@ -53,7 +52,9 @@ const hints: Hints = ({ users }) => ({
 });
 
 const adminHelp = "make the user an administrator, who may do everything that you may";
-const removeKeysHelp = "remove the keys that the user made as an administrator, which would otherwise stay";
+const removeKeysHelp = "remove the keys that the user made as an administrator";
+const keepKeysHelp = "let those keys keep their access";
+const keyRules = { "--remove-keys": "always", "--keep-keys": { conflicts: ["--remove-keys"] } } as const;
 
 export function addUser(program: Command): void {
   const user = program
@@ -103,6 +104,7 @@ export function addUser(program: Command): void {
       .option("--disable", "refuse the user's requests")
       .option("--enable", "accept the user's requests again")
       .option("--remove-keys", removeKeysHelp)
+      .option("--keep-keys", keepKeysHelp)
       .option("--sign-out", "end the user's sessions, temporary keys and links to single files"),
     {
       "--revoke": "always",
@@ -112,7 +114,7 @@ export function addUser(program: Command): void {
       "--disable": { conflicts: ["--enable"] },
       "--enable": "always",
       "--sign-out": "always",
-      "--remove-keys": "always",
+      ...keyRules,
     },
   ).run(set, hints);
   clusterCommand(
@@ -121,8 +123,9 @@ export function addUser(program: Command): void {
       .summary("remove a user; the files stay")
       .description("Removes a user with their sessions and keys. The files stay.")
       .option("--remove-keys", removeKeysHelp)
+      .option("--keep-keys", keepKeysHelp)
       .option("-f, --force", "skip the confirmation"),
-    { "--force": "always", "--remove-keys": "always" },
+    { "--force": "always", ...keyRules },
   ).run(remove, hints);
   clusterCommand(
     withPasswordOptions(user.command("password"))
@@ -161,6 +164,7 @@ async function set(session: Session, name: string, options: SetOptions): Promise
   if (folders.length === 0 && !hasPassword && !disable && !enable && !signOut && !removeKeys && admin === undefined)
     throw new CommandError("usage", users.nothingToChange, users.nothingToChangeHint);
   const client = session.client();
+  const removed = await keysEndedByEdit(session, name, options);
   // Asked first, so that the rights are not read minutes before they are written.
   const chosen = hasPassword ? await readNewPassword(session, options, { mayGenerate: false }) : undefined;
   const before = folders.length === 0 ? undefined : (await client.user(name, { signal })).rights;
@@ -174,22 +178,46 @@ async function set(session: Session, name: string, options: SetOptions): Promise
     disabled: disable || enable ? disable : undefined,
     signOut,
     admin,
-    removeKeys,
+    removeKeys: keyChoiceOf(options),
   };
-  const removed = removeKeys ? await client.user(name, { signal }) : undefined;
   const user = await client.setUser(name, edit, { signal });
   await printUser(output, user, chosen);
-  if (removeKeys || disable || admin === false) reportLastingKeys(output, removed ?? user, removeKeys);
+  reportRemovedKeys(output, removed);
   if (admin === false || (disable && user.admin)) output.note(users.othersStay);
   if (signOut && !user.disabled) output.note(users.signedOut(user.person?.displayName ?? user.name));
   for (const folder of folders) reportWiderRights(session, user, folder, given, revoke.includes(folder));
 }
 
-function reportLastingKeys(output: Output, { name, lastingKeys: keys }: User, areRemoved = false): void {
-  if (keys === undefined) return;
+function keyChoiceOf({ removeKeys, keepKeys }: KeyOptions): boolean | undefined {
+  return keepKeys ? false : removeKeys;
+}
+
+/**
+ * For a user who loses access: returns the keys that will be removed too. `--force` does not keep them, because every
+ * script that removes a user has that option. @throws {CommandError} `usage` if no option says what becomes of them
+ */
+function keysToRemove({ output }: Session, user: User, options: KeyOptions): readonly string[] | undefined {
+  const { name, lastingKeys: keys } = user;
   const { users } = output.texts;
-  if (areRemoved) output.note(users.keysRemoved(keys.join(", ")));
-  else output.warning({ warning: "lastingKeys", user: name, keys }, users.keysStay(name, keys.join(", ")));
+  if (keys !== undefined && keyChoiceOf(options) === undefined)
+    throw new CommandError("usage", users.keysWouldStay(name, keys.join(", ")), users.keysHint);
+  return options.removeKeys ? keys : undefined;
+}
+
+async function keysEndedByEdit(
+  session: Session,
+  name: string,
+  options: SetOptions,
+): Promise<readonly string[] | undefined> {
+  const { disable, admin, removeKeys } = options;
+  if (!disable && admin !== false && !removeKeys) return undefined;
+  const user = await session.client().user(name, { signal: session.signal });
+  const losesAccess = (disable && !user.disabled) || (admin === false && user.admin);
+  return losesAccess || removeKeys ? keysToRemove(session, user, options) : undefined;
+}
+
+function reportRemovedKeys(output: Output, keys: readonly string[] | undefined): void {
+  if (keys !== undefined) output.note(output.texts.users.keysRemoved(keys.join(", ")));
 }
 
 /** Rights only add up, so a folder cannot be closed below one that is open. A revocation has then failed. */
@@ -211,30 +239,26 @@ function reportWiderRights(
   if (isRevoked) session.setExitReason("conflict");
 }
 
-async function remove(
-  session: Session,
-  typedName: string,
-  { force = false, removeKeys }: RemoveOptions,
-): Promise<void> {
+async function remove(session: Session, typedName: string, options: CommonOptions & KeyOptions): Promise<void> {
   const { output, signal } = session;
   const { texts } = output;
+  const { users } = texts;
   const client = session.client();
   const user = await client.user(typedName, { signal });
-  const { name, person, lastingKeys } = user;
-  if (!force) {
-    const { users } = texts;
-    if (!canPrompt(session)) throw new CommandError("usage", users.needsForce(name), texts.needsForceHint);
-    if (lastingKeys) output.note((removeKeys ? users.keysWillGo : users.keysWillStay)(lastingKeys.join(", ")));
-    const question = person === undefined ? users.confirmRemoval(name) : users.confirmPersonRemoval(person.displayName);
-    if (!(await confirm(session, question))) return;
-  }
+  const { name, person, admin } = user;
+  const removeKeys = keyChoiceOf(options);
+  const removed = keysToRemove(session, user, options);
+  await requireConsent(session, [
+    person === undefined ? users.removal(name) : users.personRemoval(person.displayName),
+    ...(removed === undefined ? [] : [users.keysWillGo(removed.join(", "))]),
+  ]);
   await client.removeUser(name, { signal, removeKeys });
   output.result(
-    { name, removed: true, ...(removeKeys && { removedKeys: lastingKeys ?? [] }) },
+    { name, removed: true, ...(removeKeys && { removedKeys: removed ?? [] }) },
     `${texts.outcomes.removed}  ${name}`,
   );
-  reportLastingKeys(output, user, removeKeys);
-  if (user.admin) output.note(texts.users.othersStay);
+  reportRemovedKeys(output, removed);
+  if (admin) output.note(users.othersStay);
 }
 
 async function changeOwnPassword(session: Session, options: PasswordOptions): Promise<void> {

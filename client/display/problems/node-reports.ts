@@ -19,7 +19,7 @@ const en = {
       `Node ${node} cannot use its certificate files, and would not start again. Cause: ${error}`,
     "sign-on-failing": ({ node, error }: Failure) => `Single sign-on has failed on ${node}. Cause: ${error}`,
     "proxy-untrusted": ({ node, address }: { readonly node: string; readonly address: string }) =>
-      `Node ${node} gets forwarded requests from ${address}, and policies with aws:SourceIp take that address for the caller's.`,
+      `Node ${node} gets forwarded requests from ${address}, which is no trusted proxy. So policies with aws:SourceIp refuse those requests.`,
     "audit-log-failing": ({ node }: Node) => `Node ${node} has lost lines of its audit log.`,
     "setting-repeated": ({ node, settings }: Settings) =>
       `Node ${node} has settings that are written twice, and ignores the earlier of each: ${settings.join(", ")}.`,
@@ -54,7 +54,7 @@ const pt: typeof en = {
       `O nó ${node} não consegue usar os arquivos do certificado, e não iniciaria de novo. Causa: ${error}`,
     "sign-on-failing": ({ node, error }) => `O login único falhou em ${node}. Causa: ${error}`,
     "proxy-untrusted": ({ node, address }) =>
-      `O nó ${node} recebe requisições encaminhadas por ${address}, e as políticas com aws:SourceIp tomam esse endereço pelo de quem chama.`,
+      `O nó ${node} recebe requisições encaminhadas por ${address}, que não é um proxy confiável. Por isso as políticas com aws:SourceIp recusam essas requisições.`,
     "audit-log-failing": ({ node }) => `O nó ${node} perdeu linhas do log de auditoria.`,
     "setting-repeated": ({ node, settings }) =>
       `O nó ${node} tem configurações escritas duas vezes, e ignora a primeira de cada uma: ${settings.join(", ")}.`,

@@ -15,6 +15,7 @@ import { type ApiResponse, type CredentialGuard, type Exchange, requesterOf } fr
 import type { AdmissionControl, ApiOptions } from "../options.ts";
 import { clientAddressOf } from "./attempt-limit.ts";
 import { releaseSlots } from "./request-queue.ts";
+import { hasUnknownSender } from "./untrusted-proxies.ts";
 
 /** How often the credentials of long requests are checked. */
 const recheckIntervalMs = 1000;
@@ -164,8 +165,9 @@ class Connection implements ConnectionFacts {
   }
 
   get sourceIp(): string | undefined {
+    if (!hasUnknownSender(this.#request)) return this.#request.ip;
     this.#admission.untrustedProxies.note(this.#request);
-    return this.#request.ip;
+    return undefined;
   }
 
   get isSecure(): boolean {

@@ -1,4 +1,4 @@
-/** Remembers that a policy has tested the address of a proxy, and not that of the caller behind it. */
+/** Remembers that a policy could not test a caller's address, because an untrusted proxy forwarded the request. */
 
 import { BlockList, isIPv6 } from "node:net";
 import type { Request } from "express";
@@ -26,6 +26,14 @@ for (const [address, bits] of Object.entries({
 }))
   localRanges.addSubnet(address, bits, familyOf(address));
 
+/** Whether an untrusted address has forwarded the request. `request.ip` is then that address, and not the sender's. */
+export function hasUnknownSender(request: Request): boolean {
+  if (!addressHeaders.some((name) => name in request.headers)) return false;
+  // `ips` has the forwarded addresses that Express believes. In a chain of proxies, it ends at an untrusted one.
+  const forwardedCount = request.get("x-forwarded-for")?.match(/[^\s,]+/g)?.length ?? 1;
+  return request.ips.length < forwardedCount;
+}
+
 export class UntrustedProxies {
   readonly #clock: Pick<Clock, "monotonicMs">;
   #latest: UntrustedProxy | undefined;
@@ -40,12 +48,8 @@ export class UntrustedProxies {
     return this.#clock.monotonicMs() < this.#untilMs ? this.#latest : undefined;
   }
 
-  /** Call it when a policy tests the request's address. */
+  /** Call it when a policy tests the address of a request for which `hasUnknownSender` holds. */
   note(request: Request): void {
-    if (!addressHeaders.some((name) => name in request.headers)) return;
-    // `ips` has the forwarded addresses that Express believes. In a chain of proxies, it ends at an untrusted one.
-    const forwardedCount = request.get("x-forwarded-for")?.match(/[^\s,]+/g)?.length ?? 1;
-    if (request.ips.length >= forwardedCount) return;
     const address = request.ip?.replace(/^::ffff:(?=\d+\.)/i, "");
     if (address === undefined) return;
     const isLocal = localRanges.check(address, familyOf(address));

@@ -7,6 +7,7 @@ import { DepositoError } from "../../base/errors.ts";
 import type { CatalogView } from "../../catalog/model/types.ts";
 import { type AccessKey, publicIdOf } from "../../catalog/tables/access-keys.ts";
 import type { ServiceOptions } from "../options.ts";
+import { type Consent, consequence, requireConsent } from "../request/consent.ts";
 import type { Grant } from "../request/grant.ts";
 import { removeWithAccounts } from "./access-keys.ts";
 import { AccessLists, type ListingOptions } from "./lists.ts";
@@ -17,6 +18,23 @@ const maxPasses = 5;
 /** Oldest first. */
 export function readLastingKeys(options: ListingOptions, user: AccessKey): Promise<readonly AccessKey[]> {
   return Array.fromAsync(new AccessLists(options, user.clientId).keys(`lasting,${user.keyId}`));
+}
+
+const maxNamedKeys = 20;
+
+/**
+ * For a change that takes a user's access. Removing the keys unasked could stop an application, and keeping them leaves
+ * the user a way in. @throws {ConsentRequired}
+ */
+export async function requireConsentToKeep(
+  options: ListingOptions,
+  user: AccessKey,
+  consent: Consent | undefined,
+): Promise<void> {
+  const keys = (await readLastingKeys(options, user)).map(publicIdOf);
+  requireConsent(consent, [
+    consequence("keys-stay", publicIdOf(user), keys.length, { keys: keys.slice(0, maxNamedKeys) }),
+  ]);
 }
 
 /** A caller that ended its own credentials halfway would leave the other keys. @throws {DepositoError} `forbidden` */

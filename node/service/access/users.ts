@@ -26,7 +26,13 @@ import { auditKeyAs, listedBytesOf, removeWithAccounts, requireRoomForKey, usesR
 import { requireManagesAdministrators } from "./administrators.ts";
 import { type AccessQuestion, checkAccess } from "./check-access.ts";
 import type { GuessLimit, Sender } from "./guess-limit.ts";
-import { logLastingKeys, readLastingKeys, removeLastingKeys, requireMayRemoveLastingKeys } from "./lasting-keys.ts";
+import {
+  logLastingKeys,
+  readLastingKeys,
+  removeLastingKeys,
+  requireConsentToKeep,
+  requireMayRemoveLastingKeys,
+} from "./lasting-keys.ts";
 import { AccessLists, type ListingOptions } from "./lists.ts";
 import { type KeySecretOptions, passwordFields } from "./new-key.ts";
 import { type Page, type PageRequest, pageOf, searchFor } from "./pages.ts";
@@ -68,7 +74,7 @@ export interface UserSelection extends PageRequest {
 
 interface UserEdit extends UserChange {
   readonly password?: string | undefined;
-  /** Removes the user's lasting keys after the other changes. */
+  /** Whether to remove the user's lasting keys after the other changes. Omitted, keeping them may need consent. */
   readonly removeKeys?: boolean | undefined;
 }
 
@@ -127,6 +133,7 @@ export function userOperations(options: Options) {
       if (wasDone(catalog, context)) return;
       const user = requireUser(catalog, grant, name);
       if (user.isAdministrator) requireManagesAdministrators(catalog, grant);
+      await requireConsentToKeep(options, user, context.consent);
       await removeWithAccounts(options, grant, user, context);
       await logLastingKeys(options, user);
     },
@@ -243,12 +250,19 @@ async function setUser(
   const isOrdinary = !user.isAdministrator && !change.isAdministrator;
   if (!isOrdinary) requireManagesAdministrators(catalog, grant);
   if (change.removeKeys) requireMayRemoveLastingKeys(catalog, grant, user);
+  const losesAccess = takesAccess(user, change);
+  if (losesAccess && change.removeKeys === undefined && !wasDone(catalog, context))
+    await requireConsentToKeep(options, user, context.consent);
   // To leave a user ordinary is no demotion, so it needs no level and is not audited as one.
   await editUser(options, grant, user, isOrdinary ? { ...change, isAdministrator: undefined } : change, context);
   const edited = requireUser(catalog, grant, name);
   if (change.removeKeys) await removeLastingKeys(options, grant, user);
-  else if (change.isDisabled || (user.isAdministrator && !edited.isAdministrator)) await logLastingKeys(options, user);
+  else if (losesAccess || (user.isAdministrator && !edited.isAdministrator)) await logLastingKeys(options, user);
   return describeUser(options, grant, edited);
+}
+
+function takesAccess(user: AccessKey, { isDisabled, isAdministrator }: UserChange): boolean {
+  return (isDisabled === true && !user.isDisabled) || (isAdministrator === false && user.isAdministrator === true);
 }
 
 async function editUser(

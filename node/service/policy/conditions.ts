@@ -181,6 +181,7 @@ export function testOf(condition: Condition, effect: Statement["effect"]): (ques
   return (question) => {
     const fact = question.factOf(key) ?? whenMissing;
     if (fact === "checked") return allOrNone(effect === "Allow");
+    if (fact === "unproven") return allOrNone(effect === "Deny");
     if (fact === "unknown") return "some";
     if (fact === undefined && key === "s3:prefix" && isListing(question.action)) {
       const coverage = shown === undefined ? "some" : coverageIn(shown, question);

@@ -19,9 +19,10 @@ export type RightName = Action | Exception | "any";
 /**
  * The values of a condition key in a request, or undefined if the request has none. `unknown` means that the values
  * cannot be determined for this question. `checked` means that the condition is checked elsewhere, for example by the
- * node that forwarded the request.
+ * node that forwarded the request. `unproven` means that the request has a value that cannot be learned, so a condition
+ * on it fails in an `Allow` and holds in a `Deny`.
  */
-export type Fact = readonly string[] | undefined | "unknown" | "checked";
+export type Fact = readonly string[] | undefined | "unknown" | "checked" | "unproven";
 
 export interface Question {
   /** What a policy must name. Undefined asks whether the principal has anything to do with the name at all. */

@@ -25,6 +25,7 @@ export interface RequestFacts {
 }
 
 export interface ConnectionFacts {
+  /** Undefined if the sender is unknown, as behind a proxy that is not trusted. */
   readonly sourceIp: string | undefined;
   readonly isSecure: boolean;
   readonly referer: string | undefined;
@@ -54,7 +55,7 @@ export function factOf(key: string, sources: FactSources, question: Question, at
   const { connection, listing, headers, versionId, copySource, nowMs } = sources;
   if (sources.isHypothetical === true && isUpToRequest(key, question)) return "unknown";
   const read = ofConnection.get(key);
-  if (read !== undefined) return connection === undefined ? "checked" : one(read(connection));
+  if (read !== undefined) return connection === undefined ? "checked" : (one(read(connection)) ?? missingFact(key));
   if (key === "aws:username" || key === "aws:userid") return one(sources.userName);
   // Only people have claims, and `bindStatement` has decided their conditions.
   if (key.startsWith("jwt:")) return undefined;
@@ -76,6 +77,11 @@ export function factOf(key: string, sources: FactSources, question: Question, at
   if (attributes === undefined && question.action?.startsWith("s3:PutObject"))
     return question.isPrefix ? "unknown" : "checked";
   return factOfAttributes(key, attributes ?? {}, nowMs);
+}
+
+/** A request may lack a header, but it always has a sender. */
+function missingFact(key: string): Fact {
+  return key === "aws:sourceip" ? "unproven" : undefined;
 }
 
 /** Whether requests with this action and name can differ in the key's value. */

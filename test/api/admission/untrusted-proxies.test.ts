@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import express, { type Request } from "express";
-import { UntrustedProxies } from "../../../node/api/admission/untrusted-proxies.ts";
+import { hasUnknownSender, UntrustedProxies } from "../../../node/api/admission/untrusted-proxies.ts";
 
 test("Proxies: each one of a chain is reported until it is trusted", () => {
   const reportedWith = (...trusted: string[]) => {
@@ -10,7 +10,7 @@ test("Proxies: each one of a chain is reported until it is trusted", () => {
       socket: { value: { remoteAddress: "10.0.0.1" } },
     });
     const proxies = new UntrustedProxies({ monotonicMs: () => 0 });
-    proxies.note(request);
+    if (hasUnknownSender(request)) proxies.note(request);
     return proxies.latest?.address;
   };
   assert.equal(reportedWith(), "10.0.0.1");

@@ -38,7 +38,7 @@ export async function accountRequest(
     case "setPassword":
       return edit({ password: secret });
     case "setAdmin":
-      return edit({ admin: step.admin });
+      return edit({ admin: step.admin, removeKeys: false });
     case "addAccountOfOther": {
       const account = { targetUser: step.other, accessKey: `${step.other}-bot`, secretKey: secret };
       return await encrypted("PUT", "add-service-account", account, accounts.credentials(step.user));
@@ -47,7 +47,7 @@ export async function accountRequest(
       return edit({ removeKeys: true });
     case "disable":
     case "enable":
-      return edit({ disabled: step.account === "disable" });
+      return edit({ disabled: step.account === "disable", removeKeys: false });
     case "removeUser":
       return http("DELETE", `users/${step.user}`);
     case "changePassword":

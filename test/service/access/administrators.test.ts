@@ -297,6 +297,21 @@ test("Administrators: the keys that outlast one are listed and removed, also tho
   );
 });
 
+test("Administrators: taking the access of one who made keys needs consent, unless the request decides about them", async () => {
+  await users.add(root, { name: "leaver", password, isAdministrator: true });
+  await service.addKey(await service.authenticate({ clientId: "leaver", secret: password }), {
+    ...allFiles,
+    isAdmin: true,
+  });
+  const refusal = { code: "consent-required", message: /keys-stay/ };
+  await assert.rejects(users.remove(root, "leaver"), refusal);
+  await assert.rejects(users.set(root, "leaver", { isDisabled: true }), refusal);
+  await assert.rejects(users.set(root, "leaver", { isAdministrator: false }), refusal);
+  await users.set(root, "leaver", { isDisabled: true, removeKeys: false });
+  await users.set(root, "leaver", { isDisabled: true });
+  await users.remove(root, "leaver", { consent: "all" });
+});
+
 test("Administrators: a key names its removed maker, and does not pass to a new user of that name", async () => {
   await addAdminKey(await addAdministrator("namesake"), "orphan");
   await users.remove(root, "namesake");

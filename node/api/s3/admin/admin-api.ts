@@ -122,7 +122,7 @@ export class AdminApi {
         "a temporary key may not manage users, groups, policies or keys: use its parent",
       );
     const run = call.withQuery(query);
-    const context = connectionStateOf(response);
+    const context = { ...connectionStateOf(response), consent: "all" } as const;
     const caller = { clientId: grant.share, secret, onAbort: context.onAbort };
     const received = await readBody(this.#options, exchange);
     if (call.body === undefined && received.length > 0) throw invalidArgument("this call takes no body");

@@ -14,7 +14,8 @@ import type { S3Options } from "../exchange.ts";
 export interface AdminRequest {
   readonly options: S3Options;
   readonly grant: Grant;
-  readonly context: Pick<RequestContext, "isAborted" | "onAbort">;
+  /** MinIO's programs cannot be asked for consent. */
+  readonly context: Pick<RequestContext, "isAborted" | "onAbort"> & { readonly consent: "all" };
   /** Decrypted if the call says so. Empty if it has no body. */
   readonly body: string;
   readonly serveStream: (options: StreamOptions, subscribe: (stream: EventStream) => () => void) => void;

@@ -118,6 +118,22 @@ describe("bucket policy: signed requests", () => {
 });
 
 describe("bucket policy: conditions", () => {
+  test("behind an untrusted proxy, an Allow for an address does not apply, and a Deny does", async () => {
+    await create(
+      "lan",
+      ["allowed", "denied"],
+      statement("Allow", "GetObject", "lan/allowed", { Condition: { IpAddress: { "aws:SourceIp": "127.0.0.0/8" } } }),
+      statement("Allow", "GetObject", "lan/denied"),
+      statement("Deny", "GetObject", "lan/denied", { Condition: { IpAddress: { "aws:SourceIp": "192.0.2.0/24" } } }),
+    );
+    const statusesWith = (headers: Record<string, string>) =>
+      Promise.all(
+        ["/lan/allowed", "/lan/denied"].map(async (path) => (await s3.send("GET", path, { headers })).status),
+      );
+    assert.deepEqual(await statusesWith({}), [200, 200]);
+    assert.deepEqual(await statusesWith({ "x-forwarded-for": "192.0.2.7" }), [403, 403]);
+  });
+
   test("the address and the protocol come from a proxy's headers only if it is trusted", async () => {
     const office = { Condition: { IpAddress: { "aws:SourceIp": "192.0.2.0/24" } } };
     const plain = { Condition: { Bool: { "aws:SecureTransport": "false" } } };

@@ -55,13 +55,16 @@ test("user add --admin, set --no-admin: an administrator manages users until dem
 });
 
 for (const line of ["user remove ana --force", "user set ana --disable", "user set ana --no-admin"])
-  test(`${line}: names the keys that she made, and --remove-keys ends them`, async () => {
+  test(`${line}: is refused until an option removes or keeps the keys that she made`, async () => {
     for (const removes of [false, true]) {
       const { addAna, ana, run } = await startOwner();
       await addAna("--admin");
       await ana().addKey({ can: "write", admin: true, keyId: "script" });
-      const { code, stderr } = await run(removes ? `${line} --remove-keys` : line);
-      assert.match(stderr, removes ? /were removed: script/ : /stay valid: script/);
+      const refused = await run(line);
+      assert.deepEqual([refused.code, (await ana().account()).fullAccess], [2, true]);
+      assert.match(refused.stderr, /keep their access: script\n.*--remove-keys.*--keep-keys/);
+      const { code, stderr } = await run(`${line} ${removes ? "--remove-keys" : "--keep-keys"}`);
+      assert.equal(/were removed: script/.test(stderr), removes);
       assert.deepEqual([code, /^script .* ana$/m.test((await run("key ls")).stdout)], [0, !removes]);
     }
   });

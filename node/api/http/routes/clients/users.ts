@@ -73,24 +73,26 @@ export function userRoutes({ service, config }: ApiOptions): readonly Route[] {
       .problems("invalid-name", "invalid-header", "key-not-found", "precondition-failed")
       .parameter(userParameter)
       .headers(idempotencyHeader)
+      .consent()
       .body(userEdit, config.limits)
-      .json(200, "The updated user", user, async ({ exchange, grant, name, body }) => {
+      .json(200, "The updated user", user, async ({ exchange, grant, name, body, consent }) => {
         const { disabled: isDisabled, admin: isAdministrator, signOut, ...rest } = body;
         const change = { ...rest, isDisabled, isAdministrator, endsSessions: signOut || undefined };
         return await withLastingKeys(
           grant,
-          await service.users.set(grant, name, change, contextOf(exchange, grant, name, change)),
+          await service.users.set(grant, name, change, { ...contextOf(exchange, grant, name, change), consent }),
         );
       }),
     clientRoute("removeUser", "delete", `${path}/{name}`, [])
       .describe(
-        "Remove a user with its sessions and service accounts. The files stay, and so do its `lastingKeys`: to end those, first edit the user with `disabled` and `removeKeys`",
+        "Remove a user with its sessions and service accounts. The files stay. Its `lastingKeys` stay too, which needs consent: to end those, first edit the user with `disabled` and `removeKeys`",
       )
       .problems("invalid-name", "invalid-header", "key-not-found")
       .parameter(userParameter)
       .headers(idempotencyHeader)
-      .empty("The user was removed", ({ exchange, grant, name }) =>
-        service.users.remove(grant, name, contextOf(exchange, grant, name, {})),
+      .consent()
+      .empty("The user was removed", ({ exchange, grant, name, consent }) =>
+        service.users.remove(grant, name, { ...contextOf(exchange, grant, name, {}), consent }),
       ),
   ];
 }
