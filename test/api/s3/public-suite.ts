@@ -103,7 +103,7 @@ async function runAgainstCluster(tests: readonly string[]): Promise<string[]> {
   const ports = await freePorts(3);
   const cluster = await Cluster.create({
     encryption: true,
-    config: { trustedProxies: ["loopback"] },
+    config: { trustedProxies: ["loopback"], s3: { publicAcls: true } },
     mapNodes: (nodes) => nodes.map((node, at) => ({ ...node, s3: { host: "127.0.0.1", port: ports[at] ?? 0 } })),
   });
   try {

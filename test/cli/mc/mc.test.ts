@@ -177,7 +177,9 @@ test("mc: anonymous set edits the statements of its prefix, and keeps every othe
 test("mc: a bucket is not called private while an ACL or a published folder keeps it open", async (t) => {
   const { server, mc, succeed } = await started(t);
   const headers = { "x-amz-acl": "public-read" };
-  await succeed("mb s/objects s/listed s/folders");
+  await succeed("mb s/folders");
+  for (const path of ["/objects", "/listed"])
+    await server.s3("PUT", path, { headers: { "x-amz-object-ownership": "ObjectWriter" } });
   await server.s3("PUT", "/objects/open/a", { body: "a", headers });
   await server.s3("PUT", "/listed?acl", { headers });
   await server.client().publish("folders/open/", { name: "open" });

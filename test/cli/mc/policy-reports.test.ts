@@ -52,6 +52,10 @@ test("mc: what it says about policies", async (t) => {
     const Statement = { Effect: "Allow", Principal: "*", Action: "s3:ListBucket", Resource: "arn:aws:s3:::listed" };
     for (const bucket of ["inbox", "listed", "read"]) await mc(`mb s/${bucket}`);
     await put("/listed?policy", JSON.stringify({ Statement }));
+    await put(
+      "/read?ownershipControls",
+      "<OwnershipControls><Rule><ObjectOwnership>ObjectWriter</ObjectOwnership></Rule></OwnershipControls>",
+    );
     await put("/read/a", "a");
     await put("/read/a?acl", acl);
     for (const [target, name] of Object.entries({ inbox: /`upload`/, "listed/in/": /`custom`/, read: /`custom`/ }))

@@ -49,7 +49,7 @@ export async function accountRequest(
     case "enable":
       return edit({ disabled: step.account === "disable", removeKeys: false });
     case "removeUser":
-      return http("DELETE", `users/${step.user}`);
+      return { ...http("DELETE", `users/${step.user}`), headers: { "deposito-consent": "*" } };
     case "changePassword":
       return http("PUT", "password", { current: accounts.credentials(step.user).secret, password: secret });
     case "signIn":

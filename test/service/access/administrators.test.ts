@@ -314,7 +314,7 @@ test("Administrators: taking the access of one who made keys needs consent, unle
 
 test("Administrators: a key names its removed maker, and does not pass to a new user of that name", async () => {
   await addAdminKey(await addAdministrator("namesake"), "orphan");
-  await users.remove(root, "namesake");
+  await users.remove(root, "namesake", { consent: "all" });
   await addAdministrator("namesake");
   assert.equal((await service.keys(root)).find(({ name }) => name === "orphan")?.madeBy?.name, "namesake");
   assert.deepEqual(await users.lastingKeys(root, "namesake"), []);

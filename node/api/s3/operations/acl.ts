@@ -13,7 +13,7 @@ import { documentShape, group, list, type Parsed, text } from "../../../s3-forma
 import { prefixOf } from "../../../service/folders/object-names.ts";
 import { refusalOf, requireDeposit } from "../../../service/request/permissions.ts";
 import { hasBody } from "../../transfer/unused-body.ts";
-import { requireAddObject, requireChangeBucketOrRules } from "../auth/rights.ts";
+import { requireAddObject, requireChangeBucketOrRules, requirePublish } from "../auth/rights.ts";
 import { requireBucket, type S3Exchange, type S3Options } from "../exchange.ts";
 import { ownerOf } from "../object/info.ts";
 import { editRequestedVersion, requestedRecord } from "../object/versions.ts";
@@ -90,6 +90,10 @@ export async function putAcl(options: S3Options, exchange: S3Exchange): Promise<
 async function changeObjectAcl(options: S3Options, exchange: S3Exchange, record: FileRecord, acl: Acl): Promise<void> {
   const isPublic = acl === "public-read";
   if (isPublic) requirePublicAcls(options, exchange);
+  if (isPublic && !allowsPublicAcls(options, exchange)) {
+    if (isPublicAnyway(options, exchange)) return;
+    throw notAllowedError(exchange);
+  }
   if (isPublic && (await preparePublicRead(options, exchange)) === "ignore-acl") return;
   // After `unpublish`, a public ACL has no effect but is still stored. Setting either ACL must overwrite it.
   const isAlreadySet = isPublic
@@ -103,10 +107,40 @@ async function changeObjectAcl(options: S3Options, exchange: S3Exchange, record:
 
 async function changeBucketAcl(options: S3Options, exchange: S3Exchange, acl: Acl): Promise<void> {
   if (acl === "public-read") requirePublicAcls(options, exchange);
+  if (acl === "public-read" && !allowsPublicAcls(options, exchange)) {
+    requirePublish(exchange);
+    throw notAllowedError(exchange);
+  }
   await changePublicationIdempotently(options, exchange, { isListedByAcl: acl === "public-read" ? true : null });
 }
 
 type AclTarget = Pick<S3Exchange, "grant" | "bucket" | "key" | "response">;
+
+/**
+ * Many programs send `public-read` with every upload, and MinIO ignores it. So a bucket must ask for public ACLs: by the
+ * ownership or the public access block, whose values then decide as at Amazon. A bucket that uses such ACLs keeps them.
+ */
+export function allowsPublicAcls(options: S3Options, target: Pick<AclTarget, "grant" | "bucket">): boolean {
+  if (options.settings.publicAcls === true) return true;
+  const { ownership, blocks } = bucketSettingsOf(options, target);
+  const { readsMarked, isListedByAcl } = publicationOf(options, target) ?? {};
+  return (ownership ?? blocks ?? readsMarked ?? isListedByAcl) !== undefined;
+}
+
+function notAllowedError({ bucket }: AclTarget): S3Error {
+  return new S3Error(
+    "AccessControlListNotSupported",
+    `The bucket does not allow public ACLs. Publish it, or run: aws s3api put-bucket-ownership-controls --bucket ${bucket} --ownership-controls 'Rules=[{ObjectOwnership=ObjectWriter}]'`,
+  );
+}
+
+/** Whether the object is public without an ACL of its own. */
+function isPublicAnyway(options: S3Options, target: AclTarget): boolean {
+  const publication = publicationOf(options, target);
+  const folder = prefixOf(target.bucket);
+  const access = publication && options.service.publications.access(target.grant, { ...publication, folder });
+  return access !== undefined && matchesPublicReads(access, target.key);
+}
 
 /**
  * Checks the ACL headers before an object is written, and rewrites `headers` in place to the ACL that is to be stored:
@@ -128,7 +162,7 @@ export function prepareObjectAcl(
   refuseBlocked(options, target, headers);
   const acl = parseAclHeaders(headers, target.grant);
   removeAclHeaders(headers);
-  if (acl !== "public-read") return undefined;
+  if (acl !== "public-read" || !allowsPublicAcls(options, target)) return undefined;
   return preparePublicRead(options, target).then((verdict) => {
     if (verdict === "store-acl") headers["x-amz-acl"] = acl;
   });
@@ -147,23 +181,19 @@ function removeAclHeaders(headers: IncomingHttpHeaders): void {
  * @throws {S3Error} as `requirePublicAcls`; {DepositoError} `forbidden`, `name-taken`
  */
 async function preparePublicRead(options: S3Options, target: AclTarget): Promise<"store-acl" | "ignore-acl"> {
-  const { grant, key } = target;
+  const { grant } = target;
   // Validate first: publishing would create a missing bucket, and would persist if the object key is then rejected.
   await requireBucket(options, target);
   const name = fileNameOf(target);
   requirePublicAcls(options, target);
-  const publication = publicationOf(options, target);
-  const access =
-    publication && options.service.publications.access(grant, { ...publication, folder: prefixOf(target.bucket) });
-  const servesPublicAcls = publication?.readsMarked === true;
+  const servesPublicAcls = publicationOf(options, target)?.readsMarked === true;
   // The first public ACL changes the publication of the whole bucket, so it needs the right on the whole bucket.
   const scope = servesPublicAcls ? name : prefixOf(target.bucket);
   if (!grant.may("configure", scope)) {
     // Some tools send `public-read` with every upload, even if their access key may not publish. If the owner has
     // published `site/*`, such an upload to `site/logo.png` succeeds. The ACL is ignored, so that the object stays
     // public only as long as the owner wants.
-    const isAlreadyPublic = access !== undefined && matchesPublicReads(access, key);
-    if (isAlreadyPublic) return "ignore-acl";
+    if (isPublicAnyway(options, target)) return "ignore-acl";
     throw refusalOf(grant, "configure", scope, "not make files public: ask an administrator to publish the folder");
   }
   requireDeposit(grant, name);

@@ -55,6 +55,7 @@ export class S3Client {
     monitoring: { readonly metrics?: "admin"; readonly publicMetrics?: true } = {},
     corsOrigins?: readonly string[],
     corsCredentials?: boolean,
+    publicAcls = true,
   ) {
     const { id, service, replication, metrics } = cluster.node(at);
     const unused = () => {
@@ -97,6 +98,7 @@ export class S3Client {
         publicMetrics: monitoring.publicMetrics,
         corsOrigins,
         corsCredentials,
+        publicAcls,
       },
       defaultReplicas: 2,
     });
@@ -133,6 +135,13 @@ export class S3Client {
     corsCredentials?: boolean,
   ): Promise<S3Client> {
     return await S3Client.#listen(new S3Client(cluster, 0, {}, undefined, undefined, [], {}, origins, corsCredentials));
+  }
+
+  /** Like `open`, but without `s3.publicAcls`, which the other clients set so that tests of ACLs need no set-up. */
+  static async openWithDefaultAcls(cluster: InProcessCluster): Promise<S3Client> {
+    return await S3Client.#listen(
+      new S3Client(cluster, 0, {}, undefined, undefined, [], {}, undefined, undefined, false),
+    );
   }
 
   static async #listen(client: S3Client): Promise<S3Client> {

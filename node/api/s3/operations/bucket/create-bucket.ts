@@ -23,7 +23,7 @@ import { publicationOf } from "../../public/bucket-publication.ts";
 import { idempotentBucketContext, isSdkRetry } from "../../request/idempotency.ts";
 import { readDocument } from "../../request/read-document.ts";
 import { sendEmpty } from "../../response/send.ts";
-import { type Acl, parseAclHeaders } from "../acl.ts";
+import { type Acl, allowsPublicAcls, parseAclHeaders } from "../acl.ts";
 import { bucketSettingsOf } from "./settings.ts";
 import { parseOwnershipHeader } from "./simple-settings.ts";
 
@@ -94,11 +94,13 @@ async function readRequest(
 ): Promise<Settings> {
   const { request, grant, bucket } = exchange;
   const { headers } = request;
-  const inHeaders = {
-    acl: parseAclHeaders(headers, grant),
-    hasLocks: wantsLocks(headers),
-    ownership: parseOwnershipHeader(headers),
-  };
+  const [acl, hasLocks, ownership] = [
+    parseAclHeaders(headers, grant),
+    wantsLocks(headers),
+    parseOwnershipHeader(headers),
+  ];
+  const isIgnored = acl === "public-read" && ownership === undefined && !allowsPublicAcls(options, exchange);
+  const inHeaders = { acl: isIgnored ? undefined : acl, hasLocks, ownership };
   if (inHeaders.acl === "public-read" && !hasAcls(inHeaders))
     throw new S3Error("InvalidBucketAclWithObjectOwnership", "A bucket with BucketOwnerEnforced cannot have an ACL");
   const requireRights = () => {

@@ -55,7 +55,24 @@ export async function deleteBucketPolicy(options: S3Options, exchange: S3Exchang
   const row = buckets.row(grant, prefixOf(bucket));
   if (hasPolicy(row?.publication) || row?.policy !== undefined)
     await changePublicationIdempotently(options, exchange, publications.policyChange(grant, bucket, undefined));
+  await requirePrivateForMc(options, exchange);
   sendEmpty(exchange, 204);
+}
+
+/**
+ * At Amazon, DeleteBucketPolicy says nothing about ACLs. But `mc anonymous set none` sends only that request, and then
+ * reports the bucket as private. So `mc` gets an error while something else keeps files public.
+ * @throws {S3Error} `InvalidBucketState`
+ */
+async function requirePrivateForMc({ service }: S3Options, exchange: S3Exchange): Promise<void> {
+  const { grant, bucket, request, response } = exchange;
+  if (!/^MinIO .* (?:mc|mcli|minio-client)(?:\.exe)?\//.test(request.headers["user-agent"] ?? "")) return;
+  const { isAborted } = connectionStateOf(response);
+  if ((await service.publications.exposures(grant.ofClient(), prefixOf(bucket), isAborted)).length === 0) return;
+  throw new S3Error(
+    "InvalidBucketState",
+    `The bucket has no policy now, but ACLs or a published folder keep files public. To end that, run: deposito unpublish ${bucket}/`,
+  );
 }
 
 /**
