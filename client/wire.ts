@@ -10,7 +10,7 @@ import { consequences } from "./wire/consequence.ts";
 import { failureCost, healthProblem, writes } from "./wire/health.ts";
 import { nextPage, pageQuery, pageSize } from "./wire/list-page.ts";
 import { backupStatus, mirrorStatus, remoteStatus } from "./wire/remote-status.ts";
-import { right, rightExceptions, rights } from "./wire/right.ts";
+import { givenRight, rightExceptions, rights } from "./wire/right.ts";
 import { storeSettings } from "./wire/store-settings.ts";
 import { webhookEntry } from "./wire/webhook.ts";
 
@@ -381,15 +381,10 @@ const keySettings = {
     description:
       "The key's permissions. `read`: read files; `add`: also deposit files under new names; `write`: also change and delete files",
   }),
-  folder: z
-    .string()
-    .regex(/^$|\/$/, "must end with /")
-    .default("")
-    .meta({
-      description:
-        "Limits the key to files whose names start with this prefix. For all files send `/` or omit it; an empty text is accepted too",
-      example: "photos/",
-    }),
+  folder: z.string().regex(/\/$/, "must end with /, or be / for all files").optional().meta({
+    description: "Limits the key to files whose names start with this prefix. For all files send `/` or omit it",
+    example: "photos/",
+  }),
   endsAt: time.nullable().default(null).meta({ description: "When the key expires; null for never" }),
 };
 
@@ -426,7 +421,7 @@ export const keyRequest = newKey
     can: z.enum([...keySettings.can.options, "custom"]).meta({
       description: `${keySettings.can.description}; \`custom\`: what \`rights\` gives`,
     }),
-    rights: z.array(right).min(1).max(maxFolders).readonly().optional().meta({
+    rights: z.array(givenRight).min(1).max(maxFolders).readonly().optional().meta({
       description:
         "With `can: custom`: rights that differ by folder, in place of `folder` or `folders`. The key is then a service account of the caller",
     }),

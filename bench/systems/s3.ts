@@ -84,7 +84,7 @@ export async function retrieveAsUser(
   await fetchWhenReady(`${api}/v1/users`, {
     method: "POST",
     headers: { authorization: basic(owner.clientId, owner.secret), "content-type": "application/json" },
-    body: JSON.stringify({ name: user.clientId, password: user.secret, rights: [{ prefix: "", actions: ["get"] }] }),
+    body: JSON.stringify({ name: user.clientId, password: user.secret, rights: [{ prefix: "/", actions: ["get"] }] }),
   });
   const access = key === "own" ? user : await assumeRole(user);
   return (file) => signedGet(access, `/${file}`);

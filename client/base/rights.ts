@@ -19,6 +19,11 @@ export const presetActions: Readonly<Record<Preset, readonly Action[]>> = {
   full: actions,
 };
 
+/** Responses give all files as an empty prefix. A request must write `/`, so that an unset variable gives no rights. */
+export function rightsToSend(rights: readonly Right[]): Right[] {
+  return rights.map((right) => ({ ...right, prefix: right.prefix || "/" }));
+}
+
 /** Whether one of the rights allows the action on a name, or on everything under a prefix. */
 export function allows(rights: readonly Right[], action: Action, name: string): boolean {
   return rights.some(

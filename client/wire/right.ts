@@ -7,7 +7,7 @@ export const right = z
   .strictObject({
     prefix: z.string().meta({
       description:
-        "The right covers the names that start with this prefix. For all files send `/`, which responses give as an empty prefix; that is accepted too",
+        "The right covers the names that start with this prefix. For all files send `/`, which responses give as an empty prefix",
       example: "photos/",
     }),
     actions: z.array(z.enum(actions)).min(1).max(actions.length).readonly().meta({
@@ -16,6 +16,12 @@ export const right = z
     }),
   })
   .meta({ id: "Right" });
+
+/** A right that a request gives. An empty prefix is more likely an unset variable than a wish for all files. */
+export const givenRight = right.refine(({ prefix }) => prefix !== "", {
+  path: ["prefix"],
+  error: "must not be empty: send / for all files",
+});
 
 /** Rights only add up. */
 export const rights = z.array(right).readonly();

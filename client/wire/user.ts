@@ -3,7 +3,7 @@
 import { z } from "zod";
 import { lastUsedAt, time } from "../wire.ts";
 import { maxNamesInPage, nextPage, pageQuery } from "./list-page.ts";
-import { right, rightExceptions, rights } from "./right.ts";
+import { givenRight, right, rightExceptions, rights } from "./right.ts";
 
 const maxRights = 100;
 const maxPolicies = 10;
@@ -19,7 +19,7 @@ const admin = z.boolean().meta({
     "Whether the user is an administrator, who has full access. In the root key's client, an administrator is also an operator, and only an operator can make, change or remove one",
 });
 const givenRights = z
-  .array(right)
+  .array(givenRight)
   .max(maxRights)
   .readonly()
   .meta({ description: "The prefixes can have 8,192 bytes together" });
@@ -103,16 +103,14 @@ export const userEdit = z
     signOut: z.boolean().meta({
       description: "If true, ends the user's sessions, temporary keys and share links. Service accounts stay",
     }),
-    removeKeys: z
-      .boolean()
-      .meta({
-        description:
-          "Whether to remove the user's `lastingKeys`, with their service accounts. Without this field, disabling or demoting a user who has such keys needs consent",
-      }),
+    removeKeys: z.boolean().meta({
+      description:
+        "Whether to remove the user's `lastingKeys`, with their service accounts. Without this field, disabling or demoting a user who has such keys needs consent",
+    }),
     policies: givenPolicies,
     attach: givenPolicies,
     detach: givenPolicies.meta({ description: "The names of the policies to detach" }),
-    ifRights: givenRights.meta({
+    ifRights: z.array(right).max(maxRights).readonly().meta({
       description: "The `rights` that were read. If the user has others, the answer is `precondition-failed`",
     }),
     ifPolicies: givenPolicies.meta({ description: "The same precondition for `policies`" }),

@@ -9,7 +9,7 @@ import { Button } from "../components/button.tsx";
 import { Confirm } from "../components/dialog.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
 import { Field } from "../components/form-fields.tsx";
-import { foldersOf, type RightRow, rowsOfFolders, withNewRow } from "../state/access/rights-draft.ts";
+import { foldersOf, foldersToSend, type RightRow, rowsOfFolders, withNewRow } from "../state/access/rights-draft.ts";
 import { isEmpty, requireUnchanged } from "../state/access/save-policy.ts";
 import { text } from "../text/text.ts";
 import { Effects, JsonField, policyMessageOf, usePreview } from "./policy-fields.tsx";
@@ -36,7 +36,7 @@ export function PolicyDialog({
   const [name, setName] = useState(policy?.name ?? "");
   const [initial] = useState(() => contentOf(policy));
   const [content, setContent] = useState(initial);
-  const draft = typeof content === "string" ? { document: content } : { folders: foldersOf(content) };
+  const draft = typeof content === "string" ? { document: content } : { folders: foldersToSend(foldersOf(content)) };
   const isBlank = draft.folders === undefined ? draft.document.trim() === "" : isEmpty(draft.folders);
   const { preview, error, isValid } = usePreview(client, name === "" || isBlank ? undefined : { name, ...draft });
   const isTaken = policy === undefined && typeof preview?.current === "string";

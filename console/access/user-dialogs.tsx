@@ -1,6 +1,7 @@
 /** The Access page's dialogs that add a user, edit a user's rights, and set a new password. */
 
 import { useId, useState } from "preact/hooks";
+import { rightsToSend } from "../../client/base/rights.ts";
 import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
 import type { DepositoClient, User } from "../../client/index.ts";
 import type { Policy } from "../../client/wire/policy.ts";
@@ -37,7 +38,7 @@ export function AddUserDialog({ client, onClose, onSaved }: DialogProps<UserCred
     const { rights, denied } = foldersOf(rows);
     const chosen = { user: credentials.name, existing: undefined, denied, policies: chosenNames(form, "policy") };
     await saveUser(client, chosen, async (policies) => {
-      await client.addUser({ ...credentials, rights, policies });
+      await client.addUser({ ...credentials, rights: rightsToSend(rights), policies });
     });
     onSaved(credentials);
   };
@@ -66,7 +67,7 @@ export function EditRightsDialog({ client, user, policies: all, onClose, onSaved
     // Unchanged policies are not sent, so that one that was attached meanwhile stays.
     const isChanged = policies.toSorted().join() !== user.policies.toSorted().join();
     await client.setUser(user.name, {
-      rights,
+      rights: rightsToSend(rights),
       ifRights: user.rights,
       ...(isChanged && { policies, ifPolicies: user.policies }),
     });

@@ -30,7 +30,7 @@ test("Console: an administrator finds out afterwards why requests failed", async
   await client.createBucket("photos");
   await client.createBucket("tiny");
   await client.editBucket("tiny", { quotaBytes: 1 });
-  const rights = [{ prefix: "", actions: presetActions.write }];
+  const rights = [{ prefix: "/", actions: presetActions.write }];
   await client.policies.set("no-gifts", { folders: { rights, denied: ["photos/gifts/"] } });
   for (const name of ["bruno", "carla", "diego"]) await client.addUser({ name, password, policies: ["no-gifts"] });
   const key = await client.addKey({ label: "viewer", can: "read" });

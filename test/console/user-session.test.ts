@@ -36,7 +36,7 @@ test("Console: a user's session", async (t) => {
     assert.deepEqual(views(), ["files", "access"]);
     await signInAs("nobody");
     assert.deepEqual(views(), ["files", "access"]);
-    await signInAs("everything", [{ prefix: "", actions: presetActions.full }]);
+    await signInAs("everything", [{ prefix: "/", actions: presetActions.full }]);
     assert.deepEqual(views(), ["files", "trash", "buckets", "access"]);
     assert.equal(hasFullAccess.value, false);
   });
@@ -44,7 +44,7 @@ test("Console: a user's session", async (t) => {
   await t.test("calls no folder private in which a Deny hides what is public", async () => {
     const owner = server.client();
     await owner.publish("taxes/", {});
-    const rights = [{ prefix: "", actions: presetActions.full }];
+    const rights = [{ prefix: "/", actions: presetActions.full }];
     await owner.policies.set("no-taxes", { folders: { rights, denied: ["taxes/"] } });
     await owner.addUser({ name: "denied", password, policies: ["no-taxes"] });
     await state.signInClient({ clientId: "denied", secret: password });

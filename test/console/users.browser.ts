@@ -210,7 +210,7 @@ test("Console: the owner manages users, who see only what they may use", async (
     await ana.page.getByRole("heading", { name: "You have no rights yet" }).waitFor();
     await ana.assertAccessible();
     await ana.screenshot("no-rights");
-    await api.setUser("ana", { rights: [{ prefix: "", actions: presetActions.read }] });
+    await api.setUser("ana", { rights: [{ prefix: "/", actions: presetActions.read }] });
     await ana.page.getByRole("link", { name: "taxes/" }).waitFor();
   });
 

@@ -82,7 +82,7 @@ export function addKey(program: Command): void {
     const scope =
       folders.length > 1 && !folders.includes("")
         ? { folders: [...folders] }
-        : { folder: folders.includes("") ? "" : folders[0] };
+        : { folder: folders.includes("") ? undefined : folders[0] };
     const endsAt = expires === undefined ? null : new Date(Date.now() + expires * 1000).toISOString();
     const created = await session
       .client()

@@ -4,7 +4,7 @@ import { isUtf8 } from "node:buffer";
 import { addAbortSignal } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import type { Command } from "commander";
-import { actions } from "../../../client/base/rights.ts";
+import { actions, rightsToSend } from "../../../client/base/rights.ts";
 import type { Policy, PolicyContent, PolicyPreview, RightExceptions } from "../../../client/index.ts";
 import { bucketPolicyList, policyList, readAll } from "../../../client/operations/lists.ts";
 import { clusterCommand, type Hints } from "../../cluster-command.ts";
@@ -139,7 +139,9 @@ async function set(session: Session, name: string, options: Options): Promise<vo
   const hasFolders = rights.length + denied.length > 0;
   if (hasFolders === (file !== undefined)) throw new CommandError("usage", session.output.texts.policies.needsContent);
   const content =
-    file === undefined ? { folders: { rights, denied } } : { document: await readDocument(session, file) };
+    file === undefined
+      ? { folders: { rights: rightsToSend(rights), denied } }
+      : { document: await readDocument(session, file) };
   await change(session, name, content, options);
 }
 

@@ -8,7 +8,6 @@ import type { Command } from "commander";
 import { shellQuote } from "../../../client/display/shell-quote.ts";
 import { sizeText } from "../../../client/display/sizes.ts";
 import { DepositoClient, DepositoProblem } from "../../../client/index.ts";
-import { CommandError } from "../../errors/command-error.ts";
 import { withOptionRules } from "../../options/option-rules.ts";
 import { requireConsent } from "../../output/confirm.ts";
 import { trustCaCertificates } from "../../profile/certificate-authority.ts";

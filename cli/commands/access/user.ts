@@ -1,7 +1,7 @@
 /** `deposito user add|ls|can|set|remove|password`: manages the people who share a client's files. */
 
 import type { Command } from "commander";
-import { actions, allows } from "../../../client/base/rights.ts";
+import { actions, allows, rightsToSend } from "../../../client/base/rights.ts";
 import { timeText } from "../../../client/display/format.ts";
 import { shellQuote } from "../../../client/display/shell-quote.ts";
 import type { Right, User } from "../../../client/index.ts";
@@ -138,7 +138,7 @@ async function add(session: Session, name: string, options: AddOptions): Promise
   const { output, signal } = session;
   const { users } = output.texts;
   const client = session.client();
-  const rights = givenRights(options);
+  const rights = rightsToSend(givenRights(options));
   const { admin } = options;
   const chosen = await readNewPassword(session, options, { mayGenerate: true });
   await printUser(output, await client.addUser({ name, password: chosen.password, rights, admin }, { signal }), chosen);
@@ -172,7 +172,7 @@ async function set(session: Session, name: string, options: SetOptions): Promise
   const mistyped = revoke.find((folder) => folder !== "" && !before?.some(({ prefix }) => prefix.startsWith(folder)));
   if (mistyped !== undefined) throw new CommandError("conflict", users.nothingToRevoke(name, mistyped), users.listHint);
   const edit = {
-    rights: before && [...withoutFolders(before, folders), ...given],
+    rights: before && rightsToSend([...withoutFolders(before, folders), ...given]),
     ifRights: before,
     password: chosen?.password,
     disabled: disable || enable ? disable : undefined,

@@ -1,6 +1,13 @@
 /** Converts the rights of a key, user, group or policy to and from the rows of their form. */
 
-import { type Action, allows, type Preset, presetActions, type Right } from "../../../client/base/rights.ts";
+import {
+  type Action,
+  allows,
+  type Preset,
+  presetActions,
+  type Right,
+  rightsToSend,
+} from "../../../client/base/rights.ts";
 import type { KeyRequest } from "../../../client/index.ts";
 import type { PolicyFolders } from "../../../client/wire/policy.ts";
 
@@ -56,6 +63,10 @@ export function foldersOf(rows: readonly RightRow[]): PolicyFolders {
   };
 }
 
+export function foldersToSend({ rights, denied }: PolicyFolders): PolicyFolders {
+  return { rights: rightsToSend(rights), denied };
+}
+
 /** A prefix that is no folder ends in `*`, as in a policy: `logs*` also covers `logs-2026/`. */
 export function folderText(prefix: string): string {
   if (prefix === "") return allFiles;
@@ -89,7 +100,7 @@ export function keyRightsOf(rows: readonly RightRow[]): Pick<KeyRequest, "can" |
   const folders = all.map(({ prefix }) => prefix || allFiles);
   return can !== undefined && folders.every((folder) => folder.endsWith("/"))
     ? { can, folders }
-    : { can: "custom", ...foldersOf(rows) };
+    : { can: "custom", ...foldersToSend(foldersOf(rows)) };
 }
 
 /** A group's rights are a policy. So are a key's, once they deny a folder. */

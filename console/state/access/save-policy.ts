@@ -3,6 +3,7 @@
 import { type DepositoClient, DepositoProblem, type Group, type User } from "../../../client/index.ts";
 import { policyList, readAll } from "../../../client/operations/lists.ts";
 import type { Policy, PolicyDraft, PolicyFolders } from "../../../client/wire/policy.ts";
+import { foldersToSend } from "./rights-draft.ts";
 
 export class PolicyChanged extends Error {}
 
@@ -139,7 +140,7 @@ async function saveWithFolders(client: DepositoClient, change: FolderChange, sav
     await saveWith(without(policies, [name]));
     return await client.policies.remove(name);
   }
-  await client.policies.set(name, { folders });
+  await client.policies.set(name, { folders: foldersToSend(folders) });
   try {
     await saveWith([...new Set([...policies, name])]);
   } catch (error) {

@@ -19,6 +19,7 @@ import { readLevel } from "../../catalog/tables/read-rows.ts";
 import type { ServiceOptions } from "../options.ts";
 import { readPrincipal } from "../policy/read-principal.ts";
 import { type RightExceptions, summaryOf } from "../policy/summary.ts";
+import type { Consent } from "../request/consent.ts";
 import type { Grant } from "../request/grant.ts";
 import { forbidden, requireFullAccess } from "../request/permissions.ts";
 import { proposeOnce, proposeSetting, type SettingContext } from "../request/propose-once.ts";
@@ -91,6 +92,8 @@ export interface NewUser extends Pick<UserChange, "rights" | "policies" | "isDis
  */
 export type UserOperations = ReturnType<typeof userOperations>;
 
+type ChangeContext = SettingContext & { readonly consent?: Consent };
+
 type Options = ServiceOptions & KeySecretOptions & ListingOptions & { readonly guesses: GuessLimit };
 
 const reusedKeyMessage =
@@ -125,10 +128,10 @@ export function userOperations(options: Options) {
     can: async (grant: Grant, question: AccessQuestion) => checkAccess(options, grant, question),
     /** @throws {DepositoError} `name-taken`, `limit-reached` */
     add: (grant: Grant, user: NewUser, context: SettingContext = {}) => addUser(options, grant, user, context),
-    set: (grant: Grant, name: string, change: UserEdit, context: SettingContext = {}) =>
+    set: (grant: Grant, name: string, change: UserEdit, context: ChangeContext = {}) =>
       setUser(options, grant, name, change, context),
     /** Removes the user's service accounts too. */
-    async remove(grant: Grant, name: string, context: SettingContext = {}): Promise<void> {
+    async remove(grant: Grant, name: string, context: ChangeContext = {}): Promise<void> {
       requireFullAccess(grant, "manage users");
       if (wasDone(catalog, context)) return;
       const user = requireUser(catalog, grant, name);
@@ -242,7 +245,7 @@ async function setUser(
   grant: Grant,
   name: string,
   change: UserEdit,
-  context: SettingContext,
+  context: ChangeContext,
 ): Promise<User> {
   requireFullAccess(grant, "manage users");
   const { catalog } = options.replication;

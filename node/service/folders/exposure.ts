@@ -7,6 +7,7 @@ import { foldersAlong, foldersIn } from "../../catalog/folders/read-folders.ts";
 import type { CatalogView } from "../../catalog/model/types.ts";
 import { deniesReads, narrowsReads, publicPartOf } from "../policy/bucket-policy.ts";
 import { readPolicyOver } from "../policy/bucket-statements.ts";
+import { withoutMistakes } from "../policy/mistaken-policies.ts";
 import { literalStart, Patterns } from "../policy/patterns.ts";
 import type { Grant } from "../request/grant.ts";
 import { missingRight } from "../request/missing-right.ts";
@@ -33,7 +34,8 @@ export interface PublicReport extends PublicAccess {
 
 /** Undefined if the folder is not published. */
 export function reportOf(view: CatalogView, clientId: ClientId, folder: Folder): PublicReport | undefined {
-  const access = accessTo(view, clientId, folder);
+  const stored = accessTo(view, clientId, folder);
+  const access = stored && withoutMistakes(view, clientId, stored);
   const policy = access && readPolicyOver(view, clientId, folder.prefix);
   if (access === undefined || policy === undefined) return access && { ...access, writes: [], hasExceptions: false };
   const isFollowed = access.followsPolicy !== undefined;

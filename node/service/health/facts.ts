@@ -23,6 +23,7 @@ import type { Allowances } from "./allowances.ts";
 import type { FailureCost } from "./failure-cost.ts";
 import type { Quorums } from "./forecast.ts";
 import type { PeerListFacts } from "./peer-list.ts";
+import type { TranslatedPolicy } from "./translated-policies.ts";
 
 /**
  * A learner follows the log and stores replicas but does not vote, either permanently or until it has nearly caught up.
@@ -115,6 +116,8 @@ export interface Facts {
   readonly webhooks: readonly WebhookStatus[];
   /** The folders of each client's buckets that everyone may write. */
   readonly writableBuckets: ReadonlyMap<ClientId, readonly string[]>;
+  /** As of the last refresh for an operator. */
+  readonly translatedPolicies: readonly TranslatedPolicy[];
   /** The first few, as of the last refresh for an operator. */
   readonly unconfirmedOptOuts: readonly UnconfirmedOptOut[];
 }

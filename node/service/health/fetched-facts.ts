@@ -19,6 +19,7 @@ import type { ServiceOptions } from "../options.ts";
 import { readClientPolicies } from "../policy/bucket-statements.ts";
 import { noAllowances, readAllowances } from "./allowances.ts";
 import type { Facts } from "./facts.ts";
+import { readTranslatedPolicies } from "./translated-policies.ts";
 
 /** Small, because each client may have 100 buckets to read. */
 const clientsPerRead = 16;
@@ -40,7 +41,11 @@ export class FetchedFacts {
   readonly #readWebhooks = shareRuns(async () => {
     this.#webhooks = await describeWebhooks(this.#options, this.#deliveryJobs);
   });
-  readonly #readPolicies = shareRuns(() => this.#readAllBuckets());
+  #translatedPolicies: Facts["translatedPolicies"] | undefined;
+  readonly #readPolicies = shareRuns(async () => {
+    await this.#readAllBuckets();
+    this.#translatedPolicies = await readTranslatedPolicies(this.#options.replication, this.#translatedPolicies);
+  });
   readonly #readOptOuts = shareRuns(async () => {
     const { catalog } = this.#options.replication;
     this.#optOuts = readBackupRemote(catalog) === undefined ? [] : await readUnconfirmedOptOuts(catalog, maxOptOuts);
@@ -61,10 +66,14 @@ export class FetchedFacts {
     this.#options = options;
   }
 
-  get current(): Pick<Facts, "webhooks" | "writableBuckets" | "unconfirmedOptOuts" | "allowances"> {
+  get current(): Pick<
+    Facts,
+    "webhooks" | "writableBuckets" | "translatedPolicies" | "unconfirmedOptOuts" | "allowances"
+  > {
     return {
       webhooks: this.#webhooks,
       writableBuckets: this.#writableBuckets,
+      translatedPolicies: this.#translatedPolicies ?? [],
       unconfirmedOptOuts: this.#optOuts,
       allowances: this.#allowances,
     };

@@ -31,7 +31,7 @@ import { peerListFacts } from "./peer-list.ts";
 export function gatherFacts(
   options: ServiceOptions,
   riskCounter: Pick<RiskCounter, "read" | "filesAtStake" | "uploads" | "folderMarkers" | "unreadable">,
-  fetched: Pick<Facts, "webhooks" | "writableBuckets" | "unconfirmedOptOuts" | "allowances">,
+  fetched: Pick<Facts, "webhooks" | "writableBuckets" | "translatedPolicies" | "unconfirmedOptOuts" | "allowances">,
   listed: Facts["listed"],
 ): Facts {
   const { self, replication, gossip, limits, clock, peerAddressOf = ({ peer }) => peer } = options;

@@ -30,6 +30,7 @@ import {
 import type { SessionClaimValues } from "./claims.ts";
 import type { Statement } from "./decide.ts";
 import { closesFolders } from "./folder-policy.ts";
+import { withoutMistakes } from "./mistaken-policies.ts";
 import { parsePolicy } from "./parse-policy.ts";
 import { allOrNone } from "./patterns.ts";
 import { allExceptions, policyExceptions, presetExceptions, statementOfRights, withMetrics } from "./presets.ts";
@@ -314,8 +315,9 @@ export function statementsOf({ origin: name, written }: Source, variables: Varia
  * `followsPolicy`, the publication's `reads` and `lists` are only an upper bound, and the policy's `Allow` statements
  * decide.
  */
-export function readAnonymous(view: CatalogView, client: ClientRecord, access: PublicAccess): Principal {
+export function readAnonymous(view: CatalogView, client: ClientRecord, stored: PublicAccess): Principal {
   const { clientId } = client;
+  const access = withoutMistakes(view, clientId, stored);
   const { folder, followsPolicy } = access;
   const policy = readPolicyOver(view, clientId, folder);
   const ofBucket = policy?.anonymous() ?? [];

@@ -27,6 +27,16 @@ test("Empty arguments: / gives all files a rule, a key or a right, and selects n
   const user = { name: "ana", password: "a long password", rights: [{ prefix: "/", actions: ["get"] }] };
   assert.deepEqual((await send("POST", "users", user))["rights"], [{ prefix: "", actions: ["get"] }]);
 
+  const rights = [{ prefix: "", actions: ["get"] }];
+  for (const [method, path, json] of [
+    ["POST", "keys", { can: "read", folder: "" }],
+    ["POST", "keys", { can: "custom", rights }],
+    ["POST", "users", { ...user, name: "bea", rights }],
+    ["PATCH", "users/ana", { rights }],
+    ["PUT", "policies/all", { folders: { rights, denied: [] } }],
+  ] as const)
+    assert.match(String((await send(method, path, json))["detail"]), /\/ for all files/, path);
+
   // Released command lines send these two for `rm --recursive --forever "$UNSET/"`.
   for (const body of ["one", "two"]) await nodes.send({ ...http("PUT", "files/a"), body });
   assert.deepEqual((await send("GET", "records?prefix=/"))["records"], []);

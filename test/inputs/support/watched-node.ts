@@ -58,7 +58,7 @@ export class WatchedNode {
     const cluster = await startCluster(scope, {
       nodes: 1,
       encryption: true,
-      config: nodeConfig,
+      config: { ...nodeConfig, s3: { ...nodeConfig.s3, publicAcls: true } },
       mapNodes: (nodes) => nodes.map((node) => ({ ...node, s3: { host: "127.0.0.1", port } })),
       environment: { ...preloading("inputs-probe"), DEPOSITO_TEST_PROBE_PORT: String(await probe.listen()) },
     });

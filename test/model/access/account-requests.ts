@@ -1,4 +1,5 @@
 /** Translates each step that changes users, groups, policies or keys into a request. */
+import { rightsToSend } from "../../../client/base/rights.ts";
 import { text } from "../listings.ts";
 import { http, s3 } from "../requests.ts";
 import type { Credentials, Request } from "../server.ts";
@@ -32,9 +33,9 @@ export async function accountRequest(
   const edit = (json: object) => http("PATCH", `users/${"user" in step ? step.user : ""}`, json);
   switch (step.account) {
     case "addUser":
-      return http("POST", "users", { name: step.user, password: secret, rights: step.rights });
+      return http("POST", "users", { name: step.user, password: secret, rights: rightsToSend(step.rights) });
     case "setRights":
-      return edit({ rights: step.rights });
+      return edit({ rights: rightsToSend(step.rights) });
     case "setPassword":
       return edit({ password: secret });
     case "setAdmin":

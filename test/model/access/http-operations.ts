@@ -318,7 +318,7 @@ const settings = {
   },
 } satisfies Record<string, Operation>;
 
-const everything = [{ prefix: "", actions: ["list", "get", "put", "delete"] }];
+const everything = [{ prefix: "/", actions: ["list", "get", "put", "delete"] }];
 const refused = (request: Operation["request"]): Operation => ({ request, rule: ownerOnly, isForOwner: true });
 
 const somePoint = "00000000-0000-4000-8000-000000000000";

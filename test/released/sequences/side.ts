@@ -15,14 +15,23 @@ export const mayHaveChanged = (request: Request, response: Response): boolean =>
     request.headers?.["x-amz-acl"] === "public-read" ||
     /^\/v1\/(?:purges|reverts|versions)/.test(request.path));
 
+/** Before 0.7, a right on all files had an empty prefix, and not `/`. */
+function inWordsOf({ name }: Build, request: Request): Request {
+  const { path, body } = request;
+  if (!/^0\.[56]\./.test(name) || !path.startsWith("/v1/users") || typeof body !== "string") return request;
+  return { ...request, body: body.replaceAll('"prefix":"/"', '"prefix":""') };
+}
+
 export class Side {
   readonly server: BuildServer;
   readonly owner: Credentials;
   readonly #connections: Readonly<Record<Request["api"], Connection>>;
   readonly #reads = new Map<string, Response>();
+  readonly #build: Build;
   #sentCount = 0;
 
-  private constructor(server: BuildServer, owner: Credentials) {
+  private constructor(build: Build, server: BuildServer, owner: Credentials) {
+    this.#build = build;
     this.server = server;
     this.owner = owner;
     this.#connections = { http: new Connection(server.ports.http), s3: new Connection(server.ports.s3) };
@@ -31,7 +40,7 @@ export class Side {
   static async start(scope: Parameters<typeof startBuild>[0], build: Build): Promise<Side> {
     const config = { trustedProxies: ["127.0.0.1"], s3: { linksOnApiPort: true } };
     const server = await startBuild(scope, build, { config });
-    const side = new Side(server, await registerClient(`http://127.0.0.1:${server.ports.http}`));
+    const side = new Side(build, server, await registerClient(`http://127.0.0.1:${server.ports.http}`));
     for (const connection of Object.values(side.#connections)) scope.after(() => connection.close());
     return side;
   }
@@ -43,7 +52,11 @@ export class Side {
       "x-forwarded-for": `127.0.1.${this.#sentCount++ % 251}`,
       ...(request.by === "operator" && { authorization: `Bearer ${this.server.adminToken}` }),
     };
-    const response = await this.#connections[request.api].send({ ...request, headers }, as, Date.now());
+    const response = await this.#connections[request.api].send(
+      { ...inWordsOf(this.#build, request), headers },
+      as,
+      Date.now(),
+    );
     if (mayHaveChanged(request, response)) this.forgetReads();
     return response;
   }

@@ -13,7 +13,7 @@ import { reportedProblems } from "./node-reports.ts";
 import { nodeProblems } from "./nodes.ts";
 import { notificationProblems } from "./notifications.ts";
 import { optOutProblems } from "./opt-outs.ts";
-import { policyProblems } from "./policies.ts";
+import { policyProblems, translatedPolicyProblems } from "./policies.ts";
 import { quorumProblems } from "./quorum.ts";
 import { remoteProblems } from "./remotes.ts";
 import { restoreProblems } from "./restores.ts";
@@ -38,6 +38,7 @@ const sources: readonly ProblemSource[] = [
   notificationProblems,
   reportedProblems,
   allowanceProblems,
+  translatedPolicyProblems,
   policyProblems,
   restoreProblems,
   upgradeProblems,

@@ -203,7 +203,7 @@ describe("Keys: every operation of both APIs enforces the key's rights", () => {
 
       test(`${of}: reading`, async () => {
         await depositAll();
-        const as = await makeKey({ can, folder });
+        const as = await makeKey({ can, folder: folder || "/" });
         for (const [what, run] of Object.entries(reading)) {
           assert.equal(await run(as, names.there), 200, what);
           const [foreign, missing] = [await run(as, names.foreign), await run(as, names.missing)];
@@ -217,7 +217,7 @@ describe("Keys: every operation of both APIs enforces the key's rights", () => {
       });
 
       test(`${of}: depositing`, async () => {
-        const as = await makeKey({ can, folder });
+        const as = await makeKey({ can, folder: folder || "/" });
         for (const [what, run] of Object.entries(depositing)) {
           await depositAll();
           const before = await stateOf(names.there);
@@ -241,7 +241,7 @@ describe("Keys: every operation of both APIs enforces the key's rights", () => {
       });
 
       test(`${of}: changing and deleting`, async () => {
-        const as = await makeKey({ can, folder });
+        const as = await makeKey({ can, folder: folder || "/" });
         for (const [what, run] of Object.entries(changing)) {
           await depositAll();
           const before = await stateOf(names.there);

@@ -45,7 +45,7 @@ test("Rights: reading and adding do not reach earlier versions, and writing or a
   const refused = ["rejected", "rejected", 403, 200];
   const allowed = ["fulfilled", "fulfilled", 200, 200];
   assert.deepEqual(await reach(await newUser("reader", reading("docs/"))), refused);
-  assert.deepEqual(await reach(await newUser("adder", [{ prefix: "", actions: presetActions.add }])), refused);
+  assert.deepEqual(await reach(await newUser("adder", [{ prefix: "/", actions: presetActions.add }])), refused);
   assert.deepEqual(await reach(await newUser("member", [], ["readers"])), refused);
   assert.deepEqual(await reach(await newUser("writer", [{ prefix: "docs/", actions: presetActions.write }])), allowed);
   assert.deepEqual(await reach(await newUser("auditor", reading("docs/"), ["versions"])), allowed);

@@ -14,7 +14,7 @@ const api = await HttpClient.open(cluster, 0);
 const json = { "content-type": "application/json" };
 await s3.request("PUT", "/repo");
 
-async function makeKey(can: string, folder = ""): Promise<NonNullable<S3RequestOptions["as"]>> {
+async function makeKey(can: string, folder = "/"): Promise<NonNullable<S3RequestOptions["as"]>> {
   const { text } = await api.request("POST", "/v1/keys", { headers: json, body: JSON.stringify({ can, folder }) });
   const { keyId, secret } = JSON.parse(text) as { keyId: string; secret: string };
   return { clientId: keyId, secret };

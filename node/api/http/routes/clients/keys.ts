@@ -89,7 +89,7 @@ export function keyRoutes({ service, config, clock }: ApiOptions): readonly Rout
 function rightsIn(body: z.output<typeof keyRequest>): Pick<NewKey, "can" | "folder" | "otherFolders" | "byFolder"> {
   const { can, folder, folders, admin, rights, denied } = body;
   if (can !== "custom" && rights === undefined && denied === undefined) return { can, ...foldersIn(body) };
-  if (rights !== undefined && can === "custom" && folder === "" && folders === undefined && admin !== true)
+  if (rights !== undefined && can === "custom" && folder === undefined && folders === undefined && admin !== true)
     return { ...usesRightsOnly, byFolder: { rights, denied: denied ?? [] } };
   throw new DepositoError(
     "invalid-body",
@@ -98,9 +98,9 @@ function rightsIn(body: z.output<typeof keyRequest>): Pick<NewKey, "can" | "fold
 }
 
 function foldersIn(body: z.output<typeof keyRequest>): Pick<AccessKey, "folder" | "otherFolders"> {
-  if (body.folders !== undefined && body.folder !== "")
+  if (body.folders !== undefined && body.folder !== undefined)
     throw new DepositoError("invalid-body", "give either folder or folders, not both");
-  const [folder = "", ...otherFolders] = (body.folders ?? [body.folder]).map(prefixOfFolder);
+  const [folder = "", ...otherFolders] = (body.folders ?? [body.folder ?? "/"]).map(prefixOfFolder);
   for (const each of [folder, ...otherFolders]) if (each !== "") parseFileName(each);
   return { folder, otherFolders };
 }

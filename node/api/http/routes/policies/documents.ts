@@ -11,6 +11,8 @@ import { PolicyError } from "../../../../service/policy/parse-policy.ts";
 
 /** Returns JSON of a permitted size, without repeated fields. @throws {DepositoError} `invalid-body` */
 export function documentIn({ document, folders }: PolicyContent): string {
+  if (folders?.rights.some(({ prefix }) => prefix === ""))
+    throw new DepositoError("invalid-body", "the prefix of a right must not be empty: send / for all files");
   if (folders !== undefined && document === undefined) return documentOfFolders(checkFolders(folders));
   if (folders !== undefined || document === undefined)
     throw new DepositoError("invalid-body", "give either document or folders");

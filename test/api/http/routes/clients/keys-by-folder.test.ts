@@ -12,7 +12,7 @@ test("Keys: rights by folder", async (t) => {
   const api = server.client();
   const names = ["one/file", "one/closed/file", "two/file"];
   for (const name of names) await api.put(name, "text");
-  const rights = [{ prefix: "", actions: presetActions.full }];
+  const rights = [{ prefix: "/", actions: presetActions.full }];
   const statuses = ({ keyId: id, secret }: CreatedKey, method: string) =>
     Promise.all(
       names.map(
@@ -60,7 +60,7 @@ test("Keys: rights by folder", async (t) => {
       { can: "custom", rights, folder: "one/" },
       { can: "custom", rights, folders: ["one/"] },
       { can: "custom", rights, admin: true },
-      { can: "custom", rights: [{ prefix: "", actions: presetActions.add }], denied: ["one/"] },
+      { can: "custom", rights: [{ prefix: "/", actions: presetActions.add }], denied: ["one/"] },
     ];
     for (const request of requests) await assert.rejects(api.addKey(request), { status: 400 }, JSON.stringify(request));
   });

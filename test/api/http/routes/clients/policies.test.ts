@@ -62,7 +62,7 @@ test("Policies: one made from folders is enforced, and is read back as those fol
 });
 
 test("Policies: a folder without access cannot be opened or emptied through its bucket's settings", async () => {
-  await give({ folders: { rights: [{ prefix: "", actions }], denied: ["photos/gifts/"] } });
+  await give({ folders: { rights: [{ prefix: "/", actions }], denied: ["photos/gifts/"] } });
   const { revision } = await read("bucket-lifecycle/photos");
   const rules = [{ id: "all", enabled: true, deleteAfterDays: 1 }];
   const open = documentOf(statement("Allow", "s3:GetObject", "photos/*", everyone));
@@ -95,7 +95,7 @@ test("Policies: the lists of rules and of public folders name no folder of a den
     await owner("PATCH /v1/rules", { body: { folder, deleteAfterDays: 30 } });
     await owner(`PUT /v1/public-folders/${folder}`, { body: { name: folder.split("/")[1] } });
   }
-  await give({ folders: { rights: [{ prefix: "", actions }], denied: ["denied/"] } });
+  await give({ folders: { rights: [{ prefix: "/", actions }], denied: ["denied/"] } });
   for (const path of ["rules", "rule-summary?folder=", "public-folders"]) {
     const [all, seen] = [await owner(`GET /v1/${path}`), await user(`GET /v1/${path}`)];
     assert.match(all.text, /secret/, path);

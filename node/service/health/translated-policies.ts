@@ -1,0 +1,40 @@
+/** Finds the policies from before level 6, which act as rights on folders and can allow more than their documents say. */
+
+import type { ClientId } from "../../base/ids.ts";
+import { hasFeature } from "../../catalog/model/level.ts";
+import { parseBucketKey, policyRange } from "../../catalog/tables/keys.ts";
+import { decodePolicy, readPolicy } from "../../catalog/tables/policies.ts";
+import { rangePages } from "../../catalog/tables/range-pages.ts";
+import { readLevel } from "../../catalog/tables/read-rows.ts";
+import type { ServiceOptions } from "../options.ts";
+
+export interface TranslatedPolicy {
+  readonly owner: ClientId;
+  readonly name: string;
+}
+
+const policiesPerRead = 256;
+
+/**
+ * From level 6 on, no such policy is added. So only the first call scans, and later ones pass its result as `known`.
+ * Returns undefined below that level, where nothing can be done about them.
+ */
+export async function readTranslatedPolicies(
+  replication: ServiceOptions["replication"],
+  known: readonly TranslatedPolicy[] | undefined,
+): Promise<readonly TranslatedPolicy[] | undefined> {
+  const { catalog } = replication;
+  if (!hasFeature(readLevel(catalog), "exactPolicies")) return undefined;
+  const isLeft = ({ owner, name }: TranslatedPolicy) => {
+    const policy = readPolicy(catalog, owner, name);
+    return policy !== undefined && policy.isExact !== true;
+  };
+  if (known !== undefined) return known.filter(isLeft);
+  const found: TranslatedPolicy[] = [];
+  for await (const rows of rangePages(replication, policyRange(undefined), policiesPerRead))
+    for (const { key } of rows.filter(({ value }) => decodePolicy(value).isExact !== true)) {
+      const { clientId: owner, bucket: name } = parseBucketKey(key);
+      found.push({ owner, name });
+    }
+  return found;
+}
