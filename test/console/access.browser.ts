@@ -41,27 +41,23 @@ test("Console: a client creates and removes a key, and an operator removes a cli
     assert.equal((await read()).status, 401);
   });
 
-  await t.test(
-    "the form tells of deleted files only for a chosen folder, and refuses an id that is taken",
-    async () => {
-      const api = new DepositoClient({ endpoints: [cluster.node("n1").api], ...client.credentials });
-      await api.addKey({ keyId: "taken", can: "read" });
-      await page.getByRole("button", { name: "Create key" }).click();
-      const dialog = page.getByRole("dialog");
-      await dialog.getByLabel("Name").fill("taken");
-      await visitor.screenshot("create-key");
-      await dialog.getByLabel("Folder").fill("old");
-      await dialog.getByRole("button", { name: "Create key" }).click();
-      await dialog.getByRole("alert").getByText("taken").first().waitFor();
-      await visitor.assertAccessible();
-      await visitor.screenshot("create-key-note");
-      await dialog.getByLabel("Access key ID").fill("");
-      await dialog.getByRole("button", { name: "Create key" }).click();
-      await dialog.getByRole("heading", { name: "Key created" }).waitFor();
-      assert.match(await dialog.locator("code").first().innerText(), /^[\da-f-]{36}$/);
-      await api.versions.purge({ prefix: "old/" });
-    },
-  );
+  await t.test("the form refuses an id that is taken", async () => {
+    const api = new DepositoClient({ endpoints: [cluster.node("n1").api], ...client.credentials });
+    await api.addKey({ keyId: "taken", can: "read" });
+    await page.getByRole("button", { name: "Create key" }).click();
+    const dialog = page.getByRole("dialog");
+    await dialog.getByLabel("Name").fill("taken");
+    await visitor.screenshot("create-key");
+    await dialog.getByLabel("Folder").fill("old");
+    await dialog.getByRole("button", { name: "Create key" }).click();
+    await dialog.getByRole("alert").getByText("taken").first().waitFor();
+    await visitor.assertAccessible();
+    await visitor.screenshot("create-key-note");
+    await dialog.getByLabel("Access key ID").fill("");
+    await dialog.getByRole("button", { name: "Create key" }).click();
+    await dialog.getByRole("heading", { name: "Key created" }).waitFor();
+    assert.match(await dialog.locator("code").first().innerText(), /^[\da-f-]{36}$/);
+  });
 
   await t.test("an operator sees what will be deleted before removing a client", async () => {
     const other = await ConsoleUser.open(browser, cluster.node("n1").api, { viewport: { width: 360, height: 700 } });

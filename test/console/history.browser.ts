@@ -243,7 +243,7 @@ test("Console: trash, earlier versions and time travel", async (t) => {
     assert.ok((await contents("safe/")).includes("safe/later=vault/later"));
   });
 
-  await t.test("a read-only key is offered no changes to files or to the trash", async () => {
+  await t.test("a read-only key is offered no changes to files, and no trash", async () => {
     const { keyId, secret } = await client.addKey({ can: "read", folder: "p/" });
     const reader = await ConsoleUser.open(browser, api);
     await reader.signInAsClient({ clientId: keyId, secret });
@@ -252,9 +252,7 @@ test("Console: trash, earlier versions and time travel", async (t) => {
     assert.deepEqual(await reader.page.getByRole("menuitem").allTextContents(), ["Open", "Download", "Settings"]);
     assert.equal(await reader.page.getByRole("button", { name: /Upload|New folder/ }).count(), 0);
     await reader.assertAccessible();
-    await reader.page.goto(`${api}/console#/trash/p/`);
-    await reader.page.getByLabel("Select added").check();
-    assert.equal(await reader.page.getByRole("button", { name: /Delete|Restore/ }).count(), 0);
+    assert.equal(await reader.page.getByRole("link", { name: "Trash" }).count(), 0);
   });
 
   for (const error of user.errors.splice(0)) assert.match(error, /status of 403/);

@@ -69,7 +69,6 @@ test("Console: the owner manages the policies of users, groups and buckets", asy
     await dialog.getByText("A policy has this name already.").waitFor();
     await dialog.getByLabel("Name").fill("surprise");
     await dialog.getByText("Nothing becomes public.").waitFor();
-    await dialog.getByText("can still see the names").waitFor();
     await inspect("policy-folders");
     await fillFolder("gifts", "no access");
     await click("Save");
@@ -173,7 +172,7 @@ test("Console: the owner manages the policies of users, groups and buckets", asy
     assert.deepEqual(await row(table, name).getByRole("listitem").allTextContents(), [
       "backups/mine/: read, write and delete",
       "family/: read, write and delete",
-      "family/gifts/: no access (names stay visible)",
+      "family/gifts/: no access",
     ]);
     const expected = { "/family/a": 200, "/family/gifts/a": 403, "/backups/mine/a": 200, "/backups/a": 403 };
     for (const [url, status] of Object.entries(expected)) {

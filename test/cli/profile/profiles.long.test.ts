@@ -33,9 +33,9 @@ describe("Profiles: the only copy of a secret is never discarded without confirm
     );
     const { stdout: line } = await run("profile", "recovery");
     const terminal = Terminal.open(t, ["profile", "remove", "default"], { environment, folder });
-    await terminal.waitFor("Remove the profile default anyway? (y/N)");
+    await terminal.waitFor("Go ahead? (y/N)");
     terminal.press("enter");
-    assert.equal(await terminal.exited, 0);
+    assert.equal(await terminal.exited, 5);
     assert.equal((await run("cat", "precious")).stdout, "precious");
     assert.equal((await run("profile", "remove", "default", "--force")).code, 0);
     assert.equal((await run("cat", "precious")).code, 2);
