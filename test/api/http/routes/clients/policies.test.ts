@@ -80,7 +80,7 @@ test("Policies: a folder without access cannot be opened or emptied through its 
 });
 
 test("Policies: a denied bucket stays in the list of buckets, so that a mirror does not take it for deleted", async () => {
-  for (const prefixes of [[""], ["photos/", "taxes/"]]) {
+  for (const prefixes of [["/"], ["photos/", "taxes/"]]) {
     const rights = prefixes.map((prefix) => ({ prefix, actions }));
     await give({ folders: { rights, denied: ["photos/gifts/", "taxes/"] } });
     for (const line of ["GET /", "GET /v1/buckets"])
