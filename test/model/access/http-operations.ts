@@ -1,4 +1,5 @@
 /** The operations of the HTTP API in the access sequences. */
+
 import { createHash } from "node:crypto";
 import { paddingOf } from "../../../client/tar/format.ts";
 import { tarEnd, tarHead } from "../../../client/tar/write.ts";
@@ -29,6 +30,12 @@ import {
   writesTarget,
 } from "./operation.ts";
 
+/** Consent must give no right, so the model checks these requests like any other. */
+const consenting = (request: Request): Request => ({
+  ...request,
+  headers: { ...request.headers, "deposito-consent": "*" },
+});
+
 const refusal = /"outcome":"refused"/;
 const get = (path: (context: Context) => string, rule: Rule = anyone): Operation => ({
   request: (context) => http("GET", path(context)),
@@ -48,7 +55,7 @@ const replacesConfig =
 const folderLink = (kind: string, action: "get" | "add"): Operation => ({
   request({ folder }) {
     const request = http("POST", "folder-links", { folder, kind, expiresInSeconds: 600_000 });
-    return { ...request, headers: { ...request.headers, "deposito-consent": "*" } };
+    return consenting(request);
   },
   rule: ({ mayWithin }, { folder }) => (mayWithin(action, folder) ? "open" : "refused"),
   keeps: "folder link",
@@ -60,7 +67,7 @@ const listing = (path: (context: Context) => string): Operation => ({
   refusedWith: () => 403,
 });
 const change = (body: (context: Context) => object, rule: Rule): Operation => ({
-  request: (context) => http("POST", "changes", { changes: [{ name: context.name, ...body(context) }] }),
+  request: (context) => consenting(http("POST", "changes", { changes: [{ name: context.name, ...body(context) }] })),
   rule,
   refusal,
 });
@@ -146,7 +153,7 @@ const files = {
     request: ({ name, to }) => http("POST", `copies/${to}`, { from: name }),
     rule: all(onName("get"), writesTarget),
   },
-  move: { request: ({ name, to }) => http("PATCH", `records/${name}`, { name: to }), rule: moves },
+  move: { request: ({ name, to }) => consenting(http("PATCH", `records/${name}`, { name: to })), rule: moves },
   delete: { request: ({ name }) => http("DELETE", `files/${name}`), rule: onName("delete") },
   link: {
     request: ({ name }) => http("POST", `links/${name}`, { expiresInSeconds: 600_000 }),
