@@ -55,7 +55,7 @@ export function factOf(key: string, sources: FactSources, question: Question, at
   const { connection, listing, headers, versionId, copySource, nowMs } = sources;
   if (sources.isHypothetical === true && isUpToRequest(key, question)) return "unknown";
   const read = ofConnection.get(key);
-  if (read !== undefined) return connection === undefined ? "checked" : (one(read(connection)) ?? missingFact(key));
+  if (read !== undefined) return connection === undefined ? "checked" : factOfConnection(key, read(connection));
   if (key === "aws:username" || key === "aws:userid") return one(sources.userName);
   // Only people have claims, and `bindStatement` has decided their conditions.
   if (key.startsWith("jwt:")) return undefined;
@@ -80,8 +80,8 @@ export function factOf(key: string, sources: FactSources, question: Question, at
 }
 
 /** A request may lack a header, but it always has a sender. */
-function missingFact(key: string): Fact {
-  return key === "aws:sourceip" ? "unproven" : undefined;
+function factOfConnection(key: string, value: string | undefined): Fact {
+  return value === undefined && key === "aws:sourceip" ? "unproven" : one(value);
 }
 
 /** Whether requests with this action and name can differ in the key's value. */
