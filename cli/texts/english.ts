@@ -414,7 +414,6 @@ export const english = {
     `Without this client's secret you cannot access your files. Run deposito profile recovery ${profile} and store its output somewhere else.`,
   recoveryInvalidated:
     "Earlier output of deposito profile recovery no longer works. Run it again and store the output somewhere else.",
-  confirmProfileRemoval: (profile: string) => `Remove the profile ${profile} anyway?`,
   onlySecret: (clientId: string, files: number, size: string) =>
     `only this profile has the secret needed to access ${files === 1 ? "the file" : `the ${files} files`} (${size}) of client ${clientId}`,
   perhapsOnlySecret: (clientId: string) =>

@@ -414,7 +414,6 @@ export const portuguese: Texts = {
     `Sem o segredo deste cliente, você perde o acesso aos seus arquivos. Execute deposito profile recovery ${profile} e guarde a saída em outro lugar.`,
   recoveryInvalidated:
     "A saída anterior de deposito profile recovery não funciona mais. Execute o comando novamente e guarde a saída em outro lugar.",
-  confirmProfileRemoval: (profile) => `Remover o perfil ${profile} mesmo assim?`,
   onlySecret: (clientId, files, size) =>
     `só este perfil tem o segredo necessário para acessar ${files === 1 ? "o arquivo" : `os ${files} arquivos`} (${size}) do cliente ${clientId}`,
   perhapsOnlySecret: (clientId) =>

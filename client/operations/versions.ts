@@ -162,22 +162,6 @@ export class Versions {
     return this.#versions("/v1/versions", { prefix, deleted, leftBehind: leftBehind || undefined }, options);
   }
 
-  /**
-   * Names some files that were moved or deleted, and of which versions remain under `prefix`. It makes one request, so
-   * `isComplete` is false if there is more history than a node reads for one page. Older nodes refuse the request.
-   */
-  async sampleLeftBehind({ prefix, signal }: Abortable & { readonly prefix: string }): Promise<{
-    readonly names: readonly string[];
-    readonly isComplete: boolean;
-  }> {
-    const path = `/v1/versions${queryOf({ prefix, leftBehind: true, limit: 20 })}`;
-    const { versions, next, isPartial } = await this.#connection.requestJson(
-      { method: "GET", path, signal },
-      versionPage,
-    );
-    return { names: [...new Set(versions.map(({ name }) => name))], isComplete: next === null && isPartial !== true };
-  }
-
   /** Yields the pages of a folder's listing at a past time. A page may be empty. Older nodes refuse the request. */
   async *pastPages({
     at,

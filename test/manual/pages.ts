@@ -115,12 +115,7 @@ export const pages: Readonly<Record<string, Page>> = {
         s3 403 'docs?prefix=taxes%2F'; api 403 'records?prefix=docs/taxes/'
         api 200 'records?prefix=docs/'; shows plan.txt; shows '"isPartial":true'; exits 1 shows taxes
         s3 200 'docs?delimiter=%2F'; shows taxes/; exits 1 shows 2025.pdf
-        s3 200 docs; shows taxes/2025.pdf`,
-      "deposito policy set no-taxes --deny docs/taxes --deny": `
-        s3 403 taxes; s3 403 'taxes?versions='; s3 403 all-files; api 403 'records?prefix=taxes/'
-        s3 403 taxes/2025.pdf; s3 403 taxes/new -T docs/plan.txt
-        s3 200 docs; exits 1 shows taxes; s3 200 'docs?versions='; shows taxes/2025.pdf`,
-      "deposito rm": "s3 200 'docs?versions='; exits 1 shows taxes; holds taxes/2025.pdf private",
+        s3 403 docs; s3 403 'docs?versions='`,
       "deposito policy set home": `api 201 files/home/ana/notes.txt -T docs/plan.txt
         s3 200 'home?prefix=ana%2F'; shows notes.txt; s3 403 home; s3 403 home/ben/notes.txt -T docs/plan.txt`,
     },

@@ -12,7 +12,7 @@ import { assuredPeriodOf } from "../../catalog/versions/expiry.ts";
 import { type HistoryEntry, type HistoryEvent, namedAtOf } from "../../catalog/versions/history-entries.ts";
 import { entryOf, followMoves } from "../../catalog/versions/read-history.ts";
 import type { Grant } from "../request/grant.ts";
-import { missingRight } from "../request/missing-right.ts";
+import { lackOf } from "../request/missing-right.ts";
 import { requireLookup } from "../request/read-record.ts";
 import { scanScope } from "../request/scan-scope.ts";
 import { HistoryReader, type HistorySource, isCurrent } from "./history-reader.ts";
@@ -144,7 +144,7 @@ function scopeOf(
 ): (Pick<VersionsRequest, "of"> & Pick<HistorySource, "catalog">) | undefined {
   if ("name" in of) {
     if (grant.may("list", of.name, { isPrefix: false })) return { of, catalog };
-    throw missingRight(grant, "list", of.name);
+    throw lackOf(grant, "list", of.name, { isPrefix: false });
   }
   const scope = scanScope(catalog, grant, of.prefix);
   return scope && { of: { prefix: scope.prefix }, catalog: scope.catalog };

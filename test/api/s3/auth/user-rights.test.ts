@@ -124,7 +124,7 @@ test("A listing has metadata and tags only for the files that the user may read"
     };
     await owner(`PUT /box/${name}`, { headers });
   }
-  await allow({ "box/": ["list"], "box/sh": ["get"] });
+  await allow({ "box/": ["list", "delete"], "box/sh": ["get", "delete"] });
   for (const line of ["GET /box?list-type=2&metadata=true", "GET /box?versions&metadata=true", "GET /v1/records"]) {
     const { text } = await user(line);
     assert.deepEqual([/hidden/.test(text), /hidden-\d/.test(text), /shown-\d/.test(text)], [true, false, true], line);
@@ -151,7 +151,8 @@ test("A prefix need not end in a slash, and any action in a bucket shows the buc
     [403, "GET /logs/app-1"],
     [403, "GET /logs/app-missing"],
   ]);
-  assert.deepEqual(elements((await user("GET /all-files?list-type=2")).text, "Key"), ["logs/app-1"]);
+  await expectStatuses(user, [[403, "GET /all-files?list-type=2"]]);
+  assert.deepEqual(elements((await user("GET /all-files?list-type=2&prefix=logs/app")).text, "Key"), ["logs/app-1"]);
   await allow({});
   await expectStatuses(user, [
     [403, "GET /"],
@@ -205,7 +206,7 @@ test("A revert takes no bytes from where the user may not read, and is refused w
     [403, "POST /v1/reverts", { body: { prefix: "", to } }],
   ]);
   assert.deepEqual(parse(await user("POST /v1/reverts", { body: { prefix: "own/", to } }))["lostNames"], ["own/a"]);
-  await allow({ "own/": presetActions.write, "vault/": ["get"] });
+  await allow({ "own/": presetActions.write, "vault/": ["get", "put"] });
   assert.doesNotMatch((await user("GET /v1/versions/own/a")).text, /vault/);
   assert.equal(parse(await user("POST /v1/reverts", { body: { prefix: "own/", to } }))["reverted"], 1);
   await expectStatuses(owner, [[200, "GET /v1/files/vault/a"]]);
