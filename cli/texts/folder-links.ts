@@ -6,8 +6,6 @@ export const englishFolderLinks = {
     `Anyone with this link can see and download the files in ${folder} until ${time}.`,
   uploadUntil: (folder: string, time: string, limit: string) =>
     `Anyone with this link can add up to ${limit} to ${folder} until ${time}. Guests see no files.`,
-  uploadsArePublic: (folder: string) =>
-    `${folder} is public, so guests can publish files there, also web pages: receive files in a private folder instead`,
   shownOnce: (id: string) => `The link is shown only this once. To end it: deposito share --end ${id}`,
   onlyThisMachine:
     "This address works only on this machine. For other people, put in the server's name, or set DEPOSITO_CONSOLE_URL on the server.",
@@ -34,8 +32,6 @@ export const portugueseFolderLinks: typeof englishFolderLinks = {
   viewUntil: (folder, time) => `Qualquer pessoa com este link pode ver e baixar os arquivos de ${folder} até ${time}.`,
   uploadUntil: (folder, time, limit) =>
     `Qualquer pessoa com este link pode enviar até ${limit} para ${folder} até ${time}. Os convidados não veem nenhum arquivo.`,
-  uploadsArePublic: (folder) =>
-    `${folder} é pública, então os convidados podem publicar arquivos ali, inclusive páginas web: prefira receber arquivos em uma pasta privada`,
   shownOnce: (id) => `O link é mostrado só desta vez. Para revogá-lo: deposito share --end ${id}`,
   onlyThisMachine:
     "Este endereço só funciona nesta máquina. Para outras pessoas, troque-o pelo nome do servidor, ou defina DEPOSITO_CONSOLE_URL no servidor.",

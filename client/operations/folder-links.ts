@@ -1,8 +1,9 @@
 /** Implements `client.folderLinks`: links with which guests see a folder, or send files to it. */
 
 import { encodeName } from "../base/names.ts";
+import { isUnknownRoute } from "../batch/results.ts";
 import { type Abortable, type Connection, readJson } from "../connection/connection.ts";
-import { collect, pagePath, pagesOf } from "../connection/paging.ts";
+import { collect, pagePath, pagesOf, queryOf } from "../connection/paging.ts";
 import { DepositoProblem } from "../errors.ts";
 import type {
   CreatedFolderLink,
@@ -57,6 +58,18 @@ export class FolderLinks {
   async end(id: string, { signal }: Abortable = {}): Promise<void> {
     const request = { method: "DELETE", path: `${path}/${encodeURIComponent(id)}`, isChange: true, signal };
     await onNewerNode(ability, this.#connection.requestNoContent(request));
+  }
+
+  /**
+   * Call it after deleting a folder's files. It ends all users' links to the folder and its subfolders, except where a
+   * file remains. Deleting a bucket does that by itself.
+   */
+  async endWithFolder(folder: string, { signal }: Abortable = {}): Promise<void> {
+    const request = { method: "DELETE", path: path + queryOf({ folder }), signal };
+    await this.#connection.requestNoContent(request).catch((error: unknown) => {
+      // The files are gone, so an older node must not make their deletion look failed.
+      if (!isUnknownRoute(error)) throw error;
+    });
   }
 
   /** For a client with a link's credentials: what the link is for. */

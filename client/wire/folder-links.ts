@@ -68,3 +68,7 @@ export type FolderLinksQuery = z.infer<typeof folderLinksQuery>;
 
 export const folderLinkList = z.object({ links: z.array(folderLink), next: nextPage }).meta({ id: "FolderLinkList" });
 export type FolderLinkList = z.infer<typeof folderLinkList>;
+
+export const deletedFolderQuery = z.strictObject({
+  folder: z.string().endsWith("/").meta({ description: "The deleted folder, ending in `/`" }),
+});

@@ -4,19 +4,17 @@ import { useId, useState } from "preact/hooks";
 import { defaultLinkLimitBytes, defaultLinkSeconds } from "../../client/base/folder-links.ts";
 import { isOnThisMachine } from "../../client/base/this-machine.ts";
 import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
-import { publishesGuestFiles } from "../../client/display/public-parts.ts";
 import type { FolderLinkJson } from "../../client/index.ts";
 import { maxPersonDays } from "../access/create-key-dialog.tsx";
 import { QuotaInputs } from "../access/quota-dialog.tsx";
 import { ShownOnce } from "../access/shown-once.tsx";
-import { useAction, useQuery } from "../components/async-hooks.ts";
+import { useAction } from "../components/async-hooks.ts";
 import { Dialog, FormActions } from "../components/dialog.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
 import { Select } from "../components/form-fields.tsx";
 import { dateTime } from "../format.ts";
 import { parseQuota, quotaFields } from "../state/access/quota.ts";
 import { baseNameOf } from "../state/files/names.ts";
-import { publicFolders, readPublicFolders } from "../state/files/public-folders.ts";
 import { account, client } from "../state/session.ts";
 import { text } from "../text/text.ts";
 import { LinkList } from "./link-list.tsx";
@@ -36,7 +34,6 @@ export function LinkDialog({ folder, kind, onClose }: LinkDialogProps) {
   const [created, setCreated] = useState<{ readonly url: string; readonly expiresAt: string }>();
   const { isBusy, error, submit } = useAction();
   const problemId = useId();
-  useQuery(folder, (signal) => readPublicFolders([folder], signal));
   const api = client.value;
   if (api === undefined) return null;
   const title = strings[kind].title(escapeUnprintable(baseNameOf(folder)));
@@ -60,11 +57,6 @@ export function LinkDialog({ folder, kind, onClose }: LinkDialogProps) {
     <Dialog title={title} isBusy={isBusy} onClose={onClose}>
       <form class="fields" onSubmit={submit(create)}>
         <p>{strings[kind].detail}</p>
-        {kind === "upload" && publishesGuestFiles(publicFolders.value ?? [], folder) && (
-          <p class="caution" role="status">
-            {strings.uploadsArePublic}
-          </p>
-        )}
         <Select
           label={share.validFor}
           options={Object.entries(strings.durations).filter(([value]) => !isPerson || Number(value) <= maxPersonDays)}

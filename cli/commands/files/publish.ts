@@ -43,11 +43,13 @@ export function addPublish(program: Command): void {
       .option("--list", "also let anyone list the file names; without a folder, list the public folders")
       .option("--index <file>", "the page to serve for a folder, such as index.html")
       .option("--error <file>", "the page to serve for a missing file, such as 404.html")
+      .option("-f, --force", "publish the folder even if guests upload to it through a link")
       .addOption(searchOption("public folders whose name")),
     {
       "--as": { only: folderScope },
       "--index": { only: folderScope },
       "--error": { only: folderScope },
+      "--force": { only: folderScope },
       "--list": "always",
       "--search": { only: listScope },
     },

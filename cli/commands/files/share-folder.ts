@@ -2,12 +2,10 @@
 
 import { isOnThisMachine } from "../../../client/base/this-machine.ts";
 import { timeText } from "../../../client/display/format.ts";
-import { publishesGuestFiles } from "../../../client/display/public-parts.ts";
 import { shellQuote } from "../../../client/display/shell-quote.ts";
 import { sizeText } from "../../../client/display/sizes.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import type { Session } from "../../session.ts";
-import { readPublications } from "../../stored-files/move-effects.ts";
 import { findSimilarName, isForbidden } from "../../stored-files/resolve-name.ts";
 import { isBucket } from "../../stored-files/top-level.ts";
 
@@ -24,8 +22,6 @@ export async function shareFolder(session: Session, typed: string, options: Fold
   if (typed === "/" || typed === ".") throw new CommandError("usage", texts.allFiles, texts.allFilesHint);
   const kind = options.upload ? "upload" : "view";
   const folder = await (kind === "view" ? existingFolder : folderInBucket)(session, typed);
-  if (kind === "upload" && publishesGuestFiles(await readPublications(session, [folder]), folder))
-    output.warning({ warning: "uploadsArePublic", folder }, texts.uploadsArePublic(folder));
   const { folderLinks } = session.client();
   const request = { folder, kind, expiresInSeconds: options.expires, limitBytes: options.limit } as const;
   const link = await folderLinks.create(request, { signal });

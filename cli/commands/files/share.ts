@@ -39,7 +39,7 @@ export function addShare(program: Command): void {
         "Prints a link that works without a sign-in until it expires.\n" +
           "  deposito share photos/cat.jpg           downloads one file; needs S3 enabled\n" +
           "  deposito share photos/                  shows the folder's files in a browser\n" +
-          "  deposito share photos/inbox/ --upload   receives files, and shows none",
+          "  deposito share inbox/ --upload          receives files, and shows none",
       )
       .addOption(
         new Option(
@@ -53,8 +53,10 @@ export function addShare(program: Command): void {
       .option("--limit <size>", "how much the link may receive in all, such as 500MiB (default: 10GiB)", parseLimit)
       .option("--list", "list the links to folders, or those to the named folder and its subfolders")
       .option("--end <link>", "end one link to a folder, given its id or its URL")
-      .option("--end-all", "end all links that you have made, without changing your password or secret"),
+      .option("--end-all", "end all links that you have made, without changing your password or secret")
+      .option("-f, --force", "make the link even if others can then see what guests upload"),
     {
+      "--force": { conflicts: ["--list", "--end", "--end-all"] },
       "--expires": "always",
       "--upload": { only: folderScope },
       "--limit": { needs: ["--upload"] },

@@ -23,8 +23,6 @@ export const folderLinksEn = {
     kind: "Receives files",
   },
   durations: { 1: "1 day", 7: "1 week", 30: "30 days", 90: "90 days", 365: "1 year" },
-  uploadsArePublic:
-    "This folder is public, so guests can publish files here, also web pages. Request files for a private folder instead.",
   limit: "Limit for all uploads",
   invalidLimit: "Enter an amount above zero, such as 10 or 1.5.",
   create: "Create link",

@@ -25,8 +25,6 @@ export const folderLinksPt: FolderLinksText = {
     kind: "Recebe arquivos",
   },
   durations: { 1: "1 dia", 7: "1 semana", 30: "30 dias", 90: "90 dias", 365: "1 ano" },
-  uploadsArePublic:
-    "Esta pasta é pública, então os convidados podem publicar arquivos aqui, inclusive páginas web. Prefira pedir arquivos para uma pasta privada.",
   limit: "Limite para todos os envios",
   invalidLimit: "Digite um valor maior que zero, como 10 ou 1,5.",
   create: "Criar link",

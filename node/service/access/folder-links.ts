@@ -1,12 +1,15 @@
 /**
  * Service operations on links to folders (decision 76). A link is a service account of its maker, so it has the maker's
- * current rights, narrowed to one folder, and ends with the maker. `api/http/guests.ts` has the routes that it may use.
+ * current rights, narrowed by `link-ceiling.ts`. It ends with the maker or the folder.
+ * `api/http/guests.ts` has the routes that it may use.
  */
 
 import { DepositoError } from "../../base/errors.ts";
 import { newClientId, parseClientId } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import { positionOfKey } from "../../catalog/access/access-index.ts";
+import { bucketOf } from "../../catalog/folders/folder.ts";
+import { isConfigured, readFolderRow } from "../../catalog/folders/read-folders.ts";
 import { linkIdOf } from "../../catalog/model/key-names.ts";
 import type { Action } from "../../catalog/model/rights.ts";
 import type { CatalogView } from "../../catalog/model/types.ts";
@@ -18,13 +21,19 @@ import {
   readAccessKey,
   readKeyByPublicId,
 } from "../../catalog/tables/access-keys.ts";
+import { fileRange } from "../../catalog/tables/keys.ts";
 import type { ServiceOptions } from "../options.ts";
+import { type Consent, requireConsent } from "../request/consent.ts";
 import { type Grant, hashSecret } from "../request/grant.ts";
+import { checkNewBucket } from "../request/implied-actions.ts";
 import { lackOf } from "../request/missing-right.ts";
 import { forbidden } from "../request/permissions.ts";
-import type { SettingContext } from "../request/propose-once.ts";
+import { proposeSetting, type SettingContext } from "../request/propose-once.ts";
 import { addKey, managesKeys, ownParentId, removeWithAccounts, usesRightsOnly } from "./access-keys.ts";
 import { newSecret, type RegisterClientContext } from "./authentication.ts";
+import { ceilingOf } from "./link-ceiling.ts";
+import { consequencesOfLink } from "./link-exposure.ts";
+import { endLinks, linksUnder } from "./link-reach.ts";
 import { AccessLists, type ListingOptions } from "./lists.ts";
 import type { KeySecretOptions } from "./new-key.ts";
 import { type Page, type PageRequest, pageOf, searchFor } from "./pages.ts";
@@ -51,6 +60,7 @@ interface LinkSelection extends PageRequest {
   readonly folder?: string | undefined;
 }
 
+type CreateContext = RegisterClientContext & { readonly consent?: Consent };
 type Options = ServiceOptions & KeySecretOptions & ListingOptions;
 
 const actionsOf: Readonly<Record<LinkKind, readonly Action[]>> = { view: ["list", "get"], upload: ["add"] };
@@ -66,10 +76,10 @@ export function folderLinkOperations(options: Options) {
     /**
      * The secret is returned only to the caller. Pass `credentials` derived from the request to make retries create the
      * same link.
-     * @throws {DepositoError} `forbidden`, `invalid-body`, `invalid-header`, `limit-reached`
+     * @throws {DepositoError} `forbidden`, `invalid-body`, `invalid-header`, `limit-reached`, `bucket-not-found`,
+     * `consent-required`
      */
-    create: (grant: Grant, wanted: NewLink, context: RegisterClientContext = {}) =>
-      createLink(options, grant, wanted, context),
+    create: (grant: Grant, wanted: NewLink, context: CreateContext = {}) => createLink(options, grant, wanted, context),
     /** The links that have not expired, oldest first. @throws {DepositoError} `forbidden` */
     page(grant: Grant, selection: LinkSelection): Page<ListedLink> {
       requireManagesLinks(grant);
@@ -85,6 +95,18 @@ export function folderLinkOperations(options: Options) {
       if (!isManaged || !isLink(key)) throw new DepositoError("key-not-found", `you manage no link ${id}`);
       await removeWithAccounts(options, grant, key, context);
     },
+    /**
+     * Ends the links of all makers under a deleted folder. A link stays if its own folder still has a file, or if the
+     * caller may not delete there.
+     * @throws {DepositoError} `forbidden`
+     */
+    async endWithFolder(grant: Grant, folder: string): Promise<void> {
+      const reach = (prefix: string) => grant.access.reach("delete", prefix, { isPrefix: true });
+      if (reach(folder) === "none") throw lackOf(grant, "delete", folder, { isPrefix: true });
+      for (const key of await linksUnder(options, grant.clientId, folder))
+        if (reach(key.link.folder) === "all" && !(await hasFiles(options, grant, key.link.folder)))
+          await endLinks(options, grant, [key]);
+    },
     /** Ends all links that the caller has made. */
     async endOwn(grant: Grant): Promise<void> {
       if (!managesKeys(grant)) return;
@@ -98,7 +120,7 @@ async function createLink(
   options: Options,
   grant: Grant,
   { kind, folder, expiresInSeconds, limitBytes }: NewLink,
-  { credentials, isAborted }: RegisterClientContext,
+  { credentials, isAborted, consent }: CreateContext,
 ): Promise<{ readonly link: ListedLink; readonly secret: string }> {
   const { replication, clock, random } = options;
   const { catalog } = replication;
@@ -120,11 +142,36 @@ async function createLink(
     // A retry keeps the expiry that its first attempt got.
     endsAt: readAccessKey(catalog, keyId)?.endsAt ?? clock.wallMs() + 1000 * expiresInSeconds,
     parent: ownParentId(catalog, grant),
-    rights: [{ prefix: folder, actions }],
+    ...ceilingOf(catalog, grant, folder, actions),
     link,
   };
+  if (readAccessKey(catalog, keyId) === undefined) {
+    const bucket = bucketOf(folder);
+    // A maker who may add files may also create their bucket.
+    if (kind === "upload") await checkNewBucket(options, grant, folder);
+    else if (!isConfigured(catalog, grant.clientId, bucket) && !(await hasFiles(options, grant, bucket)))
+      throw new DepositoError("bucket-not-found", `there is no bucket named ${bucket.slice(0, -1)}: create it first`);
+    requireConsent(consent, await consequencesOfLink(options, grant, link));
+  }
   const { key } = await addKey(options, grant, fields, { credentials: { clientId: keyId, secret }, isAborted });
+  await keepBucket(options, grant, bucketOf(folder));
   return { link: { ...key, link, endsAt: fields.endsAt, maker: makerOf(catalog, key) }, secret };
+}
+
+/**
+ * Gives the bucket a row. Without one, it would vanish with its last file, and no deletion would end its links. The
+ * command also cancels a deletion that has already looked for links.
+ */
+async function keepBucket({ replication, clock }: Options, grant: Grant, bucket: string): Promise<void> {
+  const { catalog } = replication;
+  const { clientId } = grant;
+  if (isConfigured(catalog, clientId, bucket) && readFolderRow(catalog, clientId, bucket)?.unchangedSince === undefined)
+    return;
+  await proposeSetting(replication, { type: "create-bucket", clientId, folder: bucket, at: clock.wallMs() }, {}, grant);
+}
+
+async function hasFiles({ replication }: Options, { clientId }: Grant, prefix: string): Promise<boolean> {
+  return (await replication.catalog.range({ ...fileRange(clientId, prefix, undefined), limit: 1 })).length > 0;
 }
 
 async function* listLinks(

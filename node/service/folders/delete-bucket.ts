@@ -1,5 +1,5 @@
 /**
- * Deletes an empty bucket. This takes two `delete-bucket` commands with an emptiness scan between them; the second is
+ * Deletes an empty bucket with its links. This takes two `delete-bucket` commands with an emptiness scan between them; the second is
  * refused if the bucket changed during the scan. See `catalog/apply/decide-folders.ts` for the commands.
  */
 
@@ -7,6 +7,7 @@ import { DepositoError } from "../../base/errors.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import { foldersIn } from "../../catalog/folders/read-folders.ts";
 import { sizeOf } from "../../catalog/model/seal.ts";
+import { endLinksUnder } from "../access/link-reach.ts";
 import { uploadsTo } from "../multipart/find-uploads.ts";
 import { list } from "../read/list.ts";
 import type { Grant } from "../request/grant.ts";
@@ -53,6 +54,8 @@ export async function deleteBucket(
     const emptyAt = replication.applied;
     if (!(await mayDelete())) return false;
     await whenEmpty?.();
+    // First, so that no link survives a crash between the two. A new link cancels the deletion.
+    await endLinksUnder(options, grant, bucket);
     const outcome = await proposeOnce(replication, { ...command, emptyAt }, deleteContext, grant);
     if (outcome.type !== "refused") return true;
     if (outcome.code !== "precondition-failed") throw refusalError(outcome);

@@ -23,7 +23,9 @@ import {
   publicationChangeFields,
 } from "../../catalog/tables/publications.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
+import { consequencesOfPublication } from "../access/link-exposure.ts";
 import { uploadsTo } from "../multipart/find-uploads.ts";
+import { type Consent, requireConsent } from "../request/consent.ts";
 import { Grant } from "../request/grant.ts";
 import { checkNewBucket } from "../request/implied-actions.ts";
 import { missingRight } from "../request/missing-right.ts";
@@ -39,6 +41,9 @@ import { isLegacyLevel, withBlocks } from "./legacy-buckets.ts";
 import { checkFolderLimit } from "./limits.ts";
 import type { FolderOptions } from "./options.ts";
 
+/** S3 and the import give no `consent`, and are not asked. */
+type PublishContext = SettingContext & { readonly consent?: Consent };
+
 /** Changing a publication requires the action `configure` on its folder. Any right shows what is public where it applies. */
 export interface PublicationOperations {
   /**
@@ -48,9 +53,9 @@ export interface PublicationOperations {
   list(grant: Grant, query: FoldersQuery): Promise<FolderPage<Publication>>;
   /**
    * Changes a publication and returns it; undefined if the folder is not public afterwards.
-   * @throws {DepositoError} `forbidden`, `name-taken`, `limit-reached`
+   * @throws {DepositoError} `forbidden`, `name-taken`, `limit-reached`, `consent-required`
    */
-  set(grant: Grant, folder: string, change: PolicyChange, context?: SettingContext): Promise<Publication | undefined>;
+  set(grant: Grant, folder: string, change: PolicyChange, context?: PublishContext): Promise<Publication | undefined>;
   /** See `policyChange`. Pass the result to `set`. */
   policyChange(grant: Grant, bucket: string, text: string | undefined): PolicyChange;
   /** Says why anything under a prefix is public. @throws {DepositoError} `forbidden` */
@@ -109,6 +114,7 @@ export function publicationOperations(options: FolderOptions, barrier: SharedBar
       const isScanned = change.name === null && needsAclScan(options, grant, folder, context);
       if (isScanned) await requireNoPublicAcl(options, grant, folder, context);
       requireLevelFor(options, change);
+      await requireLinkConsent(options, grant, { folder, change }, context);
       const hasNoAcls = isScanned && hasFeature(readLevel(catalog), "datedAcls");
       const fields = { ...withBlocks(options, grant, folder), ...change, ...(hasNoAcls && { hasNoAcls }) };
       try {
@@ -128,6 +134,20 @@ export function publicationOperations(options: FolderOptions, barrier: SharedBar
       return Grant.ofAnonymous(catalog, name, options.clock.wallMs());
     },
   };
+}
+
+async function requireLinkConsent(
+  options: FolderOptions,
+  grant: Grant,
+  { folder: prefix, change: { name, reads } }: { readonly folder: string; readonly change: PolicyChange },
+  { consent = "all", idempotency }: PublishContext,
+): Promise<void> {
+  const { catalog } = options.replication;
+  if (consent === "all" || !reads || idempotency?.storedResponse(catalog)?.type === "done") return;
+  const publicName = name ?? readFolder(catalog, grant.clientId, prefix)?.publication?.name;
+  if (publicName === undefined) return;
+  const after = { prefix, publication: { name: publicName, reads } };
+  requireConsent(consent, await consequencesOfPublication(options, grant, after));
 }
 
 /**

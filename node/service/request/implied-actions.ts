@@ -17,6 +17,7 @@ import type { ServiceOptions } from "../options.ts";
 import type { Details } from "../policy/access.ts";
 import type { S3Action } from "../policy/actions.ts";
 import type { Grant } from "./grant.ts";
+import { GuestRefusal } from "./link-deposits.ts";
 
 type Options = Pick<ServiceOptions, "replication">;
 
@@ -34,7 +35,8 @@ export function refuseIfDenied(grant: Grant, action: S3Action, name: string, eff
 }
 
 /**
- * Refuses a new file or setting at `name` if it would create its bucket, and the key is denied `s3:CreateBucket`.
+ * Refuses a new file or setting at `name` if it would create its bucket, and the key is a link or is denied
+ * `s3:CreateBucket`.
  * @throws {DepositoError} `forbidden`
  */
 export async function checkNewBucket({ replication }: Options, grant: Grant, name: string): Promise<void> {
@@ -43,8 +45,9 @@ export async function checkNewBucket({ replication }: Options, grant: Grant, nam
   // Another node may just have created the bucket.
   await replication.barrier();
   const files = await replication.catalog.range({ ...fileRange(grant.clientId, bucket, undefined), limit: 1 });
-  if (files.length === 0 && !isConfigured(replication.catalog, grant.clientId, bucket))
-    refuseIfDenied(grant, createBucket, bucket, `create the bucket ${bucket}`);
+  if (files.length > 0 || isConfigured(replication.catalog, grant.clientId, bucket)) return;
+  if (grant.isGuest) throw new GuestRefusal("this link's folder has been deleted: ask for another link");
+  refuseIfDenied(grant, createBucket, bucket, `create the bucket ${bucket}`);
 }
 
 /**
@@ -55,7 +58,7 @@ export function risksDeniedBucket({ replication }: Options, grant: Grant, name: 
   if (bucket === "") return false;
   return !grant.access.relyOn(
     () =>
-      grant.access.denial(createBucket, bucket) === undefined ||
+      (!grant.isGuest && grant.access.denial(createBucket, bucket) === undefined) ||
       isConfigured(replication.catalog, grant.clientId, bucket),
   );
 }

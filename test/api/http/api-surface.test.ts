@@ -39,6 +39,7 @@ const contract: readonly (readonly [string, string, Route["auth"]])[] = [
   ["post", "/v1/folder-links", "client"],
   ["get", "/v1/folder-links", "client"],
   ["delete", "/v1/folder-links/{id}", "client"],
+  ["delete", "/v1/folder-links", "client"],
   ["get", "/v1/link", "client"],
   ["get", "/v1/users", "client"],
   ["post", "/v1/users", "client"],

@@ -615,6 +615,7 @@ const clients = [
     });
     return { params: { id } };
   }),
+  route("DELETE /v1/folder-links", ({ bucket }) => ({ query: { folder: `${bucket}/gone/` } })),
   route("GET /v1/link", undefined, { refusal: "not a link's" }),
   route("GET /v1/sign-in"),
   route("POST /v1/sign-in/start", () => withJson({ baseUrl: "http://127.0.0.1" }), { refusal: "no OpenID provider" }),

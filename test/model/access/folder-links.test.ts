@@ -26,10 +26,10 @@ async function assertAfter(steps: readonly AnyStep[], ...expected: readonly stri
     assert.ok(coverage.outcomes.has(`a folder link: ${outcome}`), outcome);
 }
 
-test("Access: a folder link follows files that are moved in and out, and no file whose bucket is renamed", () =>
+test("Access: a folder link shows a new file, but none that is moved out or whose bucket is renamed", () =>
   assertAfter(
     [
-      { operation: "move", name: outside, to: sibling },
+      { operation: "put", name: sibling },
       { operation: "move", name, to: outside },
       { rename: sibling, to: "bilberry/flannel" },
     ],

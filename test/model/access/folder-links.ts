@@ -1,4 +1,4 @@
-/** Checks after each step that a link to a folder gives what its maker has there now, and nothing else. */
+/** Checks after each step that a link to a folder gives what its maker has now and had at first, and nothing else. */
 import { Difference, Violation } from "../findings.ts";
 import { http } from "../requests.ts";
 import type { Credentials, Nodes, Request } from "../server.ts";
@@ -13,8 +13,12 @@ interface FolderLink {
   readonly kind: "view" | "upload";
   readonly folder: string;
   readonly credentials: Credentials;
+  /** The names that the maker could read, or add, when the link was made. */
+  readonly ceiling: ReadonlySet<string>;
   isEnded?: true;
 }
+
+const uploadIn = (folder: string) => `${folder}2030-01-01 abcdefghijkl/file`;
 
 export class FolderLinks {
   readonly #nodes: Nodes;
@@ -31,7 +35,13 @@ export class FolderLinks {
   keep(by: Holder, created: string): void {
     const { kind, folder, url } = JSON.parse(created) as Pick<FolderLink, "kind" | "folder"> & { url: string };
     const [clientId = "", secret = ""] = url.slice(url.lastIndexOf("/") + 1).split(".");
-    const link = { by, makerId: this.#accounts.idOf(by), kind, folder, credentials: { clientId, secret } };
+    const { may } = this.#accounts.abilities(by);
+    const ceiling = new Set<string>(
+      kind === "view"
+        ? names.filter((name) => may("get", name))
+        : [uploadIn(folder)].filter((name) => may("add", name)),
+    );
+    const link = { by, makerId: this.#accounts.idOf(by), kind, folder, ceiling, credentials: { clientId, secret } };
     this.#made.push(link);
     // Each link costs some requests in every later step.
     this.#links = [...this.#links.filter((each) => each.by !== by || each.kind !== kind), link];
@@ -51,6 +61,7 @@ export class FolderLinks {
     const outcomes: string[] = [];
     for (const link of this.#links) {
       if (link.makerId !== this.#accounts.idOf(link.by)) link.isEnded = true;
+      if (!link.isEnded && (await this.#hasLostFolder(link))) link.isEnded = true;
       const isValid = !link.isEnded && this.#accounts.isActive(link.by);
       const { status, text } = await this.#nodes.sendAs(http("GET", "link"), link.credentials);
       if (status !== (isValid ? 200 : 401)) throw new Difference(`a folder link returned ${status}`, text);
@@ -61,6 +72,17 @@ export class FolderLinks {
     return outcomes.map((outcome) => `a folder link: ${outcome}`);
   }
 
+  /** A link must end with its bucket. It may end once its folder is empty, because a step can remove that folder. */
+  async #hasLostFolder({ folder, credentials }: FolderLink): Promise<boolean> {
+    const ask = async (path: string) => (await this.#nodes.send(http("GET", path))).text;
+    if (!(await ask("folder-links")).includes(credentials.clientId))
+      return JSON.parse(await ask(`records?prefix=${folder}&limit=1`)).records.length === 0;
+    const bucket = folder.slice(0, folder.indexOf("/"));
+    const { prefixes } = JSON.parse(await ask(`records?prefix=${bucket}&delimiter=/`));
+    if (!prefixes.includes(`${bucket}/`)) throw new Violation("a folder link outlasts its bucket", folder);
+    return false;
+  }
+
   async #checkView(link: FolderLink): Promise<readonly string[]> {
     const { may } = this.#accounts.abilities(link.by);
     const { text } = await this.#nodes.sendAs(http("GET", "records"), link.credentials);
@@ -69,7 +91,11 @@ export class FolderLinks {
       const isInside = name.startsWith(link.folder);
       if (pathsIn(text).includes(name) && !(isInside && may("list", name)))
         throw new Violation("a folder link reveals a name", `${name} in ${text}`);
-      const isRead = await this.#try(link, http("GET", `files/${name}`), isInside && may("get", name));
+      const isRead = await this.#try(
+        link,
+        http("GET", `files/${name}`),
+        isInside && link.ceiling.has(name) && may("get", name),
+      );
       if (isInside) outcomes.push(`${name} ${isRead ? "read" : "refused"}`);
     }
     return outcomes;
@@ -80,11 +106,15 @@ export class FolderLinks {
       const { text } = await this.#nodes.sendAs(http("GET", path), link.credentials);
       checkReceived("an upload link", text, noAbilities, "");
     }
-    const name = `${link.folder}2030-01-01 abcdefghijkl/file`;
+    const name = uploadIn(link.folder);
     // An upload that only starts is checked like a deposit, but adds no file that the model does not know.
     const headers = { "tus-resumable": "1.0.0", "upload-length": "1", "upload-metadata": `name ${btoa(name)}` };
     const request = { ...http("POST", "uploads"), headers };
-    const isStarted = await this.#try(link, request, this.#accounts.abilities(link.by).may("add", name));
+    const isStarted = await this.#try(
+      link,
+      request,
+      link.ceiling.has(name) && this.#accounts.abilities(link.by).may("add", name),
+    );
     return [isStarted ? "uploads" : "cannot upload"];
   }
 

@@ -3,6 +3,7 @@
 import { defaultLinkLimitBytes } from "../../../../../client/base/folder-links.ts";
 import {
   createdFolderLink,
+  deletedFolderQuery,
   type FolderLinkJson,
   folderLink,
   folderLinkList,
@@ -39,40 +40,47 @@ export function folderLinkRoutes({ service, config }: ApiOptions): readonly Rout
   return [
     clientRoute("createFolderLink", "post", path, ["s3:ListBucket", "s3:GetObject", "s3:PutObject"])
       .describe(
-        "Create a link with which anyone can see a folder, or upload to it. The link never has more rights than its maker has at the time",
+        "Create a link with which anyone can see a folder, or upload to it. The link has only those rights that its maker has now and had when making it",
       )
-      .problems("invalid-header", "invalid-name", "limit-reached")
+      .problems("invalid-header", "invalid-name", "limit-reached", "bucket-not-found")
       .headers(secretIdempotencyHeader)
+      .consent()
       .body(folderLinkRequest, config.limits)
-      .json(201, "The new link", createdFolderLink, async ({ exchange: { request, response }, grant, body }) => {
-        const folder = prefixOfFolder(body.folder);
-        if (folder === "") throw new DepositoError("invalid-name", "a link cannot cover all files: give a folder");
-        // The prefix `trip` would also cover `trip-private/`.
-        if (!parseFileName(folder).endsWith("/"))
-          throw new DepositoError("invalid-name", `a link's folder must end in a slash: give ${folder}/`);
-        if (config.console === false)
-          throw new DepositoError(
-            "forbidden",
-            "a link opens the console, which is turned off on this node: turn it on",
+      .json(
+        201,
+        "The new link",
+        createdFolderLink,
+        async ({ exchange: { request, response }, grant, body, consent }) => {
+          const folder = prefixOfFolder(body.folder);
+          if (folder === "") throw new DepositoError("invalid-name", "a link cannot cover all files: give a folder");
+          // The prefix `trip` would also cover `trip-private/`.
+          if (!parseFileName(folder).endsWith("/"))
+            throw new DepositoError("invalid-name", `a link's folder must end in a slash: give ${folder}/`);
+          if (config.console === false)
+            throw new DepositoError(
+              "forbidden",
+              "a link opens the console, which is turned off on this node: turn it on",
+            );
+          const base = config.consoleUrl ?? requestedOrigin(request);
+          if (base === undefined) throw new DepositoError("invalid-request", "the Host header is not a valid host");
+          const { link, secret } = await service.folderLinks.create(
+            grant,
+            {
+              ...body,
+              folder,
+              limitBytes: body.limitBytes ?? (body.kind === "upload" ? defaultLinkLimitBytes : undefined),
+            },
+            {
+              credentials: deriveKeyCredentials(idempotencyKeyOf(request), `the links of ${grant.keyId}`),
+              isAborted: () => response.destroyed,
+              consent,
+            },
           );
-        const base = config.consoleUrl ?? requestedOrigin(request);
-        if (base === undefined) throw new DepositoError("invalid-request", "the Host header is not a valid host");
-        const { link, secret } = await service.folderLinks.create(
-          grant,
-          {
-            ...body,
-            folder,
-            limitBytes: body.limitBytes ?? (body.kind === "upload" ? defaultLinkLimitBytes : undefined),
-          },
-          {
-            credentials: deriveKeyCredentials(idempotencyKeyOf(request), `the links of ${grant.keyId}`),
-            isAborted: () => response.destroyed,
-          },
-        );
-        // A browser sends no fragment, so the secret reaches no proxy's log.
-        const url = `${base}/console#/link/${publicIdOf(link)}.${secret}`;
-        return { ...linkJson(link), url, isAddressConfigured: config.consoleUrl !== undefined };
-      }),
+          // A browser sends no fragment, so the secret reaches no proxy's log.
+          const url = `${base}/console#/link/${publicIdOf(link)}.${secret}`;
+          return { ...linkJson(link), url, isAddressConfigured: config.consoleUrl !== undefined };
+        },
+      ),
     clientRoute("listFolderLinks", "get", path, [])
       .describe("List the links to folders that have not expired, oldest first. A user sees its own")
       .query(folderLinksQuery)
@@ -90,6 +98,12 @@ export function folderLinkRoutes({ service, config }: ApiOptions): readonly Rout
         const context = requestContextOf(exchange, grant, { name: id as FileName, operation: "remove-key" });
         return service.folderLinks.end(grant, id, context);
       }),
+    clientRoute("endLinksOfFolder", "delete", path, ["s3:DeleteObject"])
+      .describe(
+        "After deleting a folder: end all users' links to it and to its subfolders. A link stays if its folder still has a file, or if the caller may not delete there",
+      )
+      .query(deletedFolderQuery)
+      .empty("The links have ended", ({ grant, query }) => service.folderLinks.endWithFolder(grant, query.folder)),
     clientRoute("readOwnLink", "get", "/v1/link", [])
       .describe("With the id and the secret of a link to a folder: say what the link is for")
       .problems("key-not-found")

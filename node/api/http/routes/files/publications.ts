@@ -72,8 +72,10 @@ export function publicationRoutes(options: ApiOptions): readonly Route[] {
       .problems("name-taken", "limit-reached", "invalid-header", "precondition-failed")
       .headers(idempotencyHeader)
       .parameter(folderParameter)
+      .consent()
       .body(publishing, config.limits)
-      .json(200, "The public access that is now in effect", publicFolder, async ({ exchange, grant, folder, body }) => {
+      .json(200, "The public access that is now in effect", publicFolder, async (call) => {
+        const { exchange, grant, folder, body, consent } = call;
         const { name, list, indexPage, errorPage } = body;
         requireConfigure(grant, folder, "publish folders");
         const existing = grant.isClosed(folder) ? undefined : service.buckets.row(grant, folder)?.publication;
@@ -90,7 +92,7 @@ export function publicationRoutes(options: ApiOptions): readonly Route[] {
         const change = { name: publicName, ...access, indexPage: indexPage ?? null, errorPage: errorPage ?? null };
         const fingerprint = JSON.stringify([name, list, indexPage, errorPage]);
         const context = requestContextOf(exchange, grant, { name: folder, operation: "set", fingerprint });
-        const published = await service.publications.set(grant, folder, change, context);
+        const published = await service.publications.set(grant, folder, change, { ...context, consent });
         if (published === undefined) throw forbidden("not publish the folder: a concurrent request unpublished it");
         return await jsonOf(exchange, grant, published);
       }),

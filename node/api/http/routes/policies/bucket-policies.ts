@@ -6,6 +6,7 @@ import { DepositoError } from "../../../../base/errors.ts";
 import type { Folder } from "../../../../catalog/folders/folder.ts";
 import { parsePublicName } from "../../../../catalog/tables/publications.ts";
 import type { PolicyChange } from "../../../../service/folders/bucket-policies.ts";
+import type { Consent } from "../../../../service/request/consent.ts";
 import type { Grant } from "../../../../service/request/grant.ts";
 import type { Service } from "../../../../service/service.ts";
 import { hasPolicy, policyOfBucket, withPublicName } from "../../../bucket-policy.ts";
@@ -23,10 +24,14 @@ const path = "/v1/bucket-policies";
 const bucketParameter = restOfPath(bucketPolicy.shape.bucket, (bucket) => ({ bucket }));
 
 export function bucketPolicyRoutes({ service, config }: ApiOptions): readonly Route[] {
-  const set = async (call: ClientCall & { readonly bucket: string }, document: string | undefined) => {
-    const { grant, bucket } = call;
+  const set = async (
+    call: ClientCall & { readonly bucket: string; readonly consent?: Consent },
+    document: string | undefined,
+  ) => {
+    const { grant, bucket, consent = "all" } = call;
     const change = await checkBucketPolicy(service, grant, bucket, document);
-    if (change !== undefined) await service.publications.set(grant, `${bucket}/`, change, contextOf(call, document));
+    if (change !== undefined)
+      await service.publications.set(grant, `${bucket}/`, change, { ...contextOf(call, document), consent });
   };
   return [
     clientRoute("listBucketPolicies", "get", path, ["s3:GetBucketPolicy"])
@@ -63,6 +68,7 @@ export function bucketPolicyRoutes({ service, config }: ApiOptions): readonly Ro
       .guard(requirePolicyManager)
       .parameter(bucketParameter)
       .headers(idempotencyHeader)
+      .consent()
       .body(bucketPolicyContent, config.limits)
       .empty("The policy is in force", (call) => set(call, documentIn(call.body))),
     clientRoute("removeBucketPolicy", "delete", `${path}/{name}`, ["s3:DeleteBucketPolicy"])

@@ -22,7 +22,9 @@ async function send(as: Credentials | undefined, request: Request) {
 
 async function http<T>(as: Credentials, method: Request["method"], path: string, json?: unknown): Promise<T> {
   const content =
-    json === undefined ? {} : { headers: { "content-type": "application/json" }, body: JSON.stringify(json) };
+    json === undefined
+      ? {}
+      : { headers: { "content-type": "application/json", "deposito-consent": "*" }, body: JSON.stringify(json) };
   const { text } = await send(as, { api: "http", method, path: `/v1/${path}`, ...content });
   return JSON.parse(text || "null") as T;
 }
