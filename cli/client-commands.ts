@@ -44,6 +44,7 @@ import { addRule } from "./commands/files/rule.ts";
 import { addShare } from "./commands/files/share.ts";
 import { addStat } from "./commands/files/stat.ts";
 import { addSync } from "./commands/files/sync.ts";
+import { addUndelete } from "./commands/files/undelete.ts";
 import { addWatch } from "./commands/files/watch.ts";
 import { addCompletion } from "./commands/machine/completion.ts";
 import { addDev } from "./commands/machine/dev.ts";
@@ -67,6 +68,7 @@ const helpGroups: Readonly<Record<string, readonly ((program: Command) => void)[
     addRb,
     addBucket,
     addHistory,
+    addUndelete,
     addRevert,
     addPurge,
     addRule,

@@ -7,8 +7,10 @@ import type { PointReverted } from "../wire/versions.ts";
 export interface PointRevertOptions extends Abortable {
   /** The id of one of `versions.points()`. */
   readonly point: string;
-  /** Revert the files whose names start with this prefix. Default: all files. */
+  /** Revert the files whose names start with this prefix. */
   readonly prefix?: string | undefined;
+  /** Must be true in place of a `prefix`, to select all files. */
+  readonly all?: boolean | undefined;
   /** Revert only the file whose whole name is `prefix`. */
   readonly exact?: boolean | undefined;
   /** Replaces `prefix` in the names of the restored files. Nothing is deleted then. */
@@ -33,7 +35,7 @@ const leftLists = ["unconfirmedNames", "refusedNames", "lostNames", "busyNames"]
 const nameLists = ["revertedNames", "deletedNames", "destroyedNames", "publishedNames", ...leftLists] as const;
 
 export async function revertToPoint(connection: Connection, options: PointRevertOptions): Promise<PointRevertResult> {
-  const { point, prefix = "", exact, into, keepAdded, dryRun, confirmed, onProgress, signal } = options;
+  const { point, prefix = "", all, exact, into, keepAdded, dryRun, confirmed, onProgress, signal } = options;
   const path = `/v1/points/reverts${dryRun === true ? "?dryRun=true" : ""}`;
   let sum: PointRevertResult | undefined;
   const take = async (step: "restore" | "delete", planned: readonly string[] = []): Promise<PointRevertResult> => {
@@ -41,7 +43,17 @@ export async function revertToPoint(connection: Connection, options: PointRevert
     for (let at = 0, after: string | undefined; ; ) {
       const { lastName, ...part } = parts[at] ?? {};
       const through = at + 1 < parts.length ? prefix + lastName?.slice((into ?? prefix).length) : undefined;
-      const json = { point, prefix, exact, into, step, after, through, confirmed: parts[at] && part };
+      const json = {
+        point,
+        prefix,
+        all: all || undefined,
+        exact,
+        into,
+        step,
+        after,
+        through,
+        confirmed: parts[at] && part,
+      };
       const request = { method: "POST", path, json, isChange: dryRun !== true, signal };
       const { next, ...page } = await connection.requestJson(request, pointReverted);
       sum = sum === undefined ? page : addTo(sum, page);

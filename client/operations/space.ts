@@ -18,6 +18,8 @@ export interface CleanupTarget {
   /** Earlier versions, including the trash, or unfinished S3 multipart uploads. */
   readonly kind: "versions" | "uploads";
   readonly prefix: string;
+  /** Must be true if `prefix` is empty, unless `skipSubfolders` is. */
+  readonly all?: boolean | undefined;
   readonly skipSubfolders?: boolean | undefined;
 }
 
@@ -82,7 +84,7 @@ export class Space {
 
   /** Without `plannedAsOf`, this is a dry run. */
   async #run(
-    { kind, prefix, skipSubfolders }: CleanupTarget,
+    { kind, prefix, all, skipSubfolders }: CleanupTarget,
     plannedAsOf: string | undefined,
     { signal, onProgress }: CleanupOptions,
   ): Promise<CleanupPlan> {
@@ -93,13 +95,13 @@ export class Space {
     const read = (after: string | undefined) =>
       onNewerNode(
         ability,
-        this.#connection.requestJson({ ...request, json: { prefix, skipSubfolders, asOf, after } }, cleanupStep),
+        this.#connection.requestJson({ ...request, json: { prefix, all, skipSubfolders, asOf, after } }, cleanupStep),
       );
     for await (const step of pagesOf(read)) {
       asOf ??= step.asOf;
       for (const figure of ["count", "bytes", "locked", "newer"] as const) sums[figure] += step[figure];
       onProgress?.({ ...sums });
     }
-    return { kind, prefix, skipSubfolders, asOf: asOf ?? "", ...sums };
+    return { kind, prefix, all, skipSubfolders, asOf: asOf ?? "", ...sums };
   }
 }

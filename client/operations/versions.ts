@@ -1,5 +1,6 @@
 /** Implements `client.versions`: lists, restores and permanently deletes the noncurrent versions of files. */
 
+import { followMoves } from "../base/follow-moves.ts";
 import { encodeName } from "../base/names.ts";
 import { inBatches } from "../batch/in-batches.ts";
 import { isUnknownRoute } from "../batch/results.ts";
@@ -26,14 +27,15 @@ import type {
   VersionPage,
 } from "../wire/versions.ts";
 import type { FileRecordJson } from "../wire.ts";
-import { followMoves } from "./follow-moves.ts";
 import { withHealth } from "./legacy-records.ts";
 import { onNewerNode } from "./newer-routes.ts";
 import { type PointRevertOptions, type PointRevertResult, revertToPoint } from "./revert-to-point.ts";
 
 export interface FolderRevertOptions extends Abortable {
-  /** Revert the files whose names start with this prefix. Default: all files. */
+  /** Revert the files whose names start with this prefix. */
   readonly prefix?: string | undefined;
+  /** Must be true in place of a `prefix`, to select all files. */
+  readonly all?: boolean | undefined;
   /** Revert only the file whose whole name is `prefix`. Older nodes refuse this option. */
   readonly exact?: boolean | undefined;
   readonly to: Date;
@@ -46,7 +48,7 @@ export type FolderRevertSums = Pick<FolderReverted, "reverted" | "deleted" | "un
 
 export interface FolderRevertResult
   extends FolderRevertSums,
-    Pick<FolderReverted, "plannedAt" | "completeSince" | "isPartial" | "fixedFolders" | "hasWholeFolders"> {
+    Pick<FolderReverted, "buckets" | "plannedAt" | "completeSince" | "isPartial" | "fixedFolders" | "hasWholeFolders"> {
   /** The names of the files behind each total. Older nodes return no names. */
   readonly revertedNames: readonly string[];
   readonly deletedNames: readonly string[];
@@ -113,6 +115,7 @@ export class Versions {
   /**
    * Like `history`, but also yields the deletions and moves between the versions. Only those entries have a `type`. With
    * `followMoves`, it includes the entries that the file left under its earlier names; their `name` tells them apart.
+   * It then omits the versions of other files that had this name and were moved away.
    */
   entries(
     name: string,
@@ -177,14 +180,19 @@ export class Versions {
 
   /**
    * Restores an earlier version of a file. The current content becomes a noncurrent version. `from` is the name whose
-   * history has the version, if the file has been moved since.
+   * history has the version, if the file has been moved since. With `overwrite: false`, it fails as
+   * `precondition-failed` if the name has a file.
    */
   async revert(
     name: string,
     version: number,
-    { from, signal }: Abortable & { readonly from?: string | undefined } = {},
+    {
+      from,
+      overwrite,
+      signal,
+    }: Abortable & { readonly from?: string | undefined; readonly overwrite?: boolean | undefined } = {},
   ): Promise<FileRecordJson> {
-    const json = { version, from: from === name ? undefined : from };
+    const json = { version, from: from === name ? undefined : from, overwrite };
     const request = { method: "POST", path: pathOf(name), json, isChange: true, signal };
     return withHealth(await this.#connection.requestJson(request, record));
   }
@@ -194,9 +202,11 @@ export class Versions {
    * continue.
    */
   async revertFolder(options: FolderRevertOptions): Promise<FolderRevertResult> {
-    const { prefix = "", exact, to, dryRun, onProgress, signal } = options;
+    const { prefix = "", all, exact, to, dryRun, onProgress, signal } = options;
     let times: Pick<FolderReverted, "plannedAt" | "completeSince"> = {};
     const mark = {};
+    // In a dry run, each batch finds its bucket deleted.
+    const buckets = new Map<string, NonNullable<FolderReverted["buckets"]>[number]>();
     const names: Record<(typeof nameLists)[number], string[]> = {
       revertedNames: [],
       deletedNames: [],
@@ -206,7 +216,7 @@ export class Versions {
     const sums = { reverted: 0, deleted: 0, unchanged: 0, lost: 0, busy: 0 };
     const path = `/v1/reverts${dryRun === true ? "?dryRun=true" : ""}`;
     for (let after: string | null | undefined; after !== null; ) {
-      const json = { prefix, exact: exact || undefined, to: to.toISOString(), after };
+      const json = { prefix, all: all || undefined, exact: exact || undefined, to: to.toISOString(), after };
       const isChange = dryRun !== true;
       const part = await this.#connection.requestJson({ method: "POST", path, json, isChange, signal }, folderReverted);
       for (const kind of Object.keys(sums) as (keyof FolderRevertSums)[]) sums[kind] += part[kind];
@@ -215,9 +225,10 @@ export class Versions {
       const { plannedAt, completeSince } = part;
       times = { ...(plannedAt !== undefined && { plannedAt }), ...(completeSince !== undefined && { completeSince }) };
       Object.assign(mark, markOf(part));
+      for (const bucket of part.buckets ?? []) buckets.set(bucket.name, bucket);
       after = part.next;
     }
-    return { ...sums, ...names, ...times, ...mark };
+    return { ...sums, ...names, ...times, ...mark, ...(buckets.size > 0 && { buckets: [...buckets.values()] }) };
   }
 
   /** Lists the recovery points of the backup, newest first. It needs an administrator. Older nodes refuse the request. */
@@ -247,7 +258,7 @@ export class Versions {
     return revertToPoint(this.#connection, options);
   }
 
-  /** Permanently deletes one noncurrent version of a file, or all of them. The current file stays. */
+  /** Permanently deletes one noncurrent version of a file, or all that `entries` yields with `followMoves`. */
   async remove(name: string, options: PurgeOptions & { readonly version?: number } = {}): Promise<void> {
     const { version, upTo, signal } = options;
     const path = pathOf(name) + queryOf({ version, upTo });
@@ -274,13 +285,19 @@ export class Versions {
 
   /**
    * Permanently deletes the histories of all names that start with `prefix`. Current files and locked versions stay.
+   * An empty prefix needs `all`.
    */
-  async purge({ prefix, upTo, signal }: PurgeOptions & { readonly prefix: string }): Promise<PurgeSums> {
+  async purge({
+    prefix,
+    all,
+    upTo,
+    signal,
+  }: PurgeOptions & { readonly prefix: string; readonly all?: boolean | undefined }): Promise<PurgeSums> {
     const sums: PurgeSums = { versions: 0, bytes: 0, locked: 0 };
     try {
       const request = { method: "POST", path: "/v1/purges", isChange: true, signal };
       const read = (after?: string) =>
-        this.#connection.requestJson({ ...request, json: { prefix, after, upTo } }, purged);
+        this.#connection.requestJson({ ...request, json: { prefix, all: all || undefined, after, upTo } }, purged);
       for await (const part of pagesOf(read)) {
         addTo(sums, part);
         Object.assign(sums, markOf(part));

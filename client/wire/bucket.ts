@@ -248,6 +248,7 @@ export type SpacePage = z.infer<typeof spacePage>;
 export const cleanupRequest = z
   .strictObject({
     prefix: text(1024).meta({ description: "Only the names that start with this", example: "photos/" }),
+    all: z.boolean().optional().meta({ description: "Must be true if `prefix` is empty, unless `skipSubfolders` is" }),
     skipSubfolders: z.boolean().optional().meta({ description: "Only the names without a `/` after the prefix" }),
     asOf: z
       .string()

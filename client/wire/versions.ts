@@ -73,6 +73,10 @@ export const historyEvent = z
     to: z.string().optional().meta({
       description: "For `moved`: the new name, if the key has access to it. Equals `name` if the version was restored",
     }),
+    isMove: z.boolean().optional().meta({
+      description:
+        "For `deleted`: the file was moved. S3 must go on listing its version here, so the new name got a copy",
+    }),
     movedFrom,
     by: author.optional().meta({ description: "Who deleted, moved or restored the file" }),
     author: author.optional().meta({ description: "For `moved`: who made that version" }),
@@ -181,8 +185,19 @@ export const revertRequest = z
     from: z.string().optional().meta({
       description: "The name whose history has `version`, such as the file's name before a move. Default: `name`",
     }),
+    overwrite: z.boolean().optional().meta({ description: "If false, the request fails if `name` has a file" }),
   })
   .meta({ id: "RevertRequest" });
+
+const all = z.boolean().optional().meta({ description: "Must be true if `prefix` is empty, which selects all files" });
+
+const returnedBuckets = z
+  .array(z.object({ name: z.string(), restored: z.array(z.string()), omitted: z.array(z.string()) }))
+  .optional()
+  .meta({
+    description:
+      "Deleted buckets that return, with the settings that return and those that do not, such as `denials` or `publication`",
+  });
 
 /** The body of `POST /v1/reverts`. */
 export const folderRevertRequest = z
@@ -190,6 +205,7 @@ export const folderRevertRequest = z
     prefix: z
       .string()
       .meta({ description: "Restore the files whose names start with this prefix", example: "photos/" }),
+    all,
     exact: z.boolean().optional().meta({ description: "If true, restore only the file whose full name is `prefix`" }),
     to: time.meta({ description: "The point in time to restore the files to" }),
     after: z.string().optional().meta({ description: "The `next` value of the previous response" }),
@@ -214,6 +230,7 @@ export const folderReverted = z
     deletedNames: z.array(z.string()).optional().meta({ description: "The files that `deleted` counts" }),
     lostNames: z.array(z.string()).optional().meta({ description: "The files that `lost` counts" }),
     busyNames: z.array(z.string()).optional().meta({ description: "The files that `busy` counts" }),
+    buckets: returnedBuckets,
     completeSince: time.optional().meta({
       description:
         "The history is complete from this time on. If `to` is earlier, files that existed then may be neither restored nor reported",
@@ -238,6 +255,7 @@ export const purgeRequest = z
       description: "Delete the version histories of the names that start with this prefix",
       example: "photos/",
     }),
+    all,
     after: z.string().optional().meta({ description: "The `next` value of the previous response" }),
     upTo: version.optional().meta({ description: "Keep the versions that are newer than this" }),
   })
@@ -345,13 +363,7 @@ export const pointReverted = z
     ),
     lostNames: names("Files that were left because the backup lacks their content, or no key opens it"),
     busyNames: names("Files that were left because another request changed them concurrently"),
-    buckets: z
-      .array(z.object({ name: z.string(), restored: z.array(z.string()), omitted: z.array(z.string()) }))
-      .optional()
-      .meta({
-        description:
-          "Deleted buckets that return, with the settings that return and those that do not, such as `denials` or `publication`",
-      }),
+    buckets: returnedBuckets,
     doubtfulNames: names("In a dry run, those reverted files that may be damaged in the backup").optional(),
     unguardedBuckets: names("Buckets whose denials in the point do not cover the new names under `into`").optional(),
     unchanged: nonNegativeInt,

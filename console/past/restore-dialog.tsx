@@ -8,7 +8,6 @@ import { Confirm } from "../components/dialog.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
 import { dateTime } from "../format.ts";
 import { dismissBatch } from "../state/files/batch.ts";
-import { restoreTrash } from "../state/files/top-folders.ts";
 import { outcomeKinds, type RestoreOutcome, type RestoreTarget, restorePast } from "../state/history/past.ts";
 import { transferClient } from "../state/session.ts";
 import { text } from "../text/text.ts";
@@ -39,7 +38,6 @@ export function RestoreDialog({ timeMs, folder, targets, notes, onRestored, onCl
   const restore = async () => {
     if (api === undefined) return;
     dismissBatch();
-    await restoreTrash(api, plan?.revertedNames ?? []);
     onRestored({ ...(await restorePast(api, targets, { to, onProgress: setDone })), plannedAt: plan?.plannedAt });
   };
   return (

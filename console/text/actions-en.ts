@@ -45,9 +45,7 @@ export const actionsEn = {
     replaceDetail: "There is no trash for these files, so their present content will be lost. This cannot be undone.",
     nothingLost: "No files will be lost.",
     deleted:
-      "A bucket is deleted with its rules, its S3 settings and its public links. Restoring its files brings back only its trash period.",
-    staysForRules:
-      "If it has other rules, it stays as an empty bucket with all its settings. You can delete it once its trash is empty.",
+      "A bucket is deleted with its settings and its links. Restoring its files brings back its trash, protections, replica counts and quota, but not its links, public access, expiry or remote.",
   },
   invalidName: "A name cannot be “.” or “..”, or contain “/”.",
   moveWarnings: {

@@ -47,9 +47,7 @@ export const actionsPt: ActionsText = {
       "Não há lixeira para estes arquivos, por isso o conteúdo atual será perdido. Esta ação não pode ser desfeita.",
     nothingLost: "Nenhum arquivo será perdido.",
     deleted:
-      "Um bucket é excluído com suas regras, configurações S3 e links públicos. Restaurar os arquivos traz de volta só o prazo da lixeira.",
-    staysForRules:
-      "Se tiver outras regras, ele fica como bucket vazio, com todas as configurações. Você poderá excluí-lo quando a lixeira dele estiver vazia.",
+      "Um bucket é excluído com suas configurações e seus links. Restaurar os arquivos traz de volta a lixeira, as proteções, o número de réplicas e a cota, mas não os links, o acesso público, a expiração nem o remoto.",
   },
   invalidName: "Um nome não pode ser “.” ou “..”, nem conter “/”.",
   moveWarnings: {

@@ -189,9 +189,9 @@ describe("Command line", () => {
     await runOk(["put", "-", "--name", "old/2"], { input: "2" });
     const refused = await run(["rm", "--recursive", "old/"]);
     assert.equal(refused.code, 2);
-    assert.match(refused.stderr, /^error: 2 files are under old\/.*\nhint: add --force/);
+    assert.match(refused.stderr, /^error: this removes 2 files under old\/\nhint: .*add --force/);
     const terminal = Terminal.open(t, ["rm", "--recursive", "old/"], { environment, folder });
-    await terminal.waitFor("Remove all 2 files under old/? (y/N)");
+    await terminal.waitFor("Go ahead? (y/N)");
     terminal.enter("y");
     assert.equal(await terminal.exited, 0, terminal.text);
     assert.equal((await run(["ls", "old/"])).code, 3);

@@ -48,7 +48,7 @@ test("Command line: a file and a folder can be reverted while a rule keeps their
   await put("docs/b", "later");
   await runOk("rm", "docs/a");
   assert.match(await runOk("history", "docs/", "--deleted"), /removed .* docs\/a\n/);
-  const reverted = await runOk("revert", "docs/", "--as-of", before);
+  const reverted = await runOk("revert", "docs/", "--as-of", before, "--force");
   assert.match(reverted, /\n1 file was reverted\n {2}docs\/a\n1 later name was removed .*\n {2}docs\/b\n/);
   assert.equal(await runOk("cat", "docs/a"), "one");
   assert.equal(await runOk("ls", "--names", "docs/"), "docs/a\n");

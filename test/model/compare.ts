@@ -243,6 +243,8 @@ export class Comparison {
     const shown = (await this.#json<VersionPage>("versions?deleted=true")).versions;
     const trash = names.flatMap((name) => {
       const last = model.pick("http", name, 0);
+      const [newest] = model.history(name).filter((each) => each.kind !== "marker" || each.move === "copied");
+      if (newest?.kind === "marker") return [];
       if (last?.kind !== "version" || model.current(name) !== undefined) return [];
       // The manual does not specify whether a version is in the trash if its successor was permanently deleted.
       return last.ended === "deleted" || shown.some((each) => each.name === name) ? [last] : [];

@@ -1,4 +1,7 @@
 /** The operations of the reference model: what each step changes, or why it is refused. */
+
+import { forgetRecreatedBuckets, rememberBucket } from "./deleted-buckets.ts";
+import { fileHistory } from "./file-history.ts";
 import { withDate } from "./filtered-rules.ts";
 import { actionsOf, ageKinds, isEnabled, keepPeriods, refusalOfPeriods } from "./periods.ts";
 import { rename } from "./rename.ts";
@@ -51,6 +54,7 @@ export class Model extends Store {
   isUndefined(step: Step): boolean {
     if (step.operation === "createUpload") return this.unfinishedUploads().length === maxUploads;
     if (step.operation === "trash") return step.by !== undefined && this.#trashMs(step.bucket) >= step.days * dayMs;
+    if (this.#mayReturnOverQuota(step)) return true;
     if (step.operation !== "revertFolder") return false;
     const { files } = this.snapshot(step.back);
     const changed = names.filter(
@@ -62,6 +66,13 @@ export class Model extends Store {
     );
     const quotas = changed.map((name) => this.bucket(name).quota ?? Infinity);
     return changed.length > 1 && maxBytes > Math.min(this.state.quota, ...quotas);
+  }
+
+  /** A deleted bucket returns before its first file, and stays if a quota then refuses that file. */
+  #mayReturnOverQuota({ operation }: Step): boolean {
+    const { deleted, quota } = this.state;
+    if (!["restore", "revertFile", "revertFolder"].includes(operation)) return false;
+    return Object.values(deleted).some((each) => each !== undefined && (each.settings.quota ?? quota) < Infinity);
   }
 
   takeSnapshot(): void {
@@ -92,6 +103,7 @@ export class Model extends Store {
       );
       this.withinBucketQuotas(() => this.#change(step, by, response));
       this.#noteEdits(before.entries);
+      forgetRecreatedBuckets(this);
       const refusal = refusalOfPeriods(step, before, this.state);
       if (refusal !== undefined) throw new Refusal(refusal);
       keepPeriods(
@@ -318,7 +330,11 @@ export class Model extends Store {
       case "purgeFile": {
         const { name, version, isBound } = step;
         if (version === undefined || isBound) {
-          this.#outcome = this.#purge(name, this.#numberOf(version === undefined ? undefined : { name, version }));
+          this.#outcome = this.#purgeFile(
+            name,
+            this.#numberOf(version === undefined ? undefined : { name, version }),
+            by,
+          );
           return;
         }
         const entry = this.pick("http", name, version);
@@ -606,11 +622,12 @@ export class Model extends Store {
     refuseIf(this.isLocked(file), "locked");
     const isPublic = this.staysPublic(file, to);
     // As with a move via S3, an S3 version stays under a delete marker, and the new name gets a copy.
-    const pointer = this.#isS3Version(file) ? undefined : this.moveOut(file);
-    this.remove(file.name);
+    const pointer = this.#isS3Version(file) ? undefined : this.moveOut(file, to);
+    this.remove(file.name, false, pointer === undefined ? "copied" : "moved");
     const content = { ...file, isPublic, retention: undefined, hold: undefined };
-    const { serial } = this.addVersion(to, content, false, this.countAfterMove(file, to));
-    if (pointer !== undefined) pointer.to = serial;
+    const version = this.addVersion(to, content, false, this.countAfterMove(file, to));
+    version.movedFrom = { name: file.name, serial: file.serial };
+    if (pointer !== undefined) pointer.to = version.serial;
   }
 
   #s3Delete({ name, version, bypass }: Step<"s3Delete">, by: Actor): void {
@@ -630,12 +647,27 @@ export class Model extends Store {
     return target && (this.pick("http", target.name, target.version)?.number ?? 1);
   }
 
-  #purge(name: Name, upTo: number | undefined): "ok" | "idle" | "partly locked" {
-    const noncurrent = this.history(name).filter(({ endedAt }) => endedAt !== undefined);
+  #purgeFile(name: Name, upTo: number | undefined, by: Actor): "ok" | "idle" | "partly locked" {
+    const own = fileHistory(this, name, ({ number = 0, movedFrom }) => {
+      return movedFrom !== undefined && number <= (upTo ?? number) && canAccess(by, movedFrom.name);
+    });
+    const outcomes = names
+      .filter((each) => own.values().some((entry) => entry.name === each))
+      .map((each) => this.#purge(each, upTo, own));
+    return (["partly locked", "ok"] as const).find((outcome) => outcomes.includes(outcome)) ?? "idle";
+  }
+
+  /** With `own`, the entries of other files stay. */
+  #purge(name: Name, upTo: number | undefined, own?: ReadonlySet<Entry>): "ok" | "idle" | "partly locked" {
+    const all = this.history(name).filter(({ endedAt }) => endedAt !== undefined);
+    const noncurrent = all.filter((entry) => own?.has(entry) !== false);
+    const hidden = all.filter(
+      (entry) => own?.has(entry) === false && entry.kind === "version" && entry.s3 !== undefined,
+    );
     const versions = noncurrent.filter((entry) => entry.kind === "version");
     const unseen = versions.filter(({ number = 0 }) => upTo !== undefined && number > upTo);
     const locked = versions.filter((entry) => !unseen.includes(entry) && this.isLocked(entry));
-    const kept: readonly Entry[] = [...unseen, ...locked];
+    const kept: readonly Entry[] = [...unseen, ...locked, ...hidden];
     // Without its delete markers, a version that stays would become current again.
     const staysWithVersions = ({ kind }: Entry) => kind === "marker" || (kind === "moved" && upTo !== undefined);
     const purged = noncurrent.filter((entry) => (staysWithVersions(entry) ? kept.length === 0 : !kept.includes(entry)));
@@ -648,6 +680,7 @@ export class Model extends Store {
     this.#existing(bucket, by);
     const isInUse = this.state.entries.some(({ name, s3 }) => bucketOf(name) === bucket && s3 !== undefined);
     refuseIf(isInUse, "bucket not empty");
+    rememberBucket(this, bucket);
     this.#unpublish(`${bucket}/`);
     this.state.buckets[bucket] = {};
     for (const folder of folders.filter((each) => bucketOf(each) === bucket))

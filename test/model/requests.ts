@@ -258,7 +258,7 @@ export function requestFor(
     case "revertFile":
       return http("POST", "reverts", { prefix: step.name, exact: true, to: iso(model.snapshot(step.back).at) });
     case "revertFolder":
-      return http("POST", "reverts", { prefix: step.folder, to: iso(model.snapshot(step.back).at) });
+      return http("POST", "reverts", { ...scopeOf(step.folder), to: iso(model.snapshot(step.back).at) });
     case "purgeFile": {
       const parameter = step.isBound ? "upTo" : "version";
       const query = step.version === undefined ? "" : `?${parameter}=${numberOf(step.name, step.version)}`;
@@ -266,13 +266,13 @@ export function requestFor(
     }
     case "purgeFolder":
       return http("POST", "purges", {
-        prefix: step.folder,
+        ...scopeOf(step.folder),
         upTo: step.upTo && numberOf(step.upTo.name, step.upTo.version),
       });
     case "purgeVersions":
-      return http("POST", "cleanups/versions", { prefix: step.folder });
+      return http("POST", "cleanups/versions", scopeOf(step.folder));
     case "abortUploads":
-      return http("POST", "cleanups/uploads", { prefix: step.folder });
+      return http("POST", "cleanups/uploads", scopeOf(step.folder));
     case "publish":
       return http("PUT", `public-folders/${step.folder}`, { name: publicNames[step.folder], list: step.list });
     case "unpublish":
@@ -290,4 +290,8 @@ export function requestFor(
     case "quota":
       return { ...http("PATCH", `clients/${clientId}`, { quotaBytes: step.bytes ?? null }), by: "operator" };
   }
+}
+
+export function scopeOf(prefix: string): object {
+  return prefix === "" ? { prefix, all: true } : { prefix };
 }

@@ -1,6 +1,7 @@
 /** Implements reverts in the reference model. The oracle is a snapshot of the files at that time, not the history. */
 import assert from "node:assert/strict";
-import { type Actor, type Name, names, type Step } from "./steps.ts";
+import { returnBucket } from "./deleted-buckets.ts";
+import { type Actor, bucketOf, type Name, names, type Step } from "./steps.ts";
 import { canAccess, Refusal, refuseIf, type Store, type Version } from "./store.ts";
 
 export interface Snapshot {
@@ -76,6 +77,7 @@ function wouldDestroy(store: Store, name: Name): boolean {
 
 /** Applies all changes atomically, so files can swap names. */
 function applyChanges(store: Store, changes: readonly Change[], isInside: (name: Name) => boolean): void {
+  for (const { name, source } of changes) if (source !== undefined) returnBucket(store, bucketOf(name));
   const replaced = changes.flatMap(({ name }) => store.current(name) ?? []);
   const planned = changes.map(({ name, source }) => {
     if (source === undefined) return { name };
@@ -87,16 +89,18 @@ function applyChanges(store: Store, changes: readonly Change[], isInside: (name:
     // What is not moved is copied, and a copy is a new file.
     const encryption = source.encryption ?? (moves ? undefined : store.defaultEncryption(name));
     const content = { ...source, requestedReplicas, encryption, isPublic, retention: undefined, hold: undefined };
-    return { name, content, pointer: moves ? store.moveOut(source) : undefined };
+    const movedFrom = moves && source.name !== name ? { name: source.name, serial: source.serial } : undefined;
+    return { name, content, movedFrom, pointer: moves ? store.moveOut(source, name) : undefined };
   });
-  for (const { name, content, pointer } of planned) {
+  for (const { name, content, movedFrom, pointer } of planned) {
     if (content === undefined && store.current(name) === undefined) continue;
     assert.ok(!wouldDestroy(store, name), `the revert destroys the current bytes of ${name}`);
     if (content === undefined) store.remove(name, true);
-    else
-      Object.assign(pointer ?? {}, {
-        to: store.addVersion(name, content, true, pointer && store.countAfterMove(content, name)).serial,
-      });
+    else {
+      const version = store.addVersion(name, content, true, pointer && store.countAfterMove(content, name));
+      version.movedFrom = movedFrom;
+      if (pointer !== undefined) pointer.to = version.serial;
+    }
   }
   // What a revert replaces must fit beside everything that cannot be evicted.
   const undo = store.versions().filter((version) => replaced.includes(version) && version.s3 === undefined);

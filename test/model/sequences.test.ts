@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { examples } from "../support/long-form.ts";
 import { type Outcomes, run, runSeeds } from "./run.ts";
 import { startNodes } from "./server.ts";
-import { operations } from "./steps.ts";
+import { type Name, operations } from "./steps.ts";
 
 // DEPOSITO_MODEL_SEEDS=1001-2000 runs other sequences, so that processes can share a range.
 const [first = 1, last = first] = (process.env["DEPOSITO_MODEL_SEEDS"] ?? `1-${examples(5, 200)}`)
@@ -106,5 +106,45 @@ test("Model: the same bytes again make another S3 version only if they are strea
     const versioning = { operation: "versioning", bucket: "alpha", status: "Enabled" } as const;
     const steps = [{ operation: "createBucket", bucket: "alpha" }, versioning, put, put] as const;
     assert.equal(await run(startNodes, steps, { outcomes: new Map() }), undefined);
+  }
+});
+
+test("Model: a purge follows a file through renames, and spares the other files that had its names", async () => {
+  const put = (size: number) => ({ operation: "put", name: "alpha/a", size }) as const;
+  const move = (name: Name, to: Name) => ({ operation: "move", name, to }) as const;
+  const purge = (name: Name) =>
+    [
+      { operation: "delete", name },
+      { operation: "purgeFile", name },
+    ] as const;
+  const versioning = { operation: "versioning", bucket: "alpha", status: "Enabled" } as const;
+  for (const setUp of [[], [versioning]]) {
+    const outcomes: Outcomes = new Map();
+    const steps = [
+      { operation: "rule", folder: "alpha/", rules: { keepVersionsDays: 3 } },
+      ...setUp,
+      ...[put(1000), put(2000), move("alpha/a", "alpha/d/b"), put(3000), ...purge("alpha/a")],
+      ...[move("alpha/d/b", "alpha/a"), put(4000), move("alpha/a", "alpha/d/b"), put(1000), ...purge("alpha/d/b")],
+    ] as const;
+    assert.equal(await run(startNodes, steps, { outcomes }), undefined);
+    assert.equal(outcomes.get("purgeFile: ok"), 2);
+  }
+});
+
+test("Model: a deleted bucket returns with its settings, unless its name was used again", async () => {
+  const [put, remove] = [
+    { operation: "put", name: "alpha/a", size: 1000 },
+    { operation: "delete", name: "alpha/a" },
+  ] as const;
+  for (const between of [[], [{ ...put, size: 2000 }, remove]]) {
+    const outcomes: Outcomes = new Map();
+    const steps = [
+      { operation: "rule", folder: "alpha/", rules: { keepVersionsDays: 3, replicas: 3, deleteAfterDays: 3 } },
+      ...[put, remove, { operation: "deleteBucket", bucket: "alpha" } as const, ...between],
+      { operation: "restore", name: "alpha/a", version: 0 },
+      { ...put, size: 3000 },
+    ] as const;
+    assert.equal(await run(startNodes, steps, { outcomes }), undefined);
+    assert.deepEqual([outcomes.get("deleteBucket: ok"), outcomes.get("restore: ok")], [1, 1]);
   }
 });

@@ -290,6 +290,11 @@ function replaces({ asked, before }: Change, { kind, name, size }: Stored): bool
   return writes(asked, name) && !restores(asked) && (kind === "file" || (kind === "version" && isNull));
 }
 
+/** A file's history reaches into its earlier names. Only the model knows those. */
+function mayPurge(step: Step<"purgeFile">, name: string): boolean {
+  return name === step.name || step.version === undefined || step.isBound === true;
+}
+
 /** Whether the step asks to destroy these bytes. */
 function names(change: Change, item: Stored): boolean {
   const { asked } = change;
@@ -298,7 +303,7 @@ function names(change: Change, item: Stored): boolean {
   if (asked.operation === "purgeFolder" || asked.operation === "purgeVersions")
     return kind === "version" && name.startsWith(asked.folder);
   if (asked.operation === "deleteBucket") return kind === "upload" && name.startsWith(`${asked.bucket}/`);
-  if (asked.operation === "purgeFile") return kind === "version" && name === asked.name;
+  if (asked.operation === "purgeFile") return kind === "version" && mayPurge(asked, name);
   if (asked.operation === "s3Delete" && "version" in asked) return kind !== "upload" && name === asked.name;
   // A move onto a file with the same bytes leaves one of the two.
   if (asked.operation === "move" && kind === "file" && name === asked.name)

@@ -62,6 +62,8 @@ interface EntryBase extends Pick<Aging, "kept"> {
   /** S3's id and the HTTP API's number are opaque. They are learned when the entry is first listed, and must never change. */
   id?: string | undefined;
   number?: number | undefined;
+  /** The entry of another name that a move or a revert took this version from. */
+  movedFrom?: Pick<EntryBase, "name" | "serial"> | undefined;
 }
 
 export interface Version extends EntryBase, Content {
@@ -79,8 +81,8 @@ export type Entry =
   | Version
   | (EntryBase &
       (
-        | { readonly kind: "marker" }
-        | { readonly kind: "moved"; readonly isOfS3: boolean; readonly by: Actor | undefined; to: number }
+        | { readonly kind: "marker"; readonly move?: "copied" | "moved" | undefined }
+        | { readonly kind: "moved"; readonly isOfS3: boolean; readonly by: Actor | undefined; to: number; toName: Name }
       ));
 
 export interface Bucket {
@@ -99,6 +101,11 @@ export interface Bucket {
   /** The lifecycle configuration as it was put, or `changed` once a folder's rule has replaced one of its actions. */
   lifecycle?: Step<"lifecycle">["rules"] | "changed";
   filtered?: readonly DatedRule[] | undefined;
+}
+
+interface DeletedBucket {
+  readonly settings: Bucket;
+  readonly folders: readonly { readonly folder: Folder; readonly rules: Rules; readonly s3Days: number | undefined }[];
 }
 
 export interface MultipartUpload {
@@ -151,6 +158,8 @@ export class Store {
     entries: [] as Entry[],
     buckets: { alpha: {}, beta: {} } as Record<BucketName, Bucket>,
     rules: { "": {}, "alpha/": {}, "alpha/d/": {}, "beta/": {}, "beta/d/": {} } as Record<Folder, Rules>,
+    /** What returns with the first file that is restored to a deleted bucket, unless the bucket is created before. */
+    deleted: {} as Partial<Record<BucketName, DeletedBucket | undefined>>,
     s3Days: {} as Partial<Record<Folder, number | undefined>>,
     lifecycle: {} as Partial<Record<Folder, Ages>>,
     /** Also those that have ended, the newest first. */
@@ -422,16 +431,16 @@ export class Store {
   }
 
   /** A deletion without a version id. */
-  remove(name: Name, preservesBytes = false): void {
+  remove(name: Name, preservesBytes = false, move?: "copied" | "moved"): void {
     if (this.bucket(name).versioned) this.state.events.push({ name, kind: "marked" });
     else if (this.current(name) !== undefined) this.state.events.push({ name, kind: "deleted" });
     const marker = this.#endCurrent(name, "deleted", preservesBytes);
-    if (this.bucket(name).versioned) this.state.entries.unshift({ kind: "marker", ...marker, endedAt: this.now });
+    if (this.bucket(name).versioned) this.state.entries.unshift({ kind: "marker", ...marker, move, endedAt: this.now });
   }
 
   /** Takes a version out of its history, which keeps a pointer to the entry `to`. */
-  moveOut(version: Version): { to: number } {
-    const { serial, name, since, author, number, endedAt = this.now } = version;
+  moveOut(version: Version, toName: Name): { to: number } {
+    const { serial, name, since, author, number, movedFrom, endedAt = this.now } = version;
     if (version.endedAt === undefined && !this.bucket(name).versioned)
       this.state.events.push({ name, kind: "deleted" });
     // Without an undo history, the pointer lasts as long as the delete marker that the move leaves.
@@ -449,6 +458,8 @@ export class Store {
       s3: undefined,
       isOfS3,
       to: 0,
+      toName,
+      movedFrom,
     };
     this.state.entries = this.state.entries.map((entry) => (entry === version ? moved : entry));
     return moved;

@@ -196,7 +196,7 @@ test("Encryption key: no revert replaces a restored file with its version under 
   await operatorOf(server).startEncryptionOver();
   await client().put("files/a", Buffer.from("text of a"));
 
-  const { lostNames, revertedNames } = await client().versions.revertFolder({ to: new Date(updatedAt) });
+  const { lostNames, revertedNames } = await client().versions.revertFolder({ all: true, to: new Date(updatedAt) });
   assert.deepEqual({ lostNames, revertedNames }, { lostNames: ["files/a"], revertedNames: [] });
   await assert.rejects(client().versions.revert("files/a", version), /no running node can decrypt/);
   assert.equal((await client().stat("files/a")).state, "safe");

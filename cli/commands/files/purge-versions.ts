@@ -7,7 +7,7 @@ import type { PartialMark } from "../../../client/wire.ts";
 import { clusterCommand } from "../../cluster-command.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import { parseFolder } from "../../options/right-options.ts";
-import { canPrompt, confirm } from "../../output/confirm.ts";
+import { requireConsent } from "../../output/confirm.ts";
 import type { CommonOptions, Session } from "../../session.ts";
 import { isForbidden, unlessNotFound } from "../../stored-files/resolve-name.ts";
 import { AdaptiveConcurrency } from "../../transfer/adaptive-concurrency.ts";
@@ -16,7 +16,6 @@ import { inParallel } from "../../transfer/in-parallel.ts";
 interface PurgeOptions extends CommonOptions {
   readonly leftBehind?: boolean;
   readonly uploads?: boolean;
-  readonly force?: boolean;
 }
 
 export function addPurge(program: Command): void {
@@ -33,32 +32,25 @@ export function addPurge(program: Command): void {
       .option("-f, --force", "skip the confirmation"),
     { "--left-behind": "always", "--uploads": { conflicts: ["--left-behind"] }, "--force": "always" },
   ).run((session, prefix: string, options: PurgeOptions) =>
-    (options.uploads ? abortUploads : purge)(session, prefix, options),
+    options.uploads ? abortUploads(session, prefix) : purge(session, prefix, options),
   );
 }
 
-/** @throws {CommandError} `usage` if there is no terminal to ask on */
-async function isConfirmed(session: Session, effect: string): Promise<boolean> {
-  const { texts } = session.output;
-  if (!canPrompt(session)) throw new CommandError("usage", effect, texts.needsForceHint);
-  return await confirm(session, `${effect}. ${texts.users.leftBehind.confirm}`);
-}
-
 /** An upload that begins or gets a part after the count stays. */
-async function abortUploads(session: Session, prefix: string, { force }: PurgeOptions): Promise<void> {
+async function abortUploads(session: Session, prefix: string): Promise<void> {
   const { output, signal } = session;
   const texts = output.texts.users.leftBehind;
   const { space } = session.client();
   const folder = prefix || "/";
-  const plan = await space.plan({ kind: "uploads", prefix }, { signal });
+  const plan = await space.plan({ kind: "uploads", prefix, all: prefix === "" || undefined }, { signal });
   const effect = texts.abortCount(folder, plan.count, sizeText(plan.bytes, output.texts.locale));
-  if (force !== true && plan.count > 0 && !(await isConfirmed(session, effect))) return;
+  if (plan.count > 0) await requireConsent(session, [effect]);
   const { count, bytes, newer } = plan.count > 0 ? await space.free(plan, { signal }) : plan;
   output.result({ folder: prefix, uploads: count, bytes, newer }, texts.aborted(folder, count));
   if (newer > 0) throw new CommandError("conflict", texts.newerUploads(newer), texts.newerUploadsHint);
 }
 
-async function purge(session: Session, prefix: string, { leftBehind, force }: PurgeOptions): Promise<void> {
+async function purge(session: Session, prefix: string, { leftBehind }: PurgeOptions): Promise<void> {
   const { output, signal } = session;
   const texts = output.texts.users.leftBehind;
   const { versions } = session.client();
@@ -68,8 +60,7 @@ async function purge(session: Session, prefix: string, { leftBehind, force }: Pu
   const onPartial = (mark: PartialMark) => session.reportPartial(prefix, mark, { deletes: true });
   for await (const { name, version } of versions.list({ prefix, leftBehind, signal, onPartial }))
     chosen.push({ name, version });
-  if (force !== true && chosen.length > 0 && !(await isConfirmed(session, texts.purgeCount(folder, chosen.length))))
-    return;
+  if (chosen.length > 0) await requireConsent(session, [texts.purgeCount(folder, chosen.length)]);
   let deleted = 0;
   await inParallel(chosen, new AdaptiveConcurrency(), ({ name, version }) =>
     session.attempt(name, async () => {

@@ -86,15 +86,11 @@ export async function purgeHistory(session: Session, name: string): Promise<void
   if (await removeVersions(session, name, (await unlessNotFound(newest())) ?? 0)) reportRemoved(session, name);
 }
 
-/** The names that the file had before, and under which versions of it are kept. */
-export async function earlierNames(session: Session, name: string): Promise<readonly string[]> {
-  const names = new Set<string>();
-  const read = async () => {
-    for await (const entry of session.client().versions.entries(name, { followMoves: true, signal: session.signal }))
-      if (entry.name !== name && !("type" in entry)) names.add(entry.name);
-  };
-  await unlessNotFound(read());
-  return [...names];
+/** Whether versions of the file are kept under names that it had before. */
+export async function hasEarlierNames(session: Session, name: string): Promise<boolean> {
+  for await (const entry of session.client().versions.entries(name, { followMoves: true, signal: session.signal }))
+    if (entry.name !== name && !("type" in entry)) return true;
+  return false;
 }
 
 /**

@@ -9,8 +9,9 @@ import type { RecoveryPoint } from "../../../client/wire/versions.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import { toFolderPrefix } from "../../options/common-options.ts";
 import { isFolderName } from "../../options/option-rules.ts";
-import { canPrompt, confirm } from "../../output/confirm.ts";
+import { requireConsent } from "../../output/confirm.ts";
 import type { Session } from "../../session.ts";
+import type { Texts } from "../../texts/texts.ts";
 import {
   findName,
   hintForTime,
@@ -47,10 +48,10 @@ export async function revertFromBackup(
   const { output, signal } = session;
   const texts = output.texts.fromBackup;
   const { versions } = session.client();
-  const { keepAdded, dryRun = false, force = false, publish = false } = options;
+  const { keepAdded, dryRun = false } = options;
   const point = asOf === undefined ? await newestPointWith(session, name) : await pointAsOf(session, name, asOf);
   const target = await findTarget(session, point, name, options.into, asOf);
-  const request = { ...target, point: point.id, keepAdded, signal };
+  const request = { ...target, all: target.prefix === "", point: point.id, keepAdded, signal };
   const report = (result: PointRevertResult) => {
     const lines = describe(session, point, result, dryRun ? "dryRun" : "done");
     output.result({ ...target, point, dryRun, ...result }, lines);
@@ -69,27 +70,34 @@ export async function revertFromBackup(
   if (asOf === undefined && (plan.doubtfulNames ?? []).length > 0)
     await noteIntactPoint(session, target, point, options.into);
   if (dryRun) return report(plan);
-  const needsForce = plan.destroyedNames.length > 0 && !force;
-  const needsPublish = plan.publishedNames.length > 0 && !publish;
-  const isRisky = plan.deletedNames.length > 0 || (plan.unguardedBuckets ?? []).length > 0;
-  const asks = (needsForce || needsPublish || (isRisky && !force)) && canPrompt(session);
-  if (asks) {
-    output.result(plan, describe(session, point, plan, "prompt"));
-    if (!(await confirm(session, texts.confirm))) return;
-  }
+  await confirmPlan(session, point, plan, options);
   const transfer = (await output.openProgress(1, plan.bytes)).start(name);
   const result = await versions.revertToPoint({
     ...request,
-    confirmed: asks
-      ? plan
-      : { ...plan, ...(!force && { destroyedNames: [] }), ...(!publish && { publishedNames: [] }) },
+    confirmed: plan,
     onProgress: ({ bytes }) => transfer.update(bytes),
   });
   output.closeProgress();
   report(result);
-  if (needsForce && !asks) output.note(texts.needsForce);
-  if (needsForce && !asks && plan.deletedNames.length > 0) output.note(texts.keepAddedHint);
-  if (needsPublish && !asks) output.note(texts.needsPublish);
+}
+
+/** `--force` does not stand for `--publish`. */
+async function confirmPlan(
+  session: Session,
+  point: RecoveryPoint,
+  plan: PointRevertResult,
+  { force = false, publish = false }: FromBackupOptions,
+): Promise<void> {
+  const { output, signal } = session;
+  const texts = output.texts.fromBackup;
+  const { destroyedNames, deletedNames, publishedNames, unguardedBuckets = [] } = plan;
+  const hints = [
+    ...(!force && destroyedNames.length + deletedNames.length + unguardedBuckets.length > 0 ? [texts.needsForce] : []),
+    ...(!force && deletedNames.length > 0 ? [texts.keepAddedHint] : []),
+    ...(!publish && publishedNames.length > 0 ? [texts.needsPublish] : []),
+  ];
+  const asker = { output, signal, isForced: hints.length === 0 };
+  await requireConsent(asker, describe(session, point, plan, "prompt"), hints.join(" "));
 }
 
 async function pointAsOf(session: Session, name: string, asOf: Date): Promise<RecoveryPoint> {
@@ -173,11 +181,18 @@ function describe(
     ...(
       ["revertedNames", "doubtfulNames", "deletedNames", ...leftLists, "publishedNames", "destroyedNames"] as const
     ).flatMap(linesOf),
-    ...(result.buckets ?? []).flatMap(({ name, restored, omitted }) => [
-      ...(restored.length > 0 ? [texts.settingsRestored(name, restored.join(", "))] : []),
-      ...(omitted.length > 0 ? [texts.settingsOmitted(name, omitted.join(", "))] : []),
-    ]),
+    ...bucketLines(output.texts, result),
     ...(result.unguardedBuckets ?? []).map(texts.unguarded),
     ...(restores ? [texts.noEarlierVersions] : []),
   ];
+}
+
+export function bucketLines(
+  { fromBackup: texts }: Texts,
+  { buckets = [] }: Pick<PointRevertResult, "buckets">,
+): readonly string[] {
+  return buckets.flatMap(({ name, restored, omitted }) => [
+    ...(restored.length > 0 ? [texts.settingsRestored(name, restored.join(", "))] : []),
+    ...(omitted.length > 0 ? [texts.settingsOmitted(name, omitted.join(", "))] : []),
+  ]);
 }

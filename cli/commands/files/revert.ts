@@ -8,7 +8,7 @@
 
 import type { Command } from "commander";
 import { ruleFor } from "../../../client/display/folder-rules.ts";
-import { timeText, timeWithSeconds } from "../../../client/display/format.ts";
+import { timeText } from "../../../client/display/format.ts";
 import { publicChangeOf } from "../../../client/display/public-parts.ts";
 import { shellQuote } from "../../../client/display/shell-quote.ts";
 import { sizeText } from "../../../client/display/sizes.ts";
@@ -25,13 +25,13 @@ import { CommandError } from "../../errors/command-error.ts";
 import { integerParser, toFolderPrefix } from "../../options/common-options.ts";
 import { isFolderName, oneFile } from "../../options/option-rules.ts";
 import { parseTimeSpan } from "../../options/time.ts";
-import { canPrompt, confirm } from "../../output/confirm.ts";
+import { requireConsent } from "../../output/confirm.ts";
 import type { CommonOptions, Session } from "../../session.ts";
 import { emptyPrefixError, hasAny } from "../../stored-files/list-prefix.ts";
 import { readPublications, readRules, warnOfPublicChange } from "../../stored-files/move-effects.ts";
 import { unlessNotFound, withNameOfVersion } from "../../stored-files/resolve-name.ts";
 import type { Texts } from "../../texts/texts.ts";
-import { type FromBackupOptions, revertFromBackup } from "./revert-from-backup.ts";
+import { bucketLines, type FromBackupOptions, revertFromBackup } from "./revert-from-backup.ts";
 import { isMissing, suggestBackup } from "./search-backup.ts";
 
 interface RevertOptions extends CommonOptions, FromBackupOptions {
@@ -70,7 +70,7 @@ export function addRevert(program: Command): void {
       .option("--to <version>", "the version to restore, as listed by deposito history", integerParser(1))
       .option(
         "--as-of <time>",
-        "a time such as 2026-12-20T18:00, a date for the start of that day (its end with --from-backup), or an age such as 2h",
+        "a time such as 2026-12-20T18:00, a date for the end of that day, or an age such as 2h",
         parseTimeSpan,
       )
       .option("--from-backup", "restore from the newest recovery point that has the name, or the last up to --as-of")
@@ -92,9 +92,10 @@ export function addRevert(program: Command): void {
   ).run((session, name: string, options: RevertOptions) => {
     const { asOf, fromBackup } = options;
     if (fromBackup === true) return revertFromBackup(session, name, asOf?.end, options);
-    if (asOf?.isDay) warnOfStartOfDay(session, asOf);
     const work =
-      asOf === undefined ? revertToVersion(session, name, options) : revertToTime(session, name, asOf.start, options);
+      asOf === undefined
+        ? revertToVersion(session, name, options)
+        : revertToTime(session, name, asOf.isDay ? asOf.end : asOf.start, options);
     return work.catch(async (error: unknown) => {
       if (isMissing(error)) await suggestBackup(session, name, asOf?.end);
       throw error;
@@ -102,17 +103,10 @@ export function addRevert(program: Command): void {
   });
 }
 
-/** A backup takes the end of a day. This revert takes its start, because scripts rely on that. */
-function warnOfStartOfDay({ output }: Session, { start, end }: TimeSpan): void {
-  const to = start.toISOString();
-  const endOfDay = `${timeWithSeconds(end.toISOString()).replace(" ", "T")}.999`;
-  output.warning({ warning: "startOfDay", to }, output.texts.revertsToStartOfDay(timeText(to), endOfDay));
-}
-
 async function revertToVersion(session: Session, name: string, { to, dryRun }: RevertOptions): Promise<void> {
   const { output, signal } = session;
   if (isFolderName(name))
-    throw new CommandError("usage", `${name} is a folder`, `deposito revert ${shellQuote(name)} --as-of 2h`);
+    throw new CommandError("usage", `${name} is a folder`, output.texts.fromBackup.folderHint(shellQuote(name)));
   if (dryRun === true) return await showVersionPlan(session, name, to);
   const wanted = to === undefined ? (await findVersion(session, name, undefined)).wanted : { name, version: to };
   const { record, from } = await withNameOfVersion(session, wanted, async (from) => ({
@@ -246,8 +240,8 @@ async function revertToTime(session: Session, name: string, to: Date, options: R
   const { output, signal } = session;
   const { texts } = output;
   const { versions } = session.client();
-  const { hasFile, ...target } = await resolveTarget(session, name);
-  const { prefix } = target;
+  const { hasFile, prefix, exact } = await resolveTarget(session, name);
+  const target = { prefix, exact, all: prefix === "" };
   const fields = { prefix, to: to.toISOString(), dryRun: options.dryRun === true };
   const { plannedAt, ...plan } = await versions
     .revertFolder({ ...target, to, dryRun: true, signal })
@@ -279,7 +273,7 @@ async function revertToTime(session: Session, name: string, to: Date, options: R
   if (prefix !== "" && kinds.every((kind) => plan[kind] === 0)) throw emptyPrefixError(session, prefix);
   await warnOfRulesLeft(session, plan);
   if (fields.dryRun) return await report(plan);
-  if (plan.deleted > 0 && options.force !== true && canPrompt(session)) {
+  if (plan.deleted > 0) {
     const planned = formatResult(plan, {
       texts,
       to,
@@ -287,7 +281,7 @@ async function revertToTime(session: Session, name: string, to: Date, options: R
       gapUntil: gapEndOf(plan),
       maxNames: maxNamesInPrompt,
     });
-    if (!(await confirm(session, [...planned, texts.confirmRevert].join("\n")))) return;
+    await requireConsent(session, [...planned, texts.fromBackup.laterFilesKept]);
   }
   // The user can undo this revert by reverting to the moment before it. That moment comes from the node's clock, which
   // timestamps the changes. If the local clock ran ahead, its time would lie after the revert and undo nothing.
@@ -351,5 +345,10 @@ function formatResult(
       return [sum(result[kind]), ...shown.map((name) => `  ${name}`)];
     });
   const head = labels.head(timeText(to.toISOString()));
-  return [head, ...lines, ...(gapUntil === undefined ? [] : [texts.historyIncomplete(timeText(gapUntil))])];
+  return [
+    head,
+    ...lines,
+    ...bucketLines(texts, result),
+    ...(gapUntil === undefined ? [] : [texts.historyIncomplete(timeText(gapUntil))]),
+  ];
 }

@@ -9,14 +9,27 @@ import type { DepositoClient, FileRecordJson, FileVersion } from "../../../clien
 import { clusterCommand } from "../../cluster-command.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import { parseEntityTag } from "../../options/common-options.ts";
-import { canPrompt, confirm } from "../../output/confirm.ts";
+import { requireConsent } from "../../output/confirm.ts";
 import { lockText } from "../../output/lock-text.ts";
 import type { CommonOptions, Session } from "../../session.ts";
 import { emptyPrefixError, hasAny, listPrefix } from "../../stored-files/list-prefix.ts";
-import { findSimilarName, isNotFound, isPreconditionFailure, unlessNotFound } from "../../stored-files/resolve-name.ts";
+import {
+  findSimilarName,
+  isForbidden,
+  isNotFound,
+  isPreconditionFailure,
+  unlessNotFound,
+} from "../../stored-files/resolve-name.ts";
 import { batchConcurrency } from "../../transfer/adaptive-concurrency.ts";
 import { inParallel } from "../../transfer/in-parallel.ts";
-import { concurrentChangeError, earlierNames, purgeFolder, purgeHistory, purgeNames, removeVersions } from "./purge.ts";
+import {
+  concurrentChangeError,
+  hasEarlierNames,
+  purgeFolder,
+  purgeHistory,
+  purgeNames,
+  removeVersions,
+} from "./purge.ts";
 
 interface RmOptions extends CommonOptions {
   readonly recursive?: boolean;
@@ -34,9 +47,9 @@ export function addRm(program: Command): void {
         "Removes files. With --recursive, a name selects both the file and the folder of that name; " +
           "a name that ends with / selects only the folder.",
       )
-      .option("-r, --recursive", "remove folders and their contents; asks first unless --force is given")
+      .option("-r, --recursive", "remove folders with their contents and links; asks first unless --force is given")
       .option("-f, --force", "skip the confirmation and ignore missing files")
-      .option("--forever", "also delete all versions under that name permanently, even if the file was already removed")
+      .option("--forever", "also delete the versions that deposito history lists, even if the file was already removed")
       .option("--if-match <etag>", "remove the file only if it has this ETag", parseEntityTag),
     { "--recursive": "always", "--force": "always", "--forever": "always", "--if-match": "always" },
   ).run(rm);
@@ -56,7 +69,7 @@ async function rm(session: Session, names: readonly string[], options: RmOptions
  * @throws {CommandError} `notFound`, with a hint that names the lookalike
  */
 async function removeFileOrFolder(session: Session, name: string, options: RmOptions): Promise<void> {
-  const { output, signal } = session;
+  const { signal } = session;
   try {
     const hasFolder = async () =>
       (await session.client().page({ prefix: `${name}/`, limit: 1, signal })).records.length > 0 ||
@@ -64,14 +77,9 @@ async function removeFileOrFolder(session: Session, name: string, options: RmOpt
     if (options.recursive === true && (await hasFolder()))
       return await removeFolder(session, `${name}/`, options, name);
     const record = await unlessNotFound(session.client().stat(name, { signal }));
-    // After `mv a b`, `rm --forever b` leaves the versions under `a`, and warns of them. Only the history of `b` leads
-    // to `a`, so the earlier names are read before that history is deleted.
-    const earlier = options.forever === true ? await earlierNames(session, name) : [];
     if (!shouldPurge(options)) await removeOne(session, record ?? { name }, options);
     else if (record === undefined) await purgeHistory(session, name);
     else await removeIfUnchanged(session, record, options, session.client());
-    for (const each of earlier)
-      output.warning({ warning: "versionsStay", name: each }, output.texts.versionsUnderEarlierName(shellQuote(each)));
   } catch (error) {
     if (!isNotFound(error)) throw error;
     const alternative = await findSimilarName(session, name);
@@ -95,7 +103,6 @@ async function removeFolder(session: Session, prefix: string, options: RmOptions
   const file = name === undefined ? undefined : await unlessNotFound(session.client().stat(name, { signal }));
   const versions = () => versionsToDelete(session, prefix, options, name);
   const confirmedUpTo = await confirmUpTo(session, prefix, options, versions, file?.name);
-  if (confirmedUpTo === "declined") return;
   const client = session.batch();
   if (file !== undefined) await removeIfUnchanged(session, file, options, client);
   else if (name !== undefined && shouldPurge(options))
@@ -111,7 +118,18 @@ async function removeFolder(session: Session, prefix: string, options: RmOptions
     if (!isRemoved) isEmptied = false;
     else if (shouldPurge(options)) removed.add(record.name);
   });
+  if (prefix !== "/") await endLinks(session, prefix);
   if (shouldPurge(options)) await purgeFolder(session, prefix, { confirmedUpTo, removed, isEmptied });
+}
+
+/** A key that may delete nothing in the folder has been told so for each file. */
+async function endLinks(session: Session, folder: string): Promise<void> {
+  await session
+    .client()
+    .folderLinks.endWithFolder(folder, { signal: session.signal })
+    .catch((error: unknown) => {
+      if (!isForbidden(error)) throw error;
+    });
 }
 
 /**
@@ -125,13 +143,13 @@ async function confirmUpTo(
   options: RmOptions,
   versions: () => AsyncIterable<FileVersion>,
   fileName: string | undefined,
-): Promise<number | "declined"> {
+): Promise<number> {
   if (options.force === true && !shouldPurge(options)) return Number.POSITIVE_INFINITY;
   const [files, noncurrent] = [await tally(listPrefix(session, prefix, { deletes: true })), await tally(versions())];
   if (options.force !== true) {
     if (files.count + noncurrent.count === 0) throw emptyPrefixError(session, prefix);
     const counts = { files: files.count, versions: noncurrent.count };
-    if (!(await confirmRemoval(session, prefix, counts, fileName))) return "declined";
+    await confirmRemoval(session, prefix, counts, fileName);
   }
   return Math.max(files.newest, noncurrent.newest);
 }
@@ -191,11 +209,15 @@ type Remover = Pick<DepositoClient, "remove">;
 
 async function removeOne(
   session: Session,
-  { name, ...seen }: Pick<FileRecordJson, "name" | "lockedUntil"> & { readonly version?: number },
+  { name, ...seen }: Pick<FileRecordJson, "name" | "lockedUntil"> & Partial<Pick<FileRecordJson, "version" | "etag">>,
   { ifMatch, forever }: RmOptions,
   client: Remover = session.client(),
 ): Promise<void> {
   const { output, signal } = session;
+  // Without a trash, the removal destroys the only entry that leads to the file's earlier names.
+  const { version, etag } = seen;
+  if (forever && version !== undefined && ifMatch === etag && (await unlessNotFound(hasEarlierNames(session, name))))
+    if ((await unlessNotFound(removeVersions(session, name, version))) === false) return;
   const removal = client.remove(name, { ifMatch, signal });
   // `--forever` deletes the versions up to the one that this command has seen. If it has seen no file, it deletes none.
   if (forever !== true || seen.version === undefined) await removal;
@@ -215,18 +237,9 @@ async function confirmRemoval(
   prefix: string,
   { files, versions }: { readonly files: number; readonly versions: number },
   file: string | undefined,
-): Promise<boolean> {
-  const { output } = session;
-  const { texts } = output;
+): Promise<void> {
+  const { texts } = session.output;
   const ambiguityHint = file === undefined ? undefined : texts.fileOrFolder(shellQuote(file), shellQuote(prefix));
   const forever = versions === 0 ? [] : [texts.versionsDeletedPermanently(versions)];
-  if (!canPrompt(session))
-    throw new CommandError(
-      "usage",
-      [texts.needsForce(prefix, files, file), ...forever],
-      ambiguityHint ?? texts.needsForceHint,
-    );
-  const isAccepted = await confirm(session, [...forever, texts.confirmRemoval(prefix, files, file)].join("\n"));
-  if (!isAccepted && ambiguityHint !== undefined) output.note(ambiguityHint);
-  return isAccepted;
+  await requireConsent(session, [texts.buckets.removalCount(prefix, files, file), ...forever], ambiguityHint);
 }

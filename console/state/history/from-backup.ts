@@ -71,6 +71,7 @@ export async function restoreFromPoint(
     const result = await api.versions.revertToPoint({
       ...options,
       prefix: name,
+      all: name === "",
       exact: type === "file",
       into: into?.concat(name.slice(folder.length)),
       dryRun: confirmed === undefined,

@@ -149,6 +149,7 @@ export async function restorePast(
     const result = await api.versions.revertFolder({
       ...options,
       prefix: name,
+      all: name === "",
       exact: type === "file",
       onProgress: ({ reverted, deleted }) => onProgress?.(done + reverted + deleted),
     });

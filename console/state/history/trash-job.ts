@@ -4,7 +4,6 @@ import { computed, effect, signal } from "@preact/signals";
 import { type DepositoClient, DepositoProblem, type FileVersion } from "../../../client/index.ts";
 import { dismissBatch } from "../files/batch.ts";
 import { lockEndMs } from "../files/lock-end.ts";
-import { restoreTrash } from "../files/top-folders.ts";
 import { route } from "../route.ts";
 import { owner, transferClient } from "../session.ts";
 import { take } from "../take.ts";
@@ -86,13 +85,6 @@ export async function runTrashJob(action: TrashAction, files: readonly FileVersi
   };
   dismissBatch();
   report(false);
-  if (action === "restore")
-    await restoreTrash(
-      api,
-      files.map(({ name }) => name),
-    ).catch((thrown: unknown) => {
-      error = thrown;
-    });
   await Promise.all(Array.from({ length: concurrency }, work));
   report(true);
   finishedJobs.value += 1;
@@ -108,11 +100,14 @@ async function applyTo(
   if (newest !== undefined && (newest.ended === null || newest.version > version)) return { name, reason: "taken" };
   if (newest?.version !== version) return { name, reason: "gone" };
   try {
-    await (action === "restore" ? versions.revert(name, version) : versions.remove(name, { upTo: version }));
+    await (action === "restore"
+      ? versions.revert(name, version, { overwrite: false })
+      : versions.remove(name, { upTo: version }));
     return undefined;
   } catch (error) {
     const slug = error instanceof DepositoProblem ? error.slug : undefined;
     if (slug === "file-not-found") return { name, reason: "gone" };
+    if (slug === "precondition-failed" && action === "restore") return { name, reason: "taken" };
     if (slug !== "forbidden" || action !== "purge") throw error;
     const untilMs = Math.max(0, ...(await take(versions.history(name), maxVersionsRead)).map(lockEndMs));
     if (untilMs <= Date.now()) throw error;

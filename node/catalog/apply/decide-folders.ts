@@ -6,6 +6,7 @@
 import type { LogIndex } from "../../base/ids.ts";
 import type { CommandOf, FolderCommand } from "../commands/command-types.ts";
 import { subscriptionsDigest } from "../events/subscriptions.ts";
+import { forgetBucket, readDeletedBucket, rememberBucket, withUnbrokenHistory } from "../folders/deleted-buckets.ts";
 import { applyPatch, bucketOf, type Folder } from "../folders/folder.ts";
 import { withHistorySince } from "../folders/history-completeness.ts";
 import { type KeptPeriod, readKeptPeriods } from "../folders/kept-periods.ts";
@@ -60,8 +61,16 @@ export function decideFolders(draft: Draft, index: LogIndex, command: FolderComm
   const kept = keptPeriodsAfter(draft, index, command, { before, changed: decision });
   if (kept !== undefined && "type" in kept) return kept;
   const isDated = command.type !== "set-publication" && command.at !== undefined;
-  const rows = isDated ? withHistorySince(before, decision, command.at) : decision;
-  if (kept !== undefined) putKeptPeriods(draft, clientId, kept);
+  const dated = isDated ? withHistorySince(before, decision, command.at) : decision;
+  const isReturning = command.type === "create-bucket" && command.rules !== undefined;
+  const rows = isReturning ? withUnbrokenHistory(dated, readDeletedBucket(draft, clientId, folder)) : dated;
+  if (rows.length > 0) forgetBucket(draft, clientId, bucketOf(folder));
+  if (kept !== undefined)
+    putKeptPeriods(
+      draft,
+      clientId,
+      isRemembered(draft, command) ? rememberBucket(draft, { ...command, index }, before, kept) : kept,
+    );
   migrateBucket(draft, index, clientId, bucketOf(folder));
   putFolders(draft, index, clientId, withOptOuts(draft, command, rows));
   if (command.type !== "delete-bucket") cancelBucketDeletion(draft, index, clientId, folder);
@@ -69,6 +78,11 @@ export function decideFolders(draft: Draft, index: LogIndex, command: FolderComm
   const marker = command.type === "delete-bucket" && command.emptyAt !== undefined && markerFile(draft, command);
   if (marker) draft.changeFile(marker, undefined);
   return { type: "done" };
+}
+
+function isRemembered(draft: Draft, command: FolderCommand): boolean {
+  const isDeletion = command.type === "delete-bucket" && command.emptyAt !== undefined;
+  return isDeletion && hasFeature(draft.cluster.level, "deletedBuckets");
 }
 
 function withOptOuts(draft: Draft, command: FolderCommand, rows: readonly Folder[]): readonly Folder[] {
@@ -85,11 +99,10 @@ function withOptOuts(draft: Draft, command: FolderCommand, rows: readonly Folder
 export function decideForgetPeriods(draft: Draft, { clientId, periods }: CommandOf<"forget-periods">): Outcome {
   const idOf = ({ part, upTo, prefix }: KeptPeriod) => `${part} ${upTo} ${prefix}`;
   const unused = new Set(periods.map(idOf));
-  putKeptPeriods(
-    draft,
-    clientId,
-    readKeptPeriods(draft, clientId).filter((period) => !unused.has(idOf(period))),
-  );
+  const kept = readKeptPeriods(draft, clientId).filter((period) => !unused.has(idOf(period)));
+  putKeptPeriods(draft, clientId, kept);
+  const used = new Set(kept.map(({ prefix }) => prefix));
+  for (const { prefix } of periods) if (!used.has(prefix)) forgetBucket(draft, clientId, prefix);
   return { type: "done" };
 }
 

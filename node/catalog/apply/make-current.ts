@@ -225,7 +225,7 @@ function recordMoveFromSource(draft: Draft, target: WriteTarget, source: FileRec
   if (isMoved) addMoveEvent(draft, change, source, record);
   else retireVersion(draft, change, source, asNoncurrent(change, source, "removed"));
   if (source.ended !== undefined) return;
-  const marker = addDeleteMarker(draft, change, source, isMoved ? record.name : undefined);
+  const marker = addDeleteMarker(draft, change, source, isMoved ? { movedTo: record.name } : { isMove: true });
   if (marker?.s3Version !== undefined) cancelBucketDeletion(draft, change.index, change.clientId, name);
 }
 

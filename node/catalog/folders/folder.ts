@@ -142,6 +142,12 @@ const folderFields = new OptionalFields<Omit<Folder, "prefix">>({
   optOut: { number: 11, level: featureLevels.optOuts, ...rowOf<OptOut>({ at: integer, isConfirmed: bool }) },
 });
 
+/** A folder with its prefix, inside another row. */
+export const folderField = rowOf<{ readonly prefix: string; readonly fields: Omit<Folder, "prefix"> }>({
+  prefix: text(maxNameBytes),
+  fields: nested(folderFields),
+});
+
 /** Returns undefined if nothing is set, in which case the folder has no row. */
 export function encodeFolder(folder: Folder): Uint8Array | undefined {
   const fields = folderFields.list(folder);

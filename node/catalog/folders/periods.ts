@@ -220,7 +220,7 @@ function withoutCovered(kept: readonly KeptPeriod[]): readonly KeptPeriod[] {
   return kept
     .toSorted((one, other) => other.upTo - one.upTo || other.periodMs - one.periodMs)
     .filter(({ part, prefix, periodMs }) => {
-      const isLonger = periodMs > (longestMs.get(`${part} ${prefix}`) ?? 0);
+      const isLonger = periodMs > (longestMs.get(`${part} ${prefix}`) ?? -1);
       if (isLonger) longestMs.set(`${part} ${prefix}`, periodMs);
       return isLonger;
     });

@@ -13,6 +13,7 @@ import { folderIndexKey, folderKey, keptPeriodsKey, publicNameKey, unconfirmedOp
 import { encodePublicName } from "../tables/publications.ts";
 import { readClient } from "../tables/read-rows.ts";
 import { noteBucketPolicy } from "./bucket-policies.ts";
+import { forgetBucket } from "./deleted-buckets.ts";
 import { bucketOf, encodeFolder, type Folder } from "./folder.ts";
 import { encodeKeptPeriods, type KeptPeriod } from "./kept-periods.ts";
 import { readFolderRow, readPrefixes } from "./read-folders.ts";
@@ -70,12 +71,14 @@ export function putKeptPeriods(draft: Draft, clientId: ClientId, kept: readonly 
 }
 
 /**
- * Cancels a pending deletion of the name's bucket. Call it when a file, delete marker or setting is written under the
- * name.
+ * Cancels a pending deletion of the name's bucket, or forgets a finished one. Call it when a file, delete marker or
+ * setting is written under the name.
  */
 export function cancelBucketDeletion(draft: Draft, index: LogIndex, clientId: ClientId, name: string): void {
-  const bucket = bucketBeingDeleted(draft, clientId, name);
-  if (bucket !== undefined) putFolder(draft, index, clientId, { ...bucket, unchangedSince: undefined });
+  const bucket = readFolderRow(draft, clientId, bucketOf(name));
+  if (bucket === undefined) forgetBucket(draft, clientId, bucketOf(name));
+  else if (bucket.unchangedSince !== undefined)
+    putFolder(draft, index, clientId, { ...bucket, unchangedSince: undefined });
 }
 
 export function bucketBeingDeleted(draft: Draft, clientId: ClientId, name: string): Folder | undefined {

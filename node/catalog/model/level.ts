@@ -255,6 +255,10 @@ export const featureLevels = {
   historyForOldBackups: 11,
   /** The cluster records a folder's move, and finishes it (`tables/folder-moves.ts`). */
   folderMoves: 11,
+  /** The delete marker of a move that copies an S3 version says so, and a purge of the old name stops there. */
+  copiedMoves: 11,
+  /** A deleted bucket's settings last as long as its trash (`folders/deleted-buckets.ts`). */
+  deletedBuckets: 11,
 } as const satisfies Readonly<Record<string, number>>;
 
 export type Feature = keyof typeof featureLevels;

@@ -643,4 +643,6 @@ export interface DeleteMarker extends EventBase {
   readonly type: "marker";
   /** Set if the file was moved, not deleted. S3 shows both as a deletion. */
   readonly movedTo: FileName | undefined;
+  /** Set in place of `movedTo` if a move left its version in this history, and gave the new name a copy. */
+  readonly isMove?: true | undefined;
 }

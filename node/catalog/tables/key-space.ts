@@ -46,6 +46,7 @@
  *   38 clientId:16 bucket:UTF-8         counts and sizes               a top-level folder with files, from level 6
  *   39 clientId:16 prefix:UTF-8         entries by initial             a folder with current files, from level 6
  *   3A depth:1 clientId:16 prefix:UTF-8 nothing                        the same folders, each next to its siblings
+ *   3B clientId:16 bucket:UTF-8         its folders' rows              a deleted bucket with a trash, from level 11
  *   3C clientId:16 prefix:UTF-8         nothing                        a folder with an unconfirmed opt-out, from level 9
  *   3E clientId:16 prefix:UTF-8         new name, key, last name       a folder that is being moved, from level 11
  *   40 node:ASCII 00 blobId:16          blob info, task                a replica that its node must create or delete
@@ -119,6 +120,7 @@ export const table = {
   bucketTotals: 0x38,
   folderEntries: 0x39,
   subfolder: 0x3a,
+  deletedBucket: 0x3b,
   unconfirmedOptOut: 0x3c,
   folderMove: 0x3e,
   task: 0x40,

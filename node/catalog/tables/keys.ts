@@ -223,6 +223,10 @@ export function folderMoveRange(clientId: ClientId | undefined): KeyRange {
 
 export const unconfirmedOptOutRange: KeyRange = prefixRange(Buffer.of(table.unconfirmedOptOut));
 
+export function deletedBucketKey(clientId: ClientId, bucket: string): Uint8Array {
+  return textKey(table.deletedBucket, clientId, bucket);
+}
+
 export function keptPeriodsKey(clientId: ClientId): Uint8Array {
   return uuidKey(table.keptPeriods, clientId);
 }

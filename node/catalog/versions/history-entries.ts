@@ -14,7 +14,16 @@
  */
 import { hash } from "node:crypto";
 import { type BlobId, type ClientId, type Version, version } from "../../base/ids.ts";
-import { choiceOf, decodeFields, encodeFields, fieldsOf, idOf, integerOf, optionalOf } from "../codec/fields.ts";
+import {
+  choiceOf,
+  decodeFields,
+  encodeFields,
+  fieldsOf,
+  flagOf,
+  idOf,
+  integerOf,
+  optionalOf,
+} from "../codec/fields.ts";
 import { choice, type Field, integer, type Layout, optional, rowOf, verbatim } from "../codec/layouts.ts";
 import { type Definitions, fieldsWithExtrasOf, OptionalFields } from "../codec/optional-fields.ts";
 import { uuidFrom, uuidToBytes } from "../codec/uuid-bytes.ts";
@@ -76,11 +85,15 @@ const common = {
   s3Version: optional(choice(["own", "null", "displaced"] as const)),
 };
 type Stored<Event> = Omit<Event, "type" | "clientId" | "name" | "position">;
-type MarkerExtras = Pick<DeleteMarker, "importedId" | "by">;
+type MarkerExtras = Pick<DeleteMarker, "importedId" | "by" | "isMove">;
 type MoveExtras = Pick<MoveEvent, "movedFrom" | "by" | "author">;
 const markerRow = rowWithExtrasOf<Omit<Stored<DeleteMarker>, keyof MarkerExtras>, MarkerExtras>(
   { ...common, movedTo: optional(name) },
-  { importedId: { number: 1, level: featureLevels.imports, ...importedIdField }, by: { number: 2, ...authorField } },
+  {
+    importedId: { number: 1, level: featureLevels.imports, ...importedIdField },
+    by: { number: 2, ...authorField },
+    isMove: { number: 3, level: featureLevels.copiedMoves, ...verbatim(flagOf) },
+  },
 );
 const movedRow = rowWithExtrasOf<Omit<Stored<MoveEvent>, keyof MoveExtras | "importedId">, MoveExtras>(
   { ...common, since: integer, to: historyPlaceField },

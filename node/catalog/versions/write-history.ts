@@ -214,7 +214,7 @@ export function addDeleteMarker(
   draft: Draft,
   change: NameChange,
   ended: FileRecord | undefined,
-  movedTo?: FileName,
+  { movedTo, isMove }: Partial<Pick<DeleteMarker, "movedTo" | "isMove">> = {},
 ): DeleteMarker | undefined {
   const { clientId, name, rules, time, importedId } = change;
   const s3Version = rules.s3Versions && (addsOwnId(change) ? "own" : "null");
@@ -233,6 +233,7 @@ export function addDeleteMarker(
     namedAt,
     s3Version,
     movedTo,
+    ...(isMove && hasFeature(draft.cluster.level, "copiedMoves") && { isMove }),
     ...(importedId && { importedId }),
     ...(change.author && { by: change.author }),
   };

@@ -120,7 +120,7 @@ export async function listVersions(source: HistorySource, request: VersionsReque
     // A deleted file may have no marker, because S3 can delete the marker by id. That makes an S3 version current
     // again, but any other version stays in the trash. So the version's own record is checked too.
     if (entry.type === "version" && entry.record.ended?.how === "removed") deleted = name;
-    if (onlyRemoved && entry.type !== "marker") reader.skipName(name);
+    if (onlyRemoved && !isDeletion(entry)) reader.skipName(name);
     const isInTrash = () => deleted === name && readFile(source.catalog, clientId, name) === undefined;
     if (
       entry.type === "version" &&
@@ -130,6 +130,10 @@ export async function listVersions(source: HistorySource, request: VersionsReque
       versions.push(toListedVersion(source.catalog, entry));
     if (entry.type !== "version" && isSingleName) events.push(entry);
   }
+}
+
+function isDeletion(entry: HistoryEntry): boolean {
+  return entry.type === "marker" && entry.isMove === undefined;
 }
 
 /** Whether the version is not part of the history of the file that has its name now. */

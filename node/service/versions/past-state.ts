@@ -3,11 +3,13 @@
  * trusted. A folder revert acts on this decision and `list-past.ts` reports it, so the two always agree.
  */
 
+import { readDeletedBucket } from "../../catalog/folders/deleted-buckets.ts";
+import { bucketOf } from "../../catalog/folders/folder.ts";
 import { historyCompleteSince } from "../../catalog/folders/history-completeness.ts";
 import { hasPublicAcl } from "../../catalog/folders/public-access.ts";
 import { foldersAlong, rulesOf, rulesOfClient } from "../../catalog/folders/read-folders.ts";
 import { isSameForReaders, withAttributes } from "../../catalog/model/attributes.ts";
-import { type FileName, originalName } from "../../catalog/model/names.ts";
+import { compareNames, type FileName, originalName } from "../../catalog/model/names.ts";
 import { hasSameContent, sizeOf } from "../../catalog/model/seal.ts";
 import type { FileRecord, WallMs } from "../../catalog/model/types.ts";
 import { readClient, readFile } from "../../catalog/tables/read-rows.ts";
@@ -132,7 +134,13 @@ export async function completeSinceOf(
 ): Promise<WallMs> {
   const allowed = grant.narrowPrefix(folder);
   const prefixes = allowed.length === 0 ? [folder] : allowed;
-  const all = await foldersAlong(replication.catalog, grant.clientId, prefixes);
+  // The trash of a deleted bucket keeps its periods, and nothing has been stored there since.
+  const deleted = [...new Set(prefixes.map(bucketOf))].flatMap((bucket) =>
+    readDeletedBucket(replication.catalog, grant.clientId, bucket),
+  );
+  const all = [...(await foldersAlong(replication.catalog, grant.clientId, prefixes)), ...deleted].sort((one, other) =>
+    compareNames(one.prefix, other.prefix),
+  );
   const below = isExact === true ? [] : all.filter((each) => prefixes.some((prefix) => each.prefix.startsWith(prefix)));
   const nowMs = clock.wallMs();
   const client = readClient(replication.catalog, grant.clientId);

@@ -1,5 +1,5 @@
 /**
- * Permanently deletes (purges) the version history of a name or a folder. Current files and locked versions are kept.
+ * Permanently deletes (purges) the version history of a file or a folder. Current files and locked versions are kept.
  */
 
 import { DepositoError } from "../../base/errors.ts";
@@ -21,6 +21,7 @@ import { fileNotFound } from "../request/read-record.ts";
 import { scanScope } from "../request/scan-scope.ts";
 import { type CleanupResult, type CleanupScope, requireOnWhole } from "../space/cleanup.ts";
 import type { RequestContext } from "../types.ts";
+import { readFileHistory } from "./file-history.ts";
 import { HistoryReader, type HistoryScope, refOf } from "./history-reader.ts";
 import { migrateName } from "./legacy-versions.ts";
 import { LockedFiles } from "./locked-files.ts";
@@ -59,7 +60,7 @@ const commandsPerBatch = 256;
 const entriesPerPage = 4096;
 
 /**
- * Purges one version or the whole history of a name.
+ * Purges one version, or the whole history of a file as `file-history.ts` finds it.
  * @throws {DepositoError} `file-not-found` if there is nothing to purge; `invalid-query` if the version is current;
  * `forbidden` if some versions are locked or the key lacks permission; `no-quorum`
  */
@@ -68,7 +69,7 @@ export async function purgeName(options: VersionOptions, request: PurgeNameReque
   const { catalog } = options.replication;
   requireAction(grant, "delete", name);
   const purger = new Purger(options, request);
-  if (version === undefined) await purger.run({ of: { name } }, Number.POSITIVE_INFINITY);
+  if (version === undefined) await purger.purgeFile(name);
   else {
     const record = readVersionAt(catalog, grant.clientId, name, version);
     if (
@@ -148,9 +149,19 @@ class Purger {
     await this.#flush();
   }
 
+  /** Begins with the earliest name, because only the later entries lead a retry there. */
+  async purgeFile(name: FileName): Promise<void> {
+    const { grant, upTo = Number.POSITIVE_INFINITY } = this.#request;
+    const source = historySourceOf(this.#options);
+    const history = await readFileHistory(source, grant, name, Math.min(upTo, this.#since ?? upTo));
+    for (const each of history.keys()) requireAction(grant, "delete", each);
+    for (const [each, positions] of [...history].toReversed())
+      await this.run({ of: { name: each }, positions }, Number.POSITIVE_INFINITY);
+  }
+
   /** Purges whole names until `maxEntries` is reached. Returns the last name purged if more remain. */
   async run(
-    scope: Pick<HistoryScope, "of" | "after">,
+    { positions, ...scope }: Pick<HistoryScope, "of" | "after"> & { readonly positions?: ReadonlySet<number> },
     maxEntries: number,
     catalog: CatalogReader = this.#options.replication.catalog,
   ): Promise<FileName | undefined> {
@@ -187,8 +198,8 @@ class Purger {
       }
       const isUnseen = this.#isUnseen(entry, newer);
       [last, newer] = [entry.name, entry.position];
-      if (isUnseen && entry.type === "version") this.newer += 1;
-      if (isUnseen) this.#kept.add(entry.name);
+      if (positions?.has(entry.position) === false) this.#leave(entry);
+      else if (isUnseen) this.#keepUnseen(entry);
       else if (goesLast(entry)) markers.push(entry);
       else this.#add(entry);
       if (this.#pending.length === commandsPerBatch) await this.#flush();
@@ -200,6 +211,16 @@ class Purger {
     }
     await this.#flush();
     return entry === undefined ? undefined : last;
+  }
+
+  /** Leaves an entry of another file. If S3 lists that file's version, the delete markers must go on hiding it. */
+  #leave(entry: HistoryEntry): void {
+    if (entry.type === "version" && isS3Version(entry.record)) this.#kept.add(entry.name);
+  }
+
+  #keepUnseen({ type, name }: HistoryEntry): void {
+    if (type === "version") this.newer += 1;
+    this.#kept.add(name);
   }
 
   #skippedFolderOf(name: FileName): string | undefined {

@@ -7,6 +7,7 @@
  */
 
 import type { LogIndex } from "../../base/ids.ts";
+import { bucketOf } from "../../catalog/folders/folder.ts";
 import { hasFolderAndVersionRows } from "../../catalog/model/level.ts";
 import { type FileName, originalName } from "../../catalog/model/names.ts";
 import type { WallMs } from "../../catalog/model/types.ts";
@@ -28,6 +29,7 @@ import {
   RevertExecutor,
   type Step,
 } from "./revert-steps.ts";
+import { type ReturnedBucket, returnBucketOf } from "./saved-buckets.ts";
 
 export interface RevertFolderRequest extends PastScope, RevertContext {}
 
@@ -42,6 +44,7 @@ export interface RevertFolderResult {
   readonly lost: readonly FileName[];
   /** Names left as they are, because another request changed them in the meantime. */
   readonly busy: readonly FileName[];
+  readonly buckets: readonly ReturnedBucket[];
   /** Files that were deleted before this time may have left no trace in the history. */
   readonly completeSince: WallMs;
   readonly next: FileName | undefined;
@@ -53,9 +56,12 @@ export async function revertFolder(options: RestoreOptions, request: RevertFolde
   requireThroughout(grant, ["put", "delete", "get", "list"], request.folder);
   const seen = options.replication.applied;
   const executor = new RevertExecutor(options, request);
+  const buckets = new Map<string, readonly ReturnedBucket[]>();
   let next: FileName | undefined;
   for await (const { name, past } of new PastReader(options, request).names()) {
     const planned = await copyIfSourceStays(options, request, planStep(options, request, { name, past, seen }), seen);
+    if (planned.type !== "nothing" && !buckets.has(bucketOf(name)))
+      buckets.set(bucketOf(name), await returnBucketOf(options, request, name));
     await executor.add(name, planned);
     if (!executor.isFull) continue;
     next = name;
@@ -63,7 +69,16 @@ export async function revertFolder(options: RestoreOptions, request: RevertFolde
   }
   const { reverted, removed, unchanged, lost, busy } = await executor.finish();
   const completeSince = await completeSinceOf(options, request);
-  return { reverted, removed, unchanged: unchanged.length, lost, busy, completeSince, next };
+  return {
+    reverted,
+    removed,
+    unchanged: unchanged.length,
+    lost,
+    busy,
+    buckets: [...buckets.values()].flat(),
+    completeSince,
+    next,
+  };
 }
 
 function planStep(

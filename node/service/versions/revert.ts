@@ -11,7 +11,7 @@ import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import { hasFeature, hasFolderAndVersionRows } from "../../catalog/model/level.ts";
 import type { FileName } from "../../catalog/model/names.ts";
 import type { FileRecord, Outcome } from "../../catalog/model/types.ts";
-import { readLevel } from "../../catalog/tables/read-rows.ts";
+import { readFile, readLevel } from "../../catalog/tables/read-rows.ts";
 import type { Grant } from "../request/grant.ts";
 import { checkCarriedTags, checkNewBucket } from "../request/implied-actions.ts";
 import { redactQuotaError, requireAction, requireStorable } from "../request/permissions.ts";
@@ -20,17 +20,18 @@ import { refuseUndecryptableSource } from "../request/undecryptable-source.ts";
 import type { RequestContext } from "../types.ts";
 import { readVersion, type VersionRef } from "./list-versions.ts";
 import { type RestoreOptions, restoreByCopy, restoreCommand } from "./restore.ts";
+import { returnBucketOf } from "./saved-buckets.ts";
 
 export interface RevertRequest extends RequestContext, VersionRef {
   /** The name whose history has the version, if it is not `name`. The version is then copied, and also stays there. */
   readonly from?: FileName | undefined;
+  /** With `false`, the revert is refused if the name has a file. */
+  readonly overwrite?: boolean | undefined;
 }
-
-const preconditions: Preconditions = { ifMatch: undefined, ifNoneMatch: undefined };
 
 /**
  * @throws {DepositoError} `file-not-found` if the requested version is not retained; `precondition-failed` if the
- * current version would not be retained; `forbidden`, `not-enough-space`, `no-quorum`
+ * current version would not be retained, or may not be replaced; `forbidden`, `not-enough-space`, `no-quorum`
  */
 export async function revert(options: RestoreOptions, { confirm, ...request }: RevertRequest): Promise<FileRecord> {
   const { replication } = options;
@@ -43,17 +44,23 @@ export async function revert(options: RestoreOptions, { confirm, ...request }: R
       "precondition-failed",
       "restoring a version of another name needs cluster level 5: an operator must finish the upgrade first",
     );
+  const needsFreeName = request.overwrite === false;
+  const preconditions: Preconditions = { ifMatch: undefined, ifNoneMatch: needsFreeName ? { type: "any" } : undefined };
   const changeContext = { grant, isAborted, onAbort, idempotency, preconditions };
   return await runChange<FileRecord>(replication, changeContext, {
     replay: (stored) => (stored.type === "done" ? undefined : { ...stored.record, name }),
     async attempt(consistency) {
       const source = readVersion(replication.catalog, grant, { name: request.from ?? name, version: request.version });
       if (source.name === name) return source;
+      if (needsFreeName && readFile(replication.catalog, grant.clientId, name) !== undefined)
+        throw new DepositoError("precondition-failed", "another file has this name now: move that file away first");
+      const seen = needsFreeName ? replication.applied : undefined;
       requireStorable(grant, name, source.attributes);
       checkCarriedTags(grant, source, name);
       const loss = checkRevertLoss(options, grant, name, source);
       if (loss?.type === "refused") throw refusalError(loss);
-      const command = restoreCommand(options, source, { name });
+      await returnBucketOf(options, { grant, isDryRun: false }, name);
+      const command = restoreCommand(options, source, { name, seen });
       if (command === undefined) return await restoreByCopy(options, source, { ...changeContext, name });
       const outcome = await proposeChange(replication, command, changeContext, consistency);
       if (outcome.type === "refused") throw redactQuotaError(grant, refusalError(outcome));

@@ -1,9 +1,10 @@
 /**
- * Brings a deleted bucket back from a recovery point, before its first file. What protects files returns. What grants
- * access, deletes files or sends data elsewhere does not, and is named. One command creates the bucket with all of it,
- * so an interrupted revert never leaves a bucket that exists without its protections.
+ * Brings a deleted bucket back before its first file, from a recovery point or with its trash. What protects or limits
+ * files returns. What grants access, deletes files or sends data elsewhere does not, and is named. One command creates
+ * the bucket with all of it, so an interrupted revert never leaves a bucket that exists without its protections.
  */
 
+import { readDeletedBucket } from "../../catalog/folders/deleted-buckets.ts";
 import { bucketOf, type Folder } from "../../catalog/folders/folder.ts";
 import { isConfigured, readFolderRow } from "../../catalog/folders/read-folders.ts";
 import { hasFeature } from "../../catalog/model/level.ts";
@@ -37,6 +38,9 @@ const returning = {
   ownership: ({ settings }) => settings?.ownership,
   "minio-keys": ({ settings }) => settings?.hasMinioKeys,
   tags: ({ settings }) => settings?.tags,
+  trash: ({ rules = {} }) => trashPeriodMs(rules) ?? ownS3VersionsMs(rules),
+  replicas: ({ rules = {} }) => rules.replicas ?? ownLater(rules),
+  quota: ({ settings }) => settings?.quotaBytes,
 } satisfies Record<string, Test>;
 
 const omitted = {
@@ -45,16 +49,13 @@ const omitted = {
   cors: ({ settings }) => settings?.cors,
   expiry: ({ rules = {}, settings }) =>
     rules.lifecycle ?? rules.removeAfterMs ?? rules.endUploadsMs ?? settings?.idleUploadsMs,
-  trash: ({ rules = {} }) => trashPeriodMs(rules) ?? ownS3VersionsMs(rules),
-  replicas: ({ rules }) => rules?.replicas ?? rules?.later,
   remote: ({ rules }) => rules?.remote,
-  quota: ({ settings }) => settings?.quotaBytes,
   notifications: ({ settings }) => settings?.subscriptions,
 } satisfies Record<string, Test>;
 
 export type SavedSetting = keyof typeof returning | keyof typeof omitted;
 
-/** A deleted bucket that a revert creates again, and what becomes of the settings that it had in the point. */
+/** A deleted bucket that a revert creates again, and what becomes of the settings that it had. */
 export interface ReturnedBucket {
   /** With its `/`. */
   readonly name: string;
@@ -69,6 +70,25 @@ interface Scope {
   readonly isDryRun: boolean;
 }
 
+type SavedFolders = Pick<PointReader, "foldersIn">;
+
+/**
+ * Call it before a version in the history is restored as `name`. Returns the bucket if it was deleted, and has settings.
+ * @throws {DepositoError} as creating a bucket does
+ */
+export async function returnBucketOf(
+  options: ServiceOptions,
+  { grant, isDryRun }: Pick<Scope, "grant" | "isDryRun">,
+  name: FileName,
+): Promise<readonly ReturnedBucket[]> {
+  const folders = readDeletedBucket(options.replication.catalog, grant.clientId, bucketOf(name));
+  if (folders.length === 0) return [];
+  const scope = { grant, isDryRun, folder: name, into: undefined };
+  const saved = new SavedBuckets(options, scope, { foldersIn: () => Promise.resolve(folders) });
+  await saved.prepare(name, name);
+  return saved.returned;
+}
+
 /** Serves one request. */
 export class SavedBuckets {
   readonly returned: ReturnedBucket[] = [];
@@ -76,12 +96,12 @@ export class SavedBuckets {
   readonly unguarded: string[] = [];
   readonly #options: ServiceOptions;
   readonly #scope: Scope;
-  readonly #reader: PointReader;
+  readonly #reader: SavedFolders;
   /** The policy of each bucket that gets files, as the revert leaves it. */
   readonly #policies = new Map<string, string | undefined>();
   readonly #sources = new Set<string>();
 
-  constructor(options: ServiceOptions, scope: Scope, reader: PointReader) {
+  constructor(options: ServiceOptions, scope: Scope, reader: SavedFolders) {
     this.#options = options;
     this.#scope = scope;
     this.#reader = reader;
@@ -109,16 +129,17 @@ export class SavedBuckets {
     if (bucket === "" || (await this.#exists(bucket))) return present();
     const folders = await this.#reader.foldersIn(bucket);
     const [kept, left] = [settingsIn(folders, returning), settingsIn(folders, omitted)];
-    if (kept.length + left.length === 0) return undefined;
+    const hasSettings = kept.length + left.length > 0;
+    if (!hasSettings && folders.every(({ createdAt }) => createdAt === undefined)) return undefined;
     if (!hasFeature(readLevel(replication.catalog), "faithfulReverts")) {
-      this.returned.push({ name: bucket, restored: [], omitted: [...kept, ...left] });
+      if (hasSettings) this.returned.push({ name: bucket, restored: [], omitted: [...kept, ...left] });
       return undefined;
     }
     const protections = protectionsOf(bucket, folders);
     await checkNewBucket(this.#options, grant, bucket);
     if (protections.policy !== undefined)
       checkPolicyLimit(replication.catalog, clientId, bucket, { bucketPolicy: protections.policy });
-    this.returned.push({ name: bucket, restored: kept, omitted: left });
+    if (hasSettings) this.returned.push({ name: bucket, restored: kept, omitted: left });
     if (isDryRun) return protections.policy;
     const command = { type: "create-bucket", clientId, folder: bucket, at: clock.wallMs(), ...protections } as const;
     await proposeSetting(replication, command, {}, grant);
@@ -142,18 +163,25 @@ function settingsIn(folders: readonly Folder[], tests: Partial<Record<SavedSetti
 
 /** The settings that `returning` names, as the fields of `create-bucket`. */
 function protectionsOf(bucket: string, folders: readonly Folder[]) {
-  const { policy, settings: { isSuspended, blocks, ownership, hasMinioKeys, tags } = {} } =
+  const { policy, settings: { isSuspended, blocks, ownership, hasMinioKeys, tags, quotaBytes } = {} } =
     folders.find(({ prefix }) => prefix === bucket) ?? {};
-  const rules = folders.flatMap(({ prefix, rules: { s3Versions, hasLocks, retention, encryption } = {} }) => {
-    const kept = unlessEmpty<Rules>({ s3Versions, hasLocks, retention, encryption });
+  const rules = folders.flatMap(({ prefix, rules: saved = {} }) => {
+    const { s3Versions, hasLocks, retention, encryption, replicas, trashMs } = saved;
+    const periods = { trashMs, s3VersionsMs: ownS3VersionsMs(saved), later: ownLater(saved) };
+    const kept = unlessEmpty<Rules>({ s3Versions, hasLocks, retention, encryption, replicas, ...periods });
     return kept === undefined ? [] : withVersionsKept<FolderRules>({ folder: prefix, ...kept });
   });
   const Statement = statementsOf(policy, "Deny");
   return {
     rules,
-    settings: unlessEmpty({ isSuspended, blocks, ownership, hasMinioKeys, tags }),
+    settings: unlessEmpty({ isSuspended, blocks, ownership, hasMinioKeys, tags, quotaBytes }),
     policy: policy && Statement.length > 0 ? JSON.stringify({ ...JSON.parse(policy), Statement }) : undefined,
   };
+}
+
+/** The lifecycle configuration does not return, so neither does a rule that came from it. */
+function ownLater({ later, own }: Rules): Rules["later"] {
+  return own?.later === undefined ? later : (own.later ?? undefined);
 }
 
 function statementsOf(policy: string | undefined, effect: "Allow" | "Deny"): readonly unknown[] {

@@ -84,7 +84,7 @@ test("Conditions: a route that cannot evaluate a condition refuses the request i
     ["post", "/v1/changes", { changes: [{ name: "kept", remove: true }] }],
     ["post", "/v1/versions/kept", { version: 1 }],
     ["delete", "/v1/versions/kept", undefined],
-    ["post", "/v1/reverts", { prefix: "", to: "2020-01-01T00:00:00Z" }],
+    ["post", "/v1/reverts", { prefix: "", all: true, to: "2020-01-01T00:00:00Z" }],
     ["patch", "/v1/rules", { folder: "logs/", deleteAfterDays: 1 }],
     ["put", "/v1/public-folders/shown/", { name: "shown" }],
   ] as const;

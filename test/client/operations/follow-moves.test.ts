@@ -90,3 +90,35 @@ test("History: a move below level 5 stores no origin, and no version of another 
   await assert.rejects(client.versions.revert("b", version, { from: "a" }), { slug: "precondition-failed" });
   assert.deepEqual(await historyOf(client, "b"), ["b=2"]);
 });
+
+for (const isVersioned of [false, true])
+  test(`Purge: it takes the versions that the history shows, and none of a file that left the name${isVersioned ? ", in a bucket with S3 versions" : ""}`, async () => {
+    const { client } = await setUp();
+    if (isVersioned) await client.rules.set({ folder: "v/", lock: {} });
+    const kept = () => Array.fromAsync(client.versions.list({ prefix: "v/" }), ({ name, size }) => `${name} ${size}`);
+    for (const text of ["1", "22"]) await client.put("v/a", text);
+    await client.move("v/a", "v/b");
+    const ofMoved = await kept();
+    await client.put("v/a", "333");
+    await client.remove("v/a");
+    const shown = (await historyOf(client, "v/a")).filter((line) => line.includes("="));
+    assert.deepEqual(shown, ["v/a=333"]);
+    await client.versions.remove("v/a");
+    await assert.rejects(client.versions.remove("v/a"), { slug: "file-not-found" });
+    assert.deepEqual(await kept(), ofMoved);
+    await client.put("v/a", "4444");
+    await client.remove("v/a");
+    await client.remove("v/b");
+    await client.versions.remove("v/b");
+    assert.deepEqual(await kept(), ["v/a 4"]);
+  });
+
+test("Purge: it does not follow a move that is newer than its bound", async () => {
+  const { client } = await setUp();
+  for (const text of ["1", "2"]) await client.put("other", text);
+  const { version: upTo } = await client.put("a", "seen");
+  await client.remove("a");
+  await client.move("other", "a");
+  await client.versions.remove("a", { upTo });
+  assert.deepEqual(await Array.fromAsync(client.versions.list(), ({ name }) => name), ["other"]);
+});

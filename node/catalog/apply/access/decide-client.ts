@@ -5,6 +5,8 @@
 
 import type { ClientId } from "../../../base/ids.ts";
 import type { CommandOf } from "../../commands/command-types.ts";
+import { forgetBucket } from "../../folders/deleted-buckets.ts";
+import { readKeptPeriods } from "../../folders/kept-periods.ts";
 import { refuse } from "../../model/preconditions.ts";
 import { type SecretFingerprint, secretFingerprint } from "../../model/secret-fingerprint.ts";
 import { refuseClientWithBuckets, refuseClientWithFiles } from "../../model/stored-refusals.ts";
@@ -74,6 +76,7 @@ export function decideRemoveClient(draft: Draft, { clientId, at }: CommandOf<"re
   const totalFiles = files + (noncurrent?.files ?? 0);
   if (totalFiles > 0) return refuseClientWithFiles(totalFiles);
   if ((client.folders?.count ?? 0) > 0) return refuseClientWithBuckets();
+  for (const { prefix } of readKeptPeriods(draft, clientId)) forgetBucket(draft, clientId, prefix);
   draft.removeClient(client, at);
   return { type: "done" };
 }

@@ -203,7 +203,7 @@ test("A revert takes no bytes from where the user may not read, and is refused w
     [404, `GET /v1/files/own/a?version=${String(version)}`],
     [404, "POST /v1/versions/own/a", { body: { version } }],
     [403, "POST /v1/versions/own/b", { body: { version, from: "vault/a" } }],
-    [403, "POST /v1/reverts", { body: { prefix: "", to } }],
+    [403, "POST /v1/reverts", { body: { prefix: "", all: true, to } }],
   ]);
   assert.deepEqual(parse(await user("POST /v1/reverts", { body: { prefix: "own/", to } }))["lostNames"], ["own/a"]);
   await allow({ "own/": presetActions.write, "vault/": ["get", "put"] });

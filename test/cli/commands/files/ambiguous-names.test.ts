@@ -22,12 +22,13 @@ describe("Command line: which files a name selects", async () => {
     assert.equal(refused.code, 2);
     assert.match(
       refused.stderr,
-      /album is a file, and 2 files are under album\/.*\nhint: deposito rm album removes the file, deposito rm -r album\/ removes the folder/,
+      /the file album and 2 files under album\/\nhint: deposito rm album removes the file, deposito rm -r album\/ removes the folder/,
     );
     const terminal = Terminal.open(t, ["rm", "-r", "album"], { environment, folder });
-    await terminal.waitFor("Remove the file album and all 2 files under album/? (y/N)");
+    await terminal.waitFor("this removes the file album and 2 files under album/");
+    await terminal.waitFor("(y/N)");
     terminal.press("enter");
-    assert.equal(await terminal.exited, 0);
+    assert.equal(await terminal.exited, 5);
     assert.deepEqual(await names("album"), all);
     assert.equal((await run(["rm", "album"])).code, 0);
     assert.deepEqual(await names("album"), ["album/1", "album/2"]);

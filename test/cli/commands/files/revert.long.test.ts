@@ -48,17 +48,16 @@ test("revert: --dry-run of a file names the version, and changes nothing", async
   assert.equal((await run(["revert", "a", "--dry-run", "--to", "99999"])).code, 3);
 });
 
-test("revert: --as-of a date goes back to the start of that day, also today's, and warns of that", async () => {
+test("revert: --as-of a date goes back to the end of that day", async () => {
   const { client, clock, contents, run } = await startWithVersions();
-  const dayOf = (ms: number) => timeText(new Date(ms).toISOString()).slice(0, 10);
   await client.put("d/a", "before");
   clock.advance(2 * 86_400_000);
   await client.put("d/a", "that day");
-  const day = dayOf(clock.wallMs());
-  const { stderr } = await run(["revert", "d/a", "--as-of", day]);
-  assert.deepEqual(await contents(), { "d/a": "before" });
-  assert.match(stderr, new RegExp(`^warning: .*${day} 00:00.*--as-of ${day}T23:59:59.999$`, "m"));
-  assert.equal((await run(["revert", "d/a", "--as-of", dayOf(Date.now()), "--dry-run"])).code, 0);
+  const day = timeText(new Date(clock.wallMs()).toISOString()).slice(0, 10);
+  clock.advance(2 * 86_400_000);
+  await client.put("d/a", "later");
+  const { code } = await run(["revert", "d/a", "--as-of", day]);
+  assert.deepEqual([code, await contents()], [0, { "d/a": "that day" }]);
 });
 
 test("revert: --as-of of a file does not touch other files whose names start with its name", async () => {
@@ -92,7 +91,9 @@ test("revert: the printed undo command uses the nodes' clock and restores the de
   const then = mark();
   for (const name of ["photos/a", "photos/b"]) await client.put(name, "new");
   mark();
-  const { code, stderr } = await run(["revert", "photos", "--as-of", then]);
+  const unasked = await run(["revert", "photos", "--as-of", then]);
+  assert.deepEqual([unasked.code, await contents()], [2, { "photos/a": "new", "photos/b": "new" }]);
+  const { code, stderr } = await run(["revert", "photos", "--as-of", then, "--force"]);
   assert.deepEqual([code, await contents()], [0, { "photos/a": "old" }]);
   const [undo = ""] = /revert photos\/ --as-of \S+/.exec(stderr) ?? assert.fail(stderr);
   mark();
@@ -113,7 +114,7 @@ test("revert: on a terminal it asks before it deletes files", async (t) => {
     await terminal.waitFor("1 later file would be deleted");
     await terminal.waitFor("(y/N)");
     terminal.enter(answer);
-    assert.deepEqual([await terminal.exited, await contents()], [0, left]);
+    assert.deepEqual([await terminal.exited, await contents()], [answer === "y" ? 0 : 5, left]);
   }
 });
 

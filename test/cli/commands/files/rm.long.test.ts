@@ -111,3 +111,11 @@ for (const isOlderNode of [false, true])
     assert.deepEqual(await versions(), ["docs/a", "docs/a"]);
     await assert.rejects(client.versions.remove("docs/a", { upTo, version: upTo }), { slug: "invalid-query" });
   });
+
+test("rm: --forever deletes the versions under a file's earlier name, also if its present folder has no trash", async () => {
+  const { client, run, versions } = await startWithDeleted();
+  await client.rules.set({ folder: "unkept/", keepVersionsDays: 0 });
+  for (const text of ["draft", "final"]) await client.put("docs/a", text);
+  await client.move("docs/a", "unkept/a");
+  assert.deepEqual([(await run(["rm", "--forever", "unkept/a"])).code, await versions()], [0, []]);
+});

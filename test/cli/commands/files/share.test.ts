@@ -106,28 +106,43 @@ test("Command line: an empty bucket can be shared, and a user who may only add c
   const password = "her password";
   await client.addUser({ name: "ana", password, rights: [{ prefix: "empty/ana/", actions: ["add"] }] });
   const asAna = { ...environment, DEPOSITO_CLIENT_ID: "ana", DEPOSITO_CLIENT_SECRET: password };
-  const { stdout, stderr } = await runCommand(["share", "empty/ana/inbox/", "--upload"], asAna);
+  const { stdout, stderr } = await runCommand(["share", "empty/ana/inbox/", "--upload", "--force"], asAna);
   assert.match(stderr, /can add up to 10(\.0)? GiB/);
   assert.equal((await guestOf(stdout).folderLinks.own()).kind, "upload");
 });
 
-test("Command line: mv names the links that stay with a folder's old name", async () => {
+test("Command line: mv ends the links to a folder's old name", async () => {
   const { client, run } = await startCliUser();
   await client.put("photos/trip/day/a.jpg", "photo");
   await client.folderLinks.create({ folder: "photos/", kind: "view" });
-  const { id } = await client.folderLinks.create({ folder: "photos/trip/day/", kind: "view" });
-  const { code, stderr } = await run(["mv", "photos/trip/", "photos/2026/"]);
-  assert.deepEqual([code, stderr.match(/deposito share .*/g)], [0, [`deposito share --end ${id}`]]);
+  await client.folderLinks.create({ folder: "photos/trip/day/", kind: "view" });
+  const { code } = await run(["mv", "photos/trip/", "photos/2026/"]);
+  assert.deepEqual(
+    [code, (await client.folderLinks.list()).filter(({ folder }) => folder.startsWith("photos/trip/"))],
+    [0, []],
+  );
 });
 
-test("Command line: share --upload warns if the guests' files would be public", async () => {
+test("Command line: share --upload needs --force if the guests' files would be public", async () => {
   const { client, run } = await startCliUser();
   await client.put("site/www/index.html", "page");
   await client.publish("site/www/", { name: "pages" });
-  const warns = async (...words: readonly string[]) =>
-    /^warning: .* is public/.test((await run(["share", ...words])).stderr);
+  const refused = await run(["share", "site/www/inbox/", "--upload"]);
+  assert.deepEqual([refused.code, await client.folderLinks.list()], [2, []]);
+  assert.match(refused.stderr, /is public, so guests can publish files/);
+  assert.equal((await run(["share", "site/www/inbox/", "--upload", "--force"])).code, 0);
+  assert.equal((await run(["share", "site/", "--upload"])).code, 0);
+});
+
+test("Command line: rm --recursive ends the folder's links", async () => {
+  const { client, run } = await startCliUser();
+  for (const folder of ["photos/trip/", "photos/other/"]) {
+    await client.put(`${folder}a`, "bytes");
+    await client.folderLinks.create({ folder, kind: "view" });
+  }
+  assert.equal((await run(["rm", "-rf", "photos/trip/"])).code, 0);
   assert.deepEqual(
-    [await warns("site/www/inbox/", "--upload"), await warns("site/", "--upload"), await warns("site/www/")],
-    [true, false, false],
+    (await client.folderLinks.list()).map(({ folder }) => folder),
+    ["photos/other/"],
   );
 });

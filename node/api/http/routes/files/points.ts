@@ -21,6 +21,7 @@ import { batchContextOf } from "../../batch/batch-context.ts";
 import { clientRoute } from "../../declare-route.ts";
 import { idempotencyHeader, jsonResponse } from "../../openapi/common-schemas.ts";
 import type { Route } from "../../route.ts";
+import { requireNamedScope } from "../../whole-store.ts";
 import { historyActions } from "./versions.ts";
 
 const searchQuery = z.strictObject({
@@ -64,6 +65,7 @@ export function pointRoutes({ service, config }: ApiOptions): readonly Route[] {
       .respond(
         { 200: jsonResponse("The result for this batch or, with `dryRun`, the predicted result", pointReverted) },
         ({ exchange, grant, query, body }) => {
+          requireNamedScope(body);
           const { point: pointId, prefix: folder, exact: isExact, into, step, through, confirmed, after } = body;
           const request = {
             ...batchContextOf(exchange, grant, body),

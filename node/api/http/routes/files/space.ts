@@ -21,6 +21,7 @@ import { clientRoute } from "../../declare-route.ts";
 import { partialMark } from "../../json/partial-mark.ts";
 import { idempotencyHeader } from "../../openapi/common-schemas.ts";
 import type { Route } from "../../route.ts";
+import { requireNamedScope } from "../../whole-store.ts";
 
 const inSteps = "Each request takes one step: repeat it with `asOf` and `after` until `next` is null";
 const stepResult = "What this step deleted or, with `dryRun`, would delete";
@@ -56,6 +57,7 @@ function versionsRoute({ service, config }: ApiOptions): Route {
     .query(editQuery)
     .body(cleanupRequest, config.limits)
     .slowJson(stepResult, cleanupStep, async ({ exchange, grant, query, body }) => {
+      if (body.skipSubfolders !== true) requireNamedScope(body);
       const scope = scopeOf(service, body, query.dryRun);
       const context = batchContextOf(exchange, grant, [body.prefix, body.skipSubfolders, body.asOf, body.after]);
       const after = body.after === undefined ? undefined : parseFileName(body.after);
@@ -73,6 +75,7 @@ function uploadsRoute({ service, config }: ApiOptions): Route {
     .query(editQuery)
     .body(cleanupRequest, config.limits)
     .slowJson(stepResult, cleanupStep, async ({ exchange, grant, query, body }) => {
+      if (body.skipSubfolders !== true) requireNamedScope(body);
       const scope = scopeOf(service, body, query.dryRun);
       const context = { ...connectionStateOf(exchange.response), grant };
       const after = body.after === undefined ? undefined : parseUploadCursor(body.after);

@@ -57,6 +57,7 @@ import { lockJson, recordJson } from "../../json/record-json.ts";
 import { idempotencyHeader, jsonResponse, recordHeaders, versionNumber } from "../../openapi/common-schemas.ts";
 import { fileParameter } from "../../path-parameters.ts";
 import type { Route } from "../../route.ts";
+import { requireNamedScope } from "../../whole-store.ts";
 
 const path = "/v1/versions/{name}";
 export const historyActions = ["s3:ListBucketVersions", "s3:GetObjectVersion"] as const;
@@ -125,11 +126,18 @@ function revertRoute({ service, config }: ApiOptions): Route {
     .respond(
       { 200: jsonResponse("The updated record", fileRecord, recordHeaders.pick({ ETag: true })) },
       async ({ exchange, grant, confirm, name, body }) => {
-        const { version: to, from: oldName } = body;
+        const { version: to, from: oldName, overwrite } = body;
         const from = oldName === undefined ? undefined : parseFileName(oldName);
         const fingerprint = from === undefined ? `revert ${to}` : `revert ${to} of ${from}`;
         const context = requestContextOf(exchange, grant, { name, operation: "edit", fingerprint });
-        const record = await service.versions.revert({ ...context, confirm, name, from, version: version(to) });
+        const record = await service.versions.revert({
+          ...context,
+          confirm,
+          name,
+          from,
+          overwrite,
+          version: version(to),
+        });
         sendJson(exchange, 200, recordJson(service, record), { ETag: recordTag(record.version) });
       },
     );
@@ -137,7 +145,9 @@ function revertRoute({ service, config }: ApiOptions): Route {
 
 function removeRoute({ service }: ApiOptions): Route {
   return clientRoute("deleteVersions", "delete", path, ["s3:DeleteObjectVersion"])
-    .describe("Permanently delete a file's version history, or one version. The current file is not deleted")
+    .describe(
+      "Permanently delete one version, or a file's history. That includes the file's versions under its earlier names, but not those of a file that was moved away from this name. The current file is not deleted",
+    )
     .problems("invalid-name", "invalid-header", "file-not-found")
     .headers(idempotencyHeader)
     .parameter(fileParameter)
@@ -211,6 +221,7 @@ function revertFolderRoute({ service, config, clock }: ApiOptions): Route {
       "The result for this batch or, with `dryRun`, the predicted result",
       folderReverted,
       ({ exchange, grant, query, body }) => {
+        requireNamedScope(body);
         const { dryRun: isDryRun } = query;
         const { prefix: folder, exact: isExact, to, after } = body;
         const from = after === undefined ? undefined : parseFileName(after);
@@ -231,7 +242,16 @@ function revertFolderRoute({ service, config, clock }: ApiOptions): Route {
     );
 }
 
-function revertedJson({ reverted, removed, unchanged, lost, busy, completeSince, next }: Reverted): FolderReverted {
+function revertedJson({
+  reverted,
+  removed,
+  unchanged,
+  lost,
+  busy,
+  buckets,
+  completeSince,
+  next,
+}: Reverted): FolderReverted {
   return {
     reverted: reverted.length,
     deleted: removed.length,
@@ -242,6 +262,9 @@ function revertedJson({ reverted, removed, unchanged, lost, busy, completeSince,
     deletedNames: [...removed],
     lostNames: [...lost],
     busyNames: [...busy],
+    ...(buckets.length > 0 && {
+      buckets: buckets.map(({ name, restored, omitted }) => ({ name, restored: [...restored], omitted: [...omitted] })),
+    }),
     completeSince: isoTime(completeSince),
     next: next ?? null,
   };
@@ -256,6 +279,7 @@ function purgeRoute({ service, config }: ApiOptions): Route {
     .headers(idempotencyHeader)
     .body(purgeRequest, config.limits)
     .slowJson("What this batch deleted", purged, ({ exchange, grant, body }) => {
+      requireNamedScope(body);
       const { prefix, after, upTo } = body;
       const context = batchContextOf(exchange, grant, [prefix, after, upTo]);
       const work = service.versions.purgeFolder({
@@ -317,7 +341,8 @@ function parseCursor(after: string | undefined): VersionRef | undefined {
  */
 function eventJson(grant: Grant, event: StoredEvent): HistoryEvent | undefined {
   const fields = { name: event.name, version: event.position, at: isoTime(event.at) };
-  if (event.type === "marker") return event.movedTo === undefined ? { type: "deleted", ...fields } : undefined;
+  if (event.type === "marker")
+    return event.movedTo === undefined ? { type: "deleted", ...fields, isMove: event.isMove } : undefined;
   const { name: to } = event.to;
   return { type: "moved", ...fields, since: isoTime(event.since), ...(grant.may("list", to) && { to }) };
 }

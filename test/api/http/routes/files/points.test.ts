@@ -99,7 +99,7 @@ test("Revert to a point: a check reads restored bytes for each point, whichever 
   };
   const point = await save({ "far/a": "one" });
   await write({ "far/a": undefined });
-  await versions.revertToPoint({ point });
+  await versions.revertToPoint({ point, all: true });
   await save({});
   await write({ "far/a": undefined });
   assert.deepEqual(await check(), [false, false]);
@@ -143,7 +143,11 @@ test("Revert to a point: a file that replaces one of its size looks newer, or a 
   const changedAt = cluster.clock.wallMs();
   await pass(3000);
 
-  await versions.revertToPoint({ point, confirmed: await versions.revertToPoint({ point, dryRun: true }) });
+  await versions.revertToPoint({
+    point,
+    all: true,
+    confirmed: await versions.revertToPoint({ point, all: true, dryRun: true }),
+  });
 
   assert.ok(modifiedAtOf(await cluster.record(0, "far/a")) > changedAt);
 });
@@ -157,7 +161,7 @@ test("Revert to a point: a file is not dated before the versions and delete mark
   await versions.purge({ prefix: "far/purged" });
   const changedAt = cluster.clock.wallMs();
 
-  const { revertedNames } = await versions.revertToPoint({ point });
+  const { revertedNames } = await versions.revertToPoint({ point, all: true });
 
   const isOld = async (name: string) => [name, modifiedAtOf(await cluster.record(0, name)) < changedAt];
   assert.deepEqual(Object.fromEntries(await Promise.all(revertedNames.map(isOld))), {
@@ -178,12 +182,15 @@ test("Revert: a file that has lost its encryption gets it back, and one that has
   await pass(3000);
   await write({ "far/a": undefined, "far/b": "secret" });
   await service.rules.set(cluster.grant, "far/", { encryption: "s3" });
-  const plan = await versions.revertToPoint({ point, dryRun: true });
+  const plan = await versions.revertToPoint({ point, all: true, dryRun: true });
 
-  assert.deepEqual((await versions.revertFolder({ to })).revertedNames.toSorted(), ["far/a", "far/b"]);
+  assert.deepEqual((await versions.revertFolder({ all: true, to })).revertedNames.toSorted(), ["far/a", "far/b"]);
 
   assert.equal((await cluster.record(0, "far/a")).blob.seal?.kind, "s3");
-  assert.deepEqual([plan.revertedNames, (await versions.revertFolder({ to })).revertedNames], [["far/a", "far/b"], []]);
+  assert.deepEqual(
+    [plan.revertedNames, (await versions.revertFolder({ all: true, to })).revertedNames],
+    [["far/a", "far/b"], []],
+  );
 });
 
 test("Revert to a point: a repetition does nothing although the revert has encrypted the file", async (t) => {
@@ -194,12 +201,15 @@ test("Revert to a point: a repetition does nothing although the revert has encry
   await write({ "far/a": undefined });
   await service.rules.set(cluster.grant, "far/", { encryption: "s3" });
 
-  await versions.revertToPoint({ point });
+  await versions.revertToPoint({ point, all: true });
 
   const { blob, remote } = await cluster.record(0, "far/a");
   assert.deepEqual([blob.seal?.kind, remote?.location?.sealedId], ["s3", undefined]);
   assert.deepEqual(await files(), { "far/a": "plain" });
-  assert.partialDeepStrictEqual(await versions.revertToPoint({ point }), { unchanged: 1, unconfirmedNames: [] });
+  assert.partialDeepStrictEqual(await versions.revertToPoint({ point, all: true }), {
+    unchanged: 1,
+    unconfirmedNames: [],
+  });
 });
 
 async function withDeletedBucket(t: TestContext) {
@@ -259,7 +269,7 @@ test("Revert to a point: a deleted bucket returns with its lock, whose default p
   await pass(3000);
   const revertedAt = cluster.clock.wallMs();
 
-  const { buckets } = await versions.revertToPoint({ point });
+  const { buckets } = await versions.revertToPoint({ point, all: true });
 
   assert.deepEqual(buckets?.[0]?.restored, ["versioning", "lock", "retention"]);
   const { attributes, blob } = await cluster.record(0, "far/a");
@@ -300,10 +310,10 @@ test("Revert to a point: a confirmation does not cover what was written after it
   const { save, write, files, versions } = await start(t);
   const point = await save({ "far/a": "old", "far/b": "old" });
   await write({ "far/a": "named", "far/b": "named" });
-  const confirmed = await versions.revertToPoint({ point, dryRun: true });
+  const confirmed = await versions.revertToPoint({ point, all: true, dryRun: true });
   await write({ "far/b": "later" });
 
-  const { unconfirmedNames } = await versions.revertToPoint({ point, confirmed });
+  const { unconfirmedNames } = await versions.revertToPoint({ point, all: true, confirmed });
 
   assert.deepEqual(unconfirmedNames, ["far/b"]);
   assert.deepEqual(await files(), { "far/a": "old", "far/b": "later" });
@@ -314,9 +324,9 @@ test("Revert to a point: if the backup has lost a file, it is named, and its lat
   const point = await save({ "far/y": "small", "far/z": large });
   await write({ "far/y": undefined, "far/z": undefined, "far/copy": large });
   for (const key of dataKeys()) store.objects.delete(key);
-  const confirmed = await versions.revertToPoint({ point, dryRun: true });
+  const confirmed = await versions.revertToPoint({ point, all: true, dryRun: true });
 
-  const { lostNames } = await versions.revertToPoint({ point, confirmed });
+  const { lostNames } = await versions.revertToPoint({ point, all: true, confirmed });
 
   assert.deepEqual(lostNames.toSorted(), ["far/y", "far/z"]);
   assert.deepEqual(await files(), { "far/copy": large });
@@ -327,13 +337,13 @@ test("Revert to a point: a file enters a public folder only if that is confirmed
   const point = await save({ "far/secret": "private" });
   await write({ "far/secret": undefined });
   await api.request("PUT", "/v1/public-folders/far/", { headers: json, body: "{}" });
-  const confirmed = await versions.revertToPoint({ point, dryRun: true });
+  const confirmed = await versions.revertToPoint({ point, all: true, dryRun: true });
   assert.deepEqual(confirmed.publishedNames, ["far/secret"]);
 
-  await versions.revertToPoint({ point });
+  await versions.revertToPoint({ point, all: true });
   assert.deepEqual(await files(), {});
 
-  await versions.revertToPoint({ point, confirmed });
+  await versions.revertToPoint({ point, all: true, confirmed });
   assert.deepEqual(await files(), { "far/secret": "private" });
 });
 
@@ -368,10 +378,10 @@ test("Revert to a point: only the named files are destroyed, however long the li
   await write({ ...all("new"), "far/t/b": "new" });
   await service.editClient(cluster.client, { quotaBytes: 300 });
   await service.rules.set(cluster.grant, "far/t/", { restorableMs: dayMs });
-  const confirmed = await versions.revertToPoint({ point, dryRun: true });
+  const confirmed = await versions.revertToPoint({ point, all: true, dryRun: true });
   await service.rules.set(cluster.grant, "far/t/", { restorableMs: 0 });
 
-  await versions.revertToPoint({ point, confirmed });
+  await versions.revertToPoint({ point, all: true, confirmed });
 
   assert.deepEqual(await files(), { ...all("old"), "far/t/b": "new" });
 });
@@ -381,9 +391,9 @@ test("Revert to a point: it does not overwrite the only copy of a file that was 
   const point = await save({ "near/b": "b", "near/c": "c" });
   await client.move("near/b", "near/a");
   await client.move("near/c", "near/b");
-  const confirmed = await client.versions.revertToPoint({ point, dryRun: true });
+  const confirmed = await client.versions.revertToPoint({ point, all: true, dryRun: true });
 
-  await client.versions.revertToPoint({ point, confirmed });
+  await client.versions.revertToPoint({ point, all: true, confirmed });
 
   assert.deepEqual(confirmed.refusedNames, ["near/b"]);
   assert.deepEqual(await files(), { "near/a": "b", "near/b": "c", "near/c": "c" });
@@ -396,7 +406,7 @@ test("Revert to a point: a retried request names what its first attempt has dest
   const confirmed = { destroyedNames: ["far/a"], publishedNames: [], upTo: replication.applied };
   const request = {
     headers: { ...json, "idempotency-key": "once" },
-    body: JSON.stringify({ point, prefix: "", confirmed }),
+    body: JSON.stringify({ point, prefix: "", all: true, confirmed }),
   };
 
   for (let attempt = 0; attempt < 2; attempt++)
@@ -495,9 +505,16 @@ test("Revert to a point: with any history and options, it gives the point's file
       if (hasTrash) await service.rules.set(cluster.grant, prefix, { restorableMs: dayMs });
       await write({ ...Object.fromEntries(Object.keys(saved).map((name) => [name, undefined])), ...present });
 
-      const plan = await versions.revertToPoint({ point, prefix, into, keepAdded, dryRun: true });
+      const plan = await versions.revertToPoint({ point, prefix, all: prefix === "", into, keepAdded, dryRun: true });
       assert.deepEqual(await files(prefix), present);
-      await versions.revertToPoint({ point, prefix, into, keepAdded, confirmed: confirms ? plan : undefined });
+      await versions.revertToPoint({
+        point,
+        prefix,
+        all: prefix === "",
+        into,
+        keepAdded,
+        confirmed: confirms ? plan : undefined,
+      });
 
       const wanted = { ...((keepAdded || isBeside) && present), ...under(into ?? prefix, old) };
       const replaced = Object.keys(present).filter((name) => present[name] !== wanted[name]);

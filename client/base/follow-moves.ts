@@ -1,0 +1,101 @@
+/**
+ * Decides which entries make up a file's history. The command and the console show these entries, and a purge deletes
+ * their versions.
+ *
+ * A file takes its history along when it is moved. So the history includes what the file left under its earlier names,
+ * and omits what another file left under the present name. Version numbers are cluster-wide, so the merge takes the
+ * highest number next, and reads each name's history only once and only as far as needed.
+ */
+
+/** The fields of `FileVersion` and `HistoryEvent` that matter here. */
+export interface Entry {
+  readonly name: string;
+  readonly version: number;
+  /** Absent for a version. */
+  readonly type?: "deleted" | "moved" | undefined;
+  /** Null for a current version. */
+  readonly ended?: string | null | undefined;
+  readonly to?: string | undefined;
+  readonly isMove?: boolean | undefined;
+  readonly movedFrom?: { readonly name: string; readonly version: number } | undefined;
+}
+
+interface History<E> {
+  readonly name: string;
+  readonly entries: AsyncIterator<E, void>;
+  next?: E | undefined;
+  /**
+   * The versions at which the file left this name. Yielding an entry that was moved from version 5 of `a` adds 5 to the
+   * origins of `a`. The 5 is removed when the history of `a` has been read back to that version.
+   */
+  origins: number[];
+  /** Whether the entries being read belong to the file. */
+  isFollowed: boolean;
+}
+
+/**
+ * Yields the entries of `name`, and those of its earlier names from before each move, newest first. Each name counts
+ * back to where another file was moved away from it, because older versions belong to that file. The moves of other
+ * files away from `name` are yielded too: they hold no bytes, and show where those files went.
+ */
+export async function* followMoves<E extends Entry>(
+  name: string,
+  entriesOf: (name: string) => AsyncIterator<E, void>,
+): AsyncGenerator<E> {
+  const own: History<E> = { name, entries: entriesOf(name), origins: [], isFollowed: true };
+  const histories = new Map([[name, own]]);
+  const open = new Set([own]);
+  for (;;) {
+    const history = await newestOf(open);
+    const entry = history?.next;
+    if (history === undefined || entry === undefined) return;
+    history.next = undefined;
+    // S3 has undeleted what the move left under an earlier name. That is a file of its own now, with this history.
+    if (history !== own && entry.ended === null)
+      history.origins = history.origins.filter((version) => version < entry.version);
+    if (!belongs(history, entry)) {
+      if (history === own && isMoveAway(entry)) yield entry;
+      if (history !== own && history.origins.length === 0) open.delete(history);
+      continue;
+    }
+    yield entry;
+    const { movedFrom } = entry;
+    if (movedFrom === undefined) continue;
+    const earlier = histories.get(movedFrom.name) ?? {
+      name: movedFrom.name,
+      entries: entriesOf(movedFrom.name),
+      origins: [],
+      isFollowed: false,
+    };
+    earlier.origins.push(movedFrom.version);
+    histories.set(earlier.name, earlier);
+    open.add(earlier);
+  }
+}
+
+/** The history whose next entry is the newest. Drops those that have ended. */
+async function newestOf<E extends Entry>(open: Set<History<E>>): Promise<History<E> | undefined> {
+  let newest: History<E> | undefined;
+  for (const history of open) {
+    history.next ??= (await history.entries.next()).value ?? undefined;
+    if (history.next === undefined) open.delete(history);
+    else if (newest?.next === undefined || history.next.version > newest.next.version) newest = history;
+  }
+  return newest;
+}
+
+/** Advances a name's history to `entry`, and returns whether that entry belongs to the file. */
+function belongs(history: History<Entry>, entry: Entry): boolean {
+  const isOrigin = history.origins.includes(entry.version);
+  // The origin itself may have expired or been deleted.
+  if (history.origins.some((version) => version >= entry.version)) history.isFollowed = true;
+  history.origins = history.origins.filter((version) => version < entry.version);
+  // A move event has the number of the version that moved. At an origin that was this file, and elsewhere another file.
+  if (isMoveAway(entry) && !isOrigin) history.isFollowed = false;
+  return history.isFollowed;
+}
+
+/** A revert also leaves a move event, whose destination is the same name. */
+export function isMoveAway({ type, name, to, isMove }: Entry): boolean {
+  return type === "moved" ? to !== name : isMove === true;
+}

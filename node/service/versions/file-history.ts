@@ -1,0 +1,53 @@
+/** Finds the entries of a file's history for a purge, with the function that also shows them to the user. */
+
+import { type Entry, followMoves, isMoveAway } from "../../../client/base/follow-moves.ts";
+import type { FileName } from "../../catalog/model/names.ts";
+import type { HistoryEntry } from "../../catalog/versions/history-entries.ts";
+import type { Grant } from "../request/grant.ts";
+import { HistoryReader, type HistorySource } from "./history-reader.ts";
+
+/** The positions of a file's entries under each of its names. The present name comes first. */
+export type FileHistory = ReadonlyMap<FileName, ReadonlySet<number>>;
+
+/**
+ * Follows only the moves up to the position `upTo`. A file that was moved to the name later is not the one that the
+ * caller has seen.
+ */
+export async function readFileHistory(
+  source: HistorySource,
+  grant: Grant,
+  name: FileName,
+  upTo: number,
+): Promise<FileHistory> {
+  async function* entriesOf(each: string): AsyncGenerator<Entry, void> {
+    const reader = new HistoryReader(source, {
+      clientId: grant.clientId,
+      of: { name: each as FileName },
+      sizeHint: 64,
+    });
+    for (let entry = await reader.next(); entry !== undefined; entry = await reader.next()) {
+      // The HTTP API shows the move event in place of this marker.
+      if (entry.type === "marker" && entry.movedTo !== undefined) continue;
+      const { movedFrom, ...fields } = toEntry(entry);
+      const follows = movedFrom !== undefined && entry.position <= upTo && grant.may("list", movedFrom.name);
+      yield follows ? { ...fields, movedFrom } : fields;
+    }
+  }
+  const history = new Map([[name, new Set<number>()]]);
+  for await (const entry of followMoves(name, entriesOf)) {
+    // These separate the files that have had a name, so they outlast the purge of each.
+    if (isMoveAway(entry)) continue;
+    const positions = history.get(entry.name as FileName) ?? new Set();
+    history.set(entry.name as FileName, positions.add(entry.version));
+  }
+  return history;
+}
+
+function toEntry(entry: HistoryEntry): Entry {
+  const place = { name: entry.name, version: entry.position };
+  if (entry.type === "marker") return { ...place, type: "deleted", isMove: entry.isMove };
+  const from = entry.type === "moved" ? entry.movedFrom : entry.record.movedFrom;
+  const movedFrom = from && { name: from.name, version: from.position };
+  if (entry.type === "moved") return { ...place, type: "moved", to: entry.to.name, movedFrom };
+  return { ...place, ended: entry.record.ended?.how ?? null, movedFrom };
+}
