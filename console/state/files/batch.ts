@@ -22,7 +22,7 @@ import { lockEndMs } from "./lock-end.ts";
 import { isTopFolder, parentOf } from "./names.ts";
 import { PartialFolder } from "./partial-folder.ts";
 import { deselectNames } from "./selection.ts";
-import { deleteBuckets, newTopFolders, remainingBuckets, restoreTrash } from "./top-folders.ts";
+import { deleteBuckets, endLinks, newTopFolders, remainingBuckets } from "./top-folders.ts";
 import { type TrashChoice, turnOnTrash } from "./trash-period.ts";
 
 /** The action to apply to each file. */
@@ -150,11 +150,6 @@ export async function runBatch(selection: readonly (Entry | Target)[], task: Bat
   };
   report(false);
   try {
-    if (task.type === "restore")
-      await restoreTrash(
-        api,
-        selection.map(({ name }) => name),
-      );
     for (const [from, to] of task.type === "move" ? (task.ruled ?? []) : [])
       if (!stopped.aborted) rules.push({ from, to, ...(await api.rules.move(from, to)) });
     let partial: PartialFolder | undefined;
@@ -179,6 +174,7 @@ export async function runBatch(selection: readonly (Entry | Target)[], task: Bat
     if (empties && refused.length + locked.length === 0 && partial === undefined && !stopped.aborted)
       emptied = selection.filter(isFolder);
     const emptiedNames = emptied.map(({ name }) => name);
+    if (task.type === "remove") await endLinks(api, emptiedNames);
     buckets = await remainingBuckets(api, emptiedNames);
     if (task.type === "remove") buckets = await deleteBuckets(api, buckets);
     const unmarked = emptiedNames.filter(
@@ -353,20 +349,20 @@ async function* executeTask(
 }
 
 /**
- * Restores a deleted file. After an edit, a record's `version` differs from the version in its history, so the fallback
- * finds the version by its SHA-256.
+ * Restores a deleted file, unless another has its name now. After an edit, a record's `version` differs from the version
+ * in its history, so the fallback finds the version by its SHA-256.
  */
 async function restore(
   api: DepositoClient,
   { name, version, ifMatch }: Omit<Target, "etag"> & { readonly ifMatch: string },
 ): Promise<FileRecordJson> {
   try {
-    return await api.versions.revert(name, version);
+    return await api.versions.revert(name, version, { overwrite: false });
   } catch (error) {
     if (!(error instanceof DepositoProblem) || error.slug !== "file-not-found") throw error;
     for await (const item of api.versions.history(name))
       if (item.version < version && `"${item.sha256}"` === ifMatch)
-        return await api.versions.revert(name, item.version);
+        return await api.versions.revert(name, item.version, { overwrite: false });
     throw error;
   }
 }

@@ -1,11 +1,8 @@
 /** Top-level folders, which S3 calls buckets. Unlike other folders they can exist without files, through their settings. */
 
-import { ruleFor } from "../../../client/display/folder-rules.ts";
 import { type DepositoClient, DepositoProblem } from "../../../client/index.ts";
-import { rulesAround } from "../../../client/operations/lists.ts";
 import { may } from "../access/own-key.ts";
 import { isTopFolder, topFoldersOf } from "./names.ts";
-import { defaultTrashDays, longestKeptDays } from "./trash-period.ts";
 
 export async function folderExists(api: DepositoClient, folder: string): Promise<boolean> {
   if ((await api.page({ prefix: folder, limit: 1 })).records.length > 0) return true;
@@ -22,21 +19,9 @@ export async function newTopFolders(api: DepositoClient, names: Iterable<string>
   return missing;
 }
 
-/**
- * A bucket's trash period was deleted with it, but the files in its trash still have it. Call this before they are
- * restored, so that the bucket gets it back.
- */
-export async function restoreTrash(api: DepositoClient, names: Iterable<string>): Promise<void> {
-  try {
-    for (const folder of await newTopFolders(api, names)) {
-      const inherited = ruleFor((await rulesAround(api, [folder])).folders, folder, "keepVersionsDays")?.value;
-      const days = Math.max(await longestKeptDays(api, folder), inherited ?? defaultTrashDays);
-      if (days !== inherited) await api.rules.set({ folder, keepVersionsDays: days });
-    }
-  } catch (error) {
-    // The files matter more. The next deletion offers the trash again.
-    if (!(error instanceof DepositoProblem) || error.slug !== "limit-reached") throw error;
-  }
+/** Ends the links to deleted folders. An empty bucket can be deleted without the right to delete files. */
+export async function endLinks(api: DepositoClient, folders: readonly string[]): Promise<void> {
+  for (const folder of folders) if (may("delete", folder)) await api.folderLinks.endWithFolder(folder);
 }
 
 /** Returns those of the emptied folders that still exist. */

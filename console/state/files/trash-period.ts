@@ -71,7 +71,7 @@ export async function trashDaysFor(api: DepositoClient, folder: string, signal?:
 }
 
 /** The longest period for which one of the folder's noncurrent versions is kept; 0 if it has none. */
-export async function longestKeptDays(api: DepositoClient, folder: string, signal?: AbortSignal): Promise<number> {
+async function longestKeptDays(api: DepositoClient, folder: string, signal?: AbortSignal): Promise<number> {
   let days = 0;
   for await (const { endedAt, keptUntil } of api.versions.list({ prefix: folder, signal }))
     if (endedAt !== null && keptUntil !== null)

@@ -3,7 +3,7 @@
 import { createHash } from "node:crypto";
 import { paddingOf } from "../../../client/tar/format.ts";
 import { tarEnd, tarHead } from "../../../client/tar/write.ts";
-import { http } from "../requests.ts";
+import { http, scopeOf } from "../requests.ts";
 import type { Request } from "../server.ts";
 import { actions } from "./accounts.ts";
 import { wordOf } from "./markers.ts";
@@ -164,6 +164,10 @@ const files = {
   uploadLink: folderLink("upload", "add"),
   folderLinks: get(() => "folder-links", open),
   endFolderLink: { request: () => http("DELETE", "folder-links/nosuchlink00"), rule: ownerOnly, isForOwner: true },
+  endLinksOfFolder: {
+    request: ({ folder }) => http("DELETE", `folder-links?folder=${folder || "cherries/"}`),
+    rule: ({ mayWithin }, { folder }) => (mayWithin("delete", folder || "cherries/") ? "open" : "refused"),
+  },
   ownLink: { ...get(() => "link", ownerOnly), isForOwner: true },
   list: listing(({ folder }) => `records?prefix=${folder}`),
   listFolder: listing(({ folder }) => `records?prefix=${folder}&delimiter=/`),
@@ -204,7 +208,7 @@ const batches = {
 
 const restoresName: Rule = (abilities, context) => writesTarget(abilities, { ...context, to: context.name });
 const revert = (query: string): Operation => ({
-  request: ({ folder, past }) => http("POST", `reverts${query}`, { prefix: folder, to: past }),
+  request: ({ folder, past }) => http("POST", `reverts${query}`, { ...scopeOf(folder), to: past }),
   rule: enough(ofVersions(onFolder("list", "get", "put", "delete"))),
 });
 
@@ -234,16 +238,16 @@ const history = {
   purgeFile: { request: ({ name }) => http("DELETE", `versions/${name}`), rule: onName("delete") },
   space: get(() => "space", open),
   cleanUpVersions: {
-    request: ({ folder }) => http("POST", "cleanups/versions", { prefix: folder }),
+    request: ({ folder }) => http("POST", "cleanups/versions", scopeOf(folder)),
     rule: ofVersions(onFolder("list", "delete")),
   },
   cleanUpUploads: {
-    request: ({ folder }) => http("POST", "cleanups/uploads", { prefix: folder }),
+    request: ({ folder }) => http("POST", "cleanups/uploads", scopeOf(folder)),
     // Only a policy reaches the uploads of other keys.
     rule: all(onFolder("add"), open),
   },
   purgeFolder: {
-    request: ({ folder }) => http("POST", "purges", { prefix: folder }),
+    request: ({ folder }) => http("POST", "purges", scopeOf(folder)),
     rule: enough(onFolder("list", "delete")),
   },
 } satisfies Record<string, Operation>;
@@ -341,7 +345,7 @@ const accounts = {
   remotes: get(() => "remotes"),
   points: refused(() => http("GET", "points")),
   searchPoints: refused(({ folder }) => http("GET", `points/files?prefix=${encodeURIComponent(folder)}`)),
-  revertToPoint: refused(({ folder }) => http("POST", "points/reverts", { prefix: folder, point: somePoint })),
+  revertToPoint: refused(({ folder }) => http("POST", "points/reverts", { ...scopeOf(folder), point: somePoint })),
   users: get(() => "users", open),
   otherUser: refused(({ otherUser }) => http("GET", `users/${otherUser}`)),
   otherUserCan: refused(({ otherUser }) => http("POST", `users/${otherUser}/can`, { action: "get", path: "/" })),

@@ -46,6 +46,7 @@ test("Keys: by default, a key that writes everything neither manages nor publish
 
 test("Keys: a link to a folder is not listed as a service account, and S3 finds no secret for it", async () => {
   const user = await newUser("lina");
+  await service.buckets.create(owner, "docs/", {});
   const { link, secret } = await service.folderLinks.create(user, {
     kind: "view",
     folder: "docs/",

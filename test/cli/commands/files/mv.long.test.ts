@@ -166,7 +166,8 @@ test("Command line: after mv of a folder, history, cat and revert reach a file's
   const { stderr } = await run(["revert", "new/a", "--to", String(version)]);
   assert.match(stderr, /new\/a is now public/);
   assert.equal(await (await client.get("new/a")).text(), "one");
-  assert.match((await run(["rm", "--forever", "new/a"])).stderr, /still kept: deposito history old\/a lists them\n$/);
+  assert.equal((await run(["rm", "--forever", "new/a"])).code, 0);
+  assert.deepEqual(await Array.fromAsync(client.versions.list({ prefix: "old/a" })), []);
 });
 
 test("Command line: mv and revert warn when files lose the rule that kept them from being deleted", async () => {
