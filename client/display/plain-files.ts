@@ -6,9 +6,6 @@ const en = {
   none: "no file or version is plain where encryption is on",
   some: (files: number, versions: number, size: string) =>
     `still plain: ${counted(files, "file", "files")} and ${counted(versions, "older version", "older versions")}, ${size}`,
-  outdatesBackups:
-    "earlier metadata backups cannot bring back the files that this job encrypts, so a downgrade that needs such a backup loses them too. " +
-    "When the job has ended or is stopped, make a new backup on a server: deposito backup DIR --out FILE",
   confirmStart: "Encrypt the existing files?",
   backUpAfterStop:
     "the files that the job has encrypted so far need a new metadata backup: deposito backup DIR --out FILE",
@@ -19,9 +16,6 @@ const pt: typeof en = {
   none: "nenhum arquivo ou versão está sem criptografia onde ela está ativada",
   some: (files, versions, size) =>
     `ainda sem criptografia: ${counted(files, "arquivo", "arquivos")} e ${counted(versions, "versão anterior", "versões anteriores")}, ${size}`,
-  outdatesBackups:
-    "os backups anteriores dos metadados não recuperam os arquivos que esta tarefa criptografar, então voltar a uma versão que exija um deles também os perde. " +
-    "Quando a tarefa terminar ou for parada, faça um novo backup em um servidor: deposito backup DIR --out ARQUIVO",
   confirmStart: "Criptografar os arquivos existentes?",
   backUpAfterStop:
     "os arquivos que a tarefa já criptografou precisam de um novo backup dos metadados: deposito backup DIR --out ARQUIVO",

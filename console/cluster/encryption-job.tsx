@@ -67,7 +67,6 @@ export function EncryptionJob({ operator }: { readonly operator: OperatorClient 
           onConfirm={() => setRunning(true)}
         >
           <p>{summary}</p>
-          <p class="problem">{strings.plain.outdatesBackups}</p>
         </Confirm>
       )}
     </>

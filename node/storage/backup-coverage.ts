@@ -23,7 +23,7 @@ const fileSchema = z.object({ incarnation: z.string(), coverage: coverageSchema 
 export type Coverage = Readonly<z.output<typeof coverageSchema>>;
 
 export interface BackupCoverage {
-  /** Undefined until a blob has been replaced. */
+  /** Undefined until a blob has been replaced, or a backup saved. */
   current(): Coverage | undefined;
   /** Takes over the higher indexes, and saves them in the background. */
   raise(seen: Partial<Coverage>): void;
@@ -50,7 +50,7 @@ export async function openBackupCoverage(
     return writeCheckedJson(disk, path, { incarnation, coverage }).catch(warn("save"));
   };
   return {
-    current: () => (coverage.rewrittenAt === 0 ? undefined : coverage),
+    current: () => (coverage.rewrittenAt + coverage.backedUpAt === 0 ? undefined : coverage),
     raise({ rewrittenAt = 0, backedUpAt = 0 }) {
       if (rewrittenAt <= coverage.rewrittenAt && backedUpAt <= coverage.backedUpAt) return;
       coverage = {
@@ -58,7 +58,7 @@ export async function openBackupCoverage(
         backedUpAt: Math.max(backedUpAt, coverage.backedUpAt),
       };
       for (const listener of listeners) listener();
-      if (isQueued || coverage.rewrittenAt === 0) return;
+      if (isQueued) return;
       isQueued = true;
       saving = saving.then(save);
     },

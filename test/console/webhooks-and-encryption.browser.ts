@@ -123,7 +123,7 @@ test("Console: an operator manages webhooks and encryption", async (t) => {
 
   const toggleEncryption = () => page.getByRole("heading", { name: "Encryption", exact: true }).click();
 
-  await t.test("the job encrypts the existing files, but only after the command's warning", async () => {
+  await t.test("the job encrypts the existing files, but only after a confirmation", async () => {
     await operator.editSettings({ encryption: "sse-s3" });
     await toggleEncryption();
     const fingerprint = (await operator.encryptionKeys()).nodes[0]?.key?.fingerprint;
@@ -133,7 +133,6 @@ test("Console: an operator manages webhooks and encryption", async (t) => {
     );
     await press("Encrypt existing files");
     await dialog.getByText("still plain: 3 files").waitFor();
-    await dialog.getByText(englishPlainFiles.outdatesBackups).waitFor();
     await inspect(user, "encryption-start");
     assert.equal((await s3("GET", "/photos/cat.jpg")).encryption, null);
     await answer("Encrypt existing files");

@@ -14,7 +14,8 @@ useCheapKeyDerivation();
 
 const variables = { ...rootVariables(), MINIO_KMS_SECRET_KEY: `key:${Buffer.alloc(32, 1).toString("base64")}` };
 const credentials = { clientId: root.id, secret: root.secret };
-const operatorOf = ({ apiUrl }: InProcessServer) => new OperatorClient({ endpoints: [apiUrl], ...credentials });
+const operatorOf = ({ apiUrl }: InProcessServer) =>
+  new OperatorClient({ endpoints: [apiUrl], ...credentials, confirm: () => true });
 const run = ({ apiUrl }: InProcessServer, line: string) =>
   runCommand(line.split(" "), environmentOf([apiUrl], credentials));
 const isReported = async (server: InProcessServer) =>
@@ -80,6 +81,23 @@ test("Outdated backups: the problem lasts from a rewrite until the next backup, 
   await server.start(variables);
   assert.ok(!(await isReported(server)));
 });
+
+for (const offline of [false, true])
+  test(`Outdated backups: the job needs consent only if it would outdate one, here an ${offline ? "offline" : "online"} one`, async (t) => {
+    const server = await loneServer(t);
+    const start = (flags = "") => run(server, `encryption existing --start${flags}`);
+    if (offline) await server.stop();
+    await backUp(server, "before", offline);
+    await server.start(variables);
+    await server.until("a job without files starts", async () => (await start()).code === 0);
+    await server.until("it has ended", async () => !(await operatorOf(server).plainFiles()).encrypting);
+    assert.equal((await run(server, "rule set files/a/ --encryption sse-s3")).code, 0);
+
+    const { code, stderr } = await start();
+
+    assert.deepEqual([code, /cannot bring back.*--force/s.test(stderr)], [2, true]);
+    assert.equal((await start(" --force")).code, 0);
+  });
 
 for (const offline of [false, true])
   test(`Outdated backups: an ${offline ? "offline" : "online"} backup that is read but not saved does not count`, async (t) => {

@@ -3,13 +3,11 @@
 import { type Command, Option } from "commander";
 import { earlierBackupLines } from "../../../client/display/encryption-keys.ts";
 import { clusterCommand } from "../../cluster-command.ts";
-import { canPrompt, confirm } from "../../output/confirm.ts";
 import { plainFilesLines } from "../../output/plain-files.ts";
 
 interface Flags {
   readonly start?: true;
   readonly stop?: true;
-  readonly force?: true;
 }
 
 export function addExistingFiles(encryption: Command): void {
@@ -25,14 +23,10 @@ export function addExistingFiles(encryption: Command): void {
       .option("-f, --force", "skip the confirmation that earlier backups lose these files")
       .addOption(new Option("--stop", "stop that; what is encrypted stays so").conflicts("start")),
     { "--start": "always", "--stop": "always", "--force": { needs: ["--start"] } },
-  ).run(async (session, { start, stop, force }: Flags) => {
+  ).run(async (session, { start, stop }: Flags) => {
     const { output, signal } = session;
     const operator = session.operator();
     const texts = output.texts.plainFiles;
-    if (start) {
-      output.warning({ warning: "outdates-backups" }, texts.outdatesBackups);
-      if (!force && canPrompt(session) && !(await confirm(session, texts.confirmStart))) return;
-    }
     if ((start ?? stop) !== undefined) await operator.encryptPlainFiles(start === true, { signal });
     const plain = await operator.plainFiles({ signal });
     const lines = plainFilesLines(plain, output.texts);

@@ -12,6 +12,9 @@ const period = ({ oldest, newest }: Points, to: string): string =>
   oldest === newest ? timeText(oldest) : `${timeText(oldest)} ${to} ${timeText(newest)}`;
 
 const en = {
+  "backups-outdated": () =>
+    "The metadata backups that were saved so far cannot bring back the files that this job encrypts, so a downgrade loses them too. " +
+    "When the job has ended, make a new backup on a server: deposito backup DIR --out FILE",
   "folder-shares-disk": ({ subject }: { readonly subject: string }) =>
     `${subject} is on the same disk as the server's data, and would be lost with it. Is the backup's disk mounted?`,
   "points-deleted": (points: Points) =>
@@ -23,6 +26,9 @@ const en = {
 };
 
 const pt: typeof en = {
+  "backups-outdated": () =>
+    "Os backups dos metadados gravados até agora não recuperam os arquivos que esta tarefa criptografar, então voltar a uma versão anterior também os perde. " +
+    "Quando a tarefa terminar, faça um novo backup em um servidor: deposito backup DIR --out ARQUIVO",
   "folder-shares-disk": ({ subject }) =>
     `${subject} está no mesmo disco que os dados do servidor, e se perderia com ele. O disco do backup está montado?`,
   "points-deleted": (points) =>

@@ -66,8 +66,7 @@ export async function saveBackup(options: BackupOptions): Promise<SavedBackup> {
       return saved;
     });
   const saved = await save(fromNode(options));
-  // Only the encryption job makes a store wait for a backup.
-  if (survey.clusterKeys.keys.length > 0) await confirmToNode(options, saved.header);
+  await confirmToNode(options, saved.header);
   return saved;
 }
 

@@ -8,6 +8,7 @@ import type { StoreSettingsChange } from "../../catalog/tables/store-settings.ts
 import type { ReplicaMaintenance } from "../../maintenance/replica-maintenance.ts";
 import { countPlainFiles, requestEncryption } from "../encryption/plain-files.ts";
 import type { ServiceOptions } from "../options.ts";
+import type { Consent } from "../request/consent.ts";
 import type { MembershipContext } from "../request/propose-once.ts";
 import type { FileCursor } from "../types.ts";
 import { clusterJobs } from "./cluster-jobs.ts";
@@ -38,7 +39,7 @@ export function clusterOperations(options: ServiceOptions, localReplicas: Replic
       setStoreSettings(options, change, context),
     encryptionKeys: encryptionKeyOperations(options),
     plainFiles: (after: FileCursor | undefined) => countPlainFiles(options, after),
-    requestEncryption: (isRunning: boolean) => requestEncryption(options, isRunning),
+    requestEncryption: (isRunning: boolean, consent?: Consent) => requestEncryption(options, isRunning, consent),
     raiseLevel: () => raiseLevel(options),
   };
 }

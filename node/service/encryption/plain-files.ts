@@ -10,6 +10,7 @@ import { listedFile } from "../../catalog/tables/listed-file.ts";
 import { type Row, readLevel } from "../../catalog/tables/read-rows.ts";
 import { throttledScan } from "../../maintenance/holder/throttled-scan.ts";
 import type { ServiceOptions } from "../options.ts";
+import { type Consent, consequence, requireConsent } from "../request/consent.ts";
 import type { FileCursor } from "../types.ts";
 
 export interface PlainCount {
@@ -58,14 +59,20 @@ export async function countPlainFiles(
   return { ...count, run, next: undefined };
 }
 
+/** A backup file names the plain blobs, which the job deletes. A remote keeps those that its points need. */
+async function outdatesBackup(options: ServiceOptions): Promise<boolean> {
+  const { replication, gossip } = options;
+  if (!replication.members().some(({ id }) => gossip.of(id)?.status.coverage?.backedUpAt)) return false;
+  const { files, versions, next } = await countPlainFiles(options, undefined);
+  return files + versions > 0 || next !== undefined;
+}
+
 /**
  * Starts the leader's job anew, or stops it.
- * @throws {DepositoError} `node-mismatch` below level 6; `no-quorum`; as `ClusterKeys.current` does
+ * @throws {DepositoError} `node-mismatch` below level 6; `consent-required`; `no-quorum`; as `ClusterKeys.current` does
  */
-export async function requestEncryption(
-  { replication, clusterKeys }: ServiceOptions,
-  isRunning: boolean,
-): Promise<void> {
+export async function requestEncryption(options: ServiceOptions, isRunning: boolean, consent?: Consent): Promise<void> {
+  const { replication, clusterKeys } = options;
   await replication.barrier();
   if (!hasFeature(readLevel(replication.catalog), "encryption"))
     throw new DepositoError(
@@ -73,5 +80,7 @@ export async function requestEncryption(
       "encryption needs level 6: upgrade all nodes, and run deposito node raise-level",
     );
   if (isRunning) clusterKeys.current();
+  if (isRunning && (await outdatesBackup(options)))
+    requireConsent(consent, [consequence("backups-outdated", "cluster")]);
   await replication.propose({ type: "request-encryption", isRunning });
 }

@@ -268,7 +268,7 @@ function assertKind({ name, blob }: FileRecord, kind: SealKind | undefined): voi
 function setFreeRule(client: SimulatedClient, isOn: boolean): Promise<CallResult<void>> {
   return client.call(async (service, grant) => {
     await service.rules.set(grant, freeFolder, { encryption: isOn ? "s3" : null });
-    if (isOn) await service.requestEncryption(true);
+    if (isOn) await service.requestEncryption(true, "all");
   });
 }
 

@@ -30,7 +30,7 @@ async function runJob(world: World, versions: StoredVersions, timeoutMs: number)
     );
     if (plain.run?.isRunning) continue;
     if (plain.files + plain.versions === 0) return true;
-    await client.call((service) => service.requestEncryption(true));
+    await client.call((service) => service.requestEncryption(true, "all"));
   }
   return false;
 }

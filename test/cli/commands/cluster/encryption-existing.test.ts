@@ -24,7 +24,7 @@ test("encryption existing: turning encryption on counts the plain files, and an 
   assert.match((await existing("--stop")).stdout, /to encrypt them/);
 
   assert.match((await existing("--stop")).stderr, /need a new metadata backup/);
-  assert.match((await existing("--start", "--force")).stderr, /earlier metadata backups cannot .* downgrade/);
+  assert.equal((await existing("--start")).code, 0);
   const { replication } = api.cluster.node(0);
   const { since } = readEncryptionRun(replication.catalog) ?? assert.fail("no request");
   const { clientId, blob } = await api.cluster.record(0, "other");

@@ -31,10 +31,11 @@ export function encryptionJobRoute({ service, config }: ApiOptions): Route {
   return operatorRoute("setEncryptionJob", "put", "/v1/cluster/plain-files/job")
     .describe("Start or stop encrypting those files in the background")
     .problems("node-mismatch", "encryption-not-set-up", "encryption-key-missing")
+    .consent()
     .body(encryptionJob, config.limits)
-    .json(200, "The job was started or stopped", encryptionJob, async ({ exchange, body }) => {
+    .json(200, "The job was started or stopped", encryptionJob, async ({ exchange, body, consent }) => {
       const { encrypting } = body;
-      await service.requestEncryption(encrypting);
+      await service.requestEncryption(encrypting, consent);
       exchange.response.locals.audit?.onChange({ change: encrypting ? "start-encrypting" : "stop-encrypting" }, true);
       return { encrypting };
     });
