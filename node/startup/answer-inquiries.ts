@@ -13,6 +13,10 @@ const newcomerReason =
   "it is joining a store, and has received nothing from it yet. If that store's disks are gone for good, stop that " +
   "machine and run deposito reset DIR on it";
 
+const protectedReason =
+  "its backup is protected, so the root key admits no machine: set DEPOSITO_JOIN_SECRET to the same random value " +
+  "on all machines, and restart them one at a time";
+
 export function findInquirer({ list, late, environment }: NodeContext): (identity: string) => Guest | undefined {
   if (list === undefined) return () => undefined;
   return answerInquiries(
@@ -31,5 +35,8 @@ async function answer({ rootKey }: ListSecret, { inviter, isNewcomer }: NodeCont
   // A replaced password must admit nobody, even through a machine that has not been restarted since.
   if (rootKey !== undefined && (await inviter.service.signer(rootKey.id))?.secret !== rootKey.secret)
     return { type: "wait", reason: "its root key and this machine's are not the cluster's present one" };
+  // A member gets the cluster's secret, which leads round the protection.
+  if (rootKey !== undefined && (await inviter.service.remotes.list()).some(({ record }) => record.protection))
+    return { type: "wait", reason: protectedReason };
   return { type: "invitation", token: (await inviter.invitations.issue(invitationMs)).token };
 }

@@ -4,9 +4,10 @@ import assert from "node:assert/strict";
 import { existsSync, readdirSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { describe, type TestContext, test } from "node:test";
+import { OperatorClient } from "../../../client/index.ts";
 import { useCheapKeyDerivation } from "../../support/cheap-key-derivation.ts";
 import { until } from "../../support/until.ts";
-import { type InProcessServer, root, rootVariables } from "../in-process-server.ts";
+import { InProcessServer, root, rootVariables } from "../in-process-server.ts";
 import { nodeOf, refusalOf, replaceDirectory, Site } from "./site.ts";
 
 useCheapKeyDerivation();
@@ -311,6 +312,24 @@ describe("List of peers", { concurrency: 2 }, () => {
     await site.launch(other);
     await waitsWith(site, other, /another root key or DEPOSITO_JOIN_SECRET/);
     await site.launch(other, {}, variables);
+    await site.healthy();
+  });
+
+  test("while the backup is protected, only a shared secret admits a machine", async (t) => {
+    const { site, servers } = await listedSite(t);
+    const store = await InProcessServer.create(t);
+    await store.start({ ...rootVariables(), DEPOSITO_BUCKETS: "lent" });
+    const { id, secret } = site.rootKey;
+    const { remotes } = new OperatorClient({ endpoints: [servers[0].apiUrl], clientId: id, secret });
+    const credentials = { accessKeyId: root.id, secretAccessKey: root.secret };
+    await remotes.add({ name: "offsite", address: `${store.s3Url}/lent`, credentials, backup: true });
+
+    await unmount(servers[2]);
+    await site.launch(servers[2]);
+    await waitsWith(site, servers[2], /backup is protected.*DEPOSITO_JOIN_SECRET/);
+
+    const variables = { ...rootVariables(), DEPOSITO_JOIN_SECRET: "sixteen characters" };
+    for (const server of servers) await site.launch(server, {}, variables);
     await site.healthy();
   });
 
