@@ -8,7 +8,7 @@ import type { CommandOf } from "../commands/command-types.ts";
 import type { RemoteCommand } from "../commands/remote-commands.ts";
 import { pausedWebhooks } from "../events/pause-webhooks.ts";
 import { applyPatch } from "../folders/folder.ts";
-import { hasFeature } from "../model/level.ts";
+import { type Feature, hasFeature } from "../model/level.ts";
 import { refuse } from "../model/preconditions.ts";
 import { maxRemotes, type RemoteId, type RemoteRecord } from "../model/remote-types.ts";
 import {
@@ -23,6 +23,7 @@ import {
   refuseTooManyRemotes,
 } from "../model/stored-refusals.ts";
 import type { Outcome } from "../model/types.ts";
+import { defaultHistoryMs, defaultKeepBackups } from "../remotes/backups.ts";
 import { isSwitching, readMirrorByName } from "../remotes/mirrors.ts";
 import { isDetaching, keptBy, withInheritedProtection, withProtection } from "../remotes/protection.ts";
 import {
@@ -38,6 +39,7 @@ import { putRemote, putRemoteScanDue } from "../remotes/write-remotes.ts";
 import type { Draft } from "../tables/draft.ts";
 import { webhooksKey } from "../tables/event-keys.ts";
 import { migrationKey } from "../tables/keys.ts";
+import { readLevel } from "../tables/read-rows.ts";
 import { decideNoteBackup, markDamage } from "./decide-backups.ts";
 import { noteHealed } from "./decide-mirrors.ts";
 import {
@@ -91,6 +93,19 @@ export function decideRemotes(draft: Draft, index: LogIndex, command: RemoteComm
     case "forget-objects":
       return decideForgetObjects(draft, remote, command);
   }
+}
+
+/** Gives an existing backup what a new one gets, once the level has been raised from `before`. */
+export function upgradeBackup(draft: Draft, index: LogIndex, before: number): void {
+  const backup = readBackupRemote(draft);
+  if (backup === undefined) return;
+  const gains = (feature: Feature) => hasFeature(readLevel(draft), feature) && !hasFeature(before, feature);
+  // Earlier releases left the rules of a removed remote.
+  if (gains("harmlessRemovals")) putRemoteScanDue(draft, index);
+  const { historyMs, protection, settings } = backup;
+  const isUnchosen = (historyMs ?? protection) === undefined && settings.keepBackups === defaultKeepBackups;
+  if (gains("historyForOldBackups") && isUnchosen)
+    putRemote(draft, backup.id, { ...backup, historyMs: defaultHistoryMs });
 }
 
 function addsToRemote(command: RemoteCommand): boolean {

@@ -55,7 +55,7 @@ import {
 import { decideMirrors } from "./decide-mirrors.ts";
 import { decideRaiseCounts } from "./decide-raise-counts.ts";
 import { decideMoveReplicas, decideReassign } from "./decide-reassign.ts";
-import { decideRemotes } from "./decide-remotes.ts";
+import { decideRemotes, upgradeBackup } from "./decide-remotes.ts";
 import { decideRemove, decideRemoveEntry } from "./decide-remove.ts";
 import { decideReports } from "./decide-reports.ts";
 import { decideSetStore } from "./decide-uploads.ts";
@@ -264,5 +264,6 @@ export function decideRaiseLevel(draft: Draft, index: LogIndex, { level }: Comma
   if (hasFeature(level, "bucketUsage") && !hasFeature(before, "bucketUsage"))
     draft.write(recountKey, encodeRecount({ since: index, through: undefined }));
   if (hasFeature(level, "manyKeys") && !hasFeature(before, "manyKeys")) draft.write(accessIndexingKey, emptyValue);
+  upgradeBackup(draft, index, before);
   return { type: "done" };
 }

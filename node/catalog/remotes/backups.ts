@@ -17,6 +17,10 @@ import { readRemote, readRemotes } from "./read-remotes.ts";
 export type FinishedBackup = RemoteBackup & { readonly sizeBytes: number };
 type Summarized = Pick<RemoteBackup, "summary">;
 
+/** What a backup keeps unless an operator chooses. The raise to level 11 uses them, so a change needs new constants. */
+export const defaultKeepBackups = 3;
+export const defaultHistoryMs = 30 * 86_400_000;
+
 /** A run names its key itself, and no key has this number. */
 export const runKeyNumber = 0;
 

@@ -9,6 +9,7 @@ import { asExpectedError, DepositoError } from "../../base/errors.ts";
 import { logIndex } from "../../base/ids.ts";
 import { hasFeature } from "../../catalog/model/level.ts";
 import type { RemoteRecord, RemoteSettings } from "../../catalog/model/remote-types.ts";
+import { defaultHistoryMs, defaultKeepBackups } from "../../catalog/remotes/backups.ts";
 import { mirrorAsRemote, readMirrorByName, readMirrors } from "../../catalog/remotes/mirrors.ts";
 import { readBackupRemote, readRemoteByName, readRemotes } from "../../catalog/remotes/read-remotes.ts";
 import { backupEveryMs } from "../../catalog/remotes/standby.ts";
@@ -34,9 +35,8 @@ const defaultSettings: RemoteSettings = {
   scrubRequestsPerDay: 1000,
   scrubBytesPerDay: 2 ** 30,
   backupEveryMs: backupEveryMs.ordinary,
-  keepBackups: 3,
+  keepBackups: defaultKeepBackups,
 };
-const defaultHistoryMs = 30 * 86_400_000;
 /** `none` exempts a folder. S3 tools give the others a meaning as storage classes. */
 const reservedNames = ["none", "standard", "glacier"];
 

@@ -268,6 +268,19 @@ test("remote: a new backup or standby is protected unless that is declined, and 
   }
 });
 
+test("remote: an upgrade gives a backup a history, unless its operator has chosen how far back it reaches", async () => {
+  for (const [level, flags, days] of [
+    [8, "", 30],
+    [8, " --keep-backups 5", undefined],
+    [9, " --history off", 0],
+  ] as const) {
+    const { api, remotes, operate } = await start({ cluster: { level } });
+    await operate(`add offsite ${address} --backup --detach${flags}`);
+    await api.cluster.node(0).replication.propose({ type: "raise-level", level: 11 });
+    assert.equal((await remotes.list())[0]?.historySeconds, days && days * 86_400);
+  }
+});
+
 /** A remote with the points `a` to `c` of the last days, and then the partial backup `d`. */
 async function startWithHistory() {
   const user = await start();
