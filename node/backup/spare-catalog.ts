@@ -136,7 +136,11 @@ export class SpareCatalog {
 }
 
 /** A row's checksum cannot show that another row is missing, so only the digest keeps damage out of the spare. */
-async function* verifiedBackup(view: CatalogReader, madeAt: Date, { throttle, signal }: Pace): AsyncGenerator<Buffer> {
+export async function* verifiedBackup(
+  view: CatalogReader,
+  madeAt: Date,
+  { throttle, signal }: Pace,
+): AsyncGenerator<Buffer> {
   const digest = new DigestAccumulator();
   const range: CatalogReader["range"] = (bounds) =>
     throttle.run(signal, async () => {

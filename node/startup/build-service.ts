@@ -199,7 +199,10 @@ function createNodeService(
   });
 }
 
-function createErasureJob(context: NodeContext, { disk, cluster: { replicated }, spare }: Parts): ErasureJob {
+function createErasureJob(
+  context: NodeContext,
+  { disk, cluster: { replicated, levelBackup }, spare }: Parts,
+): ErasureJob {
   const { nodeConfig, config, logger, clientTraffic, fatal } = context;
   const { clock } = context.environment;
   return new ErasureJob({
@@ -207,6 +210,7 @@ function createErasureJob(context: NodeContext, { disk, cluster: { replicated },
     self: nodeConfig.id,
     replication: replicated,
     spare,
+    levelBackup,
     file: disk.erasureFile,
     // Unlike the last measurement, this allows for the latest writes.
     freeBytes: () => disk.holder.freeBytes(),

@@ -18,6 +18,8 @@ import { RosterWatch } from "../consensus/membership/roster-watch.ts";
 import { StartCounter } from "../consensus/membership/start-counter.ts";
 import { TwinWatch } from "../consensus/membership/twin-watch.ts";
 import { openReplicatedCatalog, type ReplicatedCatalog } from "../consensus/replicated-catalog.ts";
+import { spaceDeficit } from "../maintenance/disk/capacity.ts";
+import { LevelBackup } from "../maintenance/disk/level-backup.ts";
 import { findReplacements, type ListView } from "../maintenance/health/listed-members.ts";
 import { Supervisor } from "../maintenance/leader/supervisor.ts";
 import type { NodeAlert } from "../peers/streams/node-alert.ts";
@@ -42,6 +44,7 @@ export interface ClusterParticipation {
   readonly streams: AcceptingPeerStreams;
   readonly members: MemberDirectory;
   readonly meetings: StoreMeetings;
+  readonly levelBackup: LevelBackup;
   readonly sendStatusSoon: () => void;
   /**
    * False for a moment after the start of a sole voter. It needs no other node to serve, but those that are running
@@ -88,6 +91,21 @@ export async function joinCluster(
       context.machineAlerts?.(),
     ].flatMap((found) => found ?? []);
   const currentStatus = () => buildLocalStatus(context, replicated, disk, startedAtMs, alerts());
+  const levelBackup = await LevelBackup.open({
+    dataDir: nodeConfig.dataDir,
+    disk: environment.disk,
+    snapshotCatalog: () => replicated.catalog.snapshot(),
+    async hasRoom() {
+      const space = { freeBytes: disk.holder.freeBytes(), usedBytes: disk.blobs.usage().bytes };
+      return spaceDeficit(space, config.limits) + (await stores.space()).catalogBytes <= 0;
+    },
+    onSaved: (backedUpAt) => disk.coverage.raise({ backedUpAt }),
+    clients: clientTraffic,
+    jobs: context.jobs,
+    clock,
+    logger,
+  });
+  resources.defer(() => levelBackup.close());
   const twins = new TwinWatch(clock, logger);
   const replicated: ReplicatedCatalog = await openReplicatedCatalog({
     self: nodeConfig.id,
@@ -221,6 +239,7 @@ export async function joinCluster(
   late.members = () => rosters.members();
   late.hello = () => ({ self, roster: { ...replicated.roster(), lastInvited: lastInvited() } });
   const supervisor = new Supervisor({
+    saveLevelBackup: () => levelBackup.save(),
     snapshotCatalog: () => replicated.catalog.snapshot(),
     signal: context.stop,
     self: nodeConfig.id,
@@ -236,6 +255,7 @@ export async function joinCluster(
   });
   // Stopped concurrently: the supervisor waits for requests that only stopping the replicated catalog aborts.
   resources.defer(async () => {
+    await levelBackup.close();
     await Promise.all([supervisor.stop(), replicated.stop()]);
   });
   resources.defer(() => rosters.stop());
@@ -255,5 +275,5 @@ export async function joinCluster(
       .members()
       .every(({ id, state }) => state === "lost" || gossip.of(id) !== undefined || gossip.isSilent(id));
   const mayLead = () => !isSoleVoter(replicated.raft().configuration, nodeConfig.id) || hasHeardOthers();
-  return { replicated, gossip, streams, members, meetings, sendStatusSoon, mayLead };
+  return { replicated, gossip, streams, members, meetings, levelBackup, sendStatusSoon, mayLead };
 }

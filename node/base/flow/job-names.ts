@@ -15,6 +15,7 @@ export const jobNames = [
   "inventory",
   "key-use-recording",
   "leader-scans",
+  "level-backup",
   "membership",
   "mirror",
   "node-removal",

@@ -66,6 +66,8 @@ export interface SupervisorOptions
   readonly cluster: SupervisedCluster;
   /** A node that is silent for this long is marked away. */
   readonly graceMs: number;
+  /** As `LevelBackup.save`. */
+  readonly saveLevelBackup: () => boolean;
   readonly defaultReplicas: number;
   readonly limits: Pick<Limits, "minFreeBytes">;
   readonly clock: Clock;
@@ -221,7 +223,7 @@ export class Supervisor {
     this.#isAtCurrentLevel = activeLevel >= currentLevel;
     const level = activeLevel < currentLevel ? this.#levelWatch.check(cluster.members()) : undefined;
     if (signal.aborted || !this.#isLeader) return;
-    if (level !== undefined && activeLevel < level) {
+    if (level !== undefined && activeLevel < level && this.#options.saveLevelBackup()) {
       logger.info({ level }, "all nodes are up and support a higher level: raising the cluster's level");
       await cluster.propose({ type: "raise-level", level });
     }

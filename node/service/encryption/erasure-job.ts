@@ -16,6 +16,7 @@ import { type Row, readFileByBlob, readTask } from "../../catalog/tables/read-ro
 import type { ReplicatedCatalog } from "../../consensus/replicated-catalog.ts";
 import type { Replication } from "../../consensus/types.ts";
 import { hasRoomForOptionalWork } from "../../maintenance/disk/capacity.ts";
+import type { LevelBackup } from "../../maintenance/disk/level-backup.ts";
 import type { SpareCatalogJob } from "../../maintenance/disk/spare-catalog-job.ts";
 import { compareDisk } from "../../maintenance/holder/disk-comparison.ts";
 import { throttledScan } from "../../maintenance/holder/throttled-scan.ts";
@@ -34,6 +35,7 @@ export interface ErasureOptions
   readonly replication: Replication & Pick<ReplicatedCatalog, "history">;
   readonly blobs: Pick<BlobStore, "eraseRemoved" | "eraseIndex" | "usage">;
   readonly spare: Pick<SpareCatalogJob, "eraseBefore">;
+  readonly levelBackup: Pick<LevelBackup, "erase">;
   readonly freeBytes: () => number;
   readonly file: ErasureFile;
   readonly coverage: Pick<BackupCoverage, "current" | "onRaised">;
@@ -123,11 +125,12 @@ export class ErasureJob {
   }
 
   async *#erase({ kind, mark }: DueErasure, signal: AbortSignal): Steps {
-    const { replication, spare, file, logger } = this.#options;
+    const { replication, spare, levelBackup, file, logger } = this.#options;
     const { history } = replication;
     await unlessAborted(signal, replication.barrier());
     if (kind === "files") yield* this.#eraseBlobs(signal);
     const through = replication.applied;
+    yield* this.#until("deleting the backup from before the upgrade", () => levelBackup.erase());
     yield* this.#awaitRoom();
     yield* this.#until("replacing the catalog's spare", () => spare.eraseBefore(through), spareWaitMs);
     yield* this.#compact("the catalog", () => history.eraseCatalog(signal));

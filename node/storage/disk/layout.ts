@@ -11,6 +11,7 @@
  *   │   ├── notified        which problems the operator was told                   (notified-file.ts)
  *   │   ├── place           tells the directory from a copy of it                  (copied-directory.ts)
  *   │   ├── spare-catalog   a snapshot of the catalog, which the log continues     (backup/spare-catalog.ts)
+ *   │   ├── before-upgrade  the metadata from before the level was last raised     (disk/level-backup.ts)
  *   │   ├── spare-log       the entries that the catalog has not synced, twice     (log/spare-log.ts)
  *   │   ├── spare-hard-state  a third slot of `hard-state`                         (log/hard-state-file.ts)
  *   │   ├── salvage/        a salvage's scratch space, if TMPDIR is unusable       (server/recovery/salvage/)
@@ -70,6 +71,7 @@ export function layoutOf(root: string) {
     notified: join(root, "lock", "notified"),
     place: join(root, "lock", "place"),
     spareCatalog: join(root, "lock", "spare-catalog"),
+    levelBackup: join(root, "lock", "before-upgrade"),
     spareLog: join(root, "lock", "spare-log"),
     spareHardState: join(root, "lock", "spare-hard-state"),
     scrub: join(root, "scrub"),

@@ -60,6 +60,7 @@ class SupervisorHarness {
   readonly replication: InProcessReplication;
   readonly #clientId = newClientId();
   gossipOf: Gossip["of"] = (node) => ({ status: nodeStatus(node), lastSeenWallMs: 0, alive: true });
+  hasLevelBackup = true;
   readonly supervisor: Supervisor;
 
   constructor(found = foundingWrites, graceMs = 3_600_000) {
@@ -69,6 +70,7 @@ class SupervisorHarness {
       snapshotCatalog: () => assert.fail("no upload has left parts"),
       signal: new AbortController().signal,
       self: n1,
+      saveLevelBackup: () => this.hasLevelBackup,
       defaultReplicas: 2,
       cluster: Object.assign(this.replication, {
         changeMembership: (wanted: DesiredMembers) => {
@@ -300,6 +302,10 @@ describe("membership supervisor", () => {
     cluster.gossipOf = (node) => ({ status: nodeStatus(node, { build }), lastSeenWallMs: 0, alive: true });
     await cluster.pass(2);
     assert.deepEqual(cluster.proposed, [], "the nodes have not been up long enough");
+    cluster.hasLevelBackup = false;
+    await cluster.pass(10);
+    assert.deepEqual(cluster.proposed, [], "the metadata is not saved yet");
+    cluster.hasLevelBackup = true;
     await cluster.pass(10);
     assert.deepEqual(cluster.proposed, ["raise-level", "finish-migration", "index-access", "count-files"]);
     assert.equal(readLevel(cluster.replication.catalog), currentLevel);

@@ -34,6 +34,7 @@ async function start(t: TestContext) {
     file,
     coverage,
     spare: { eraseBefore: () => true },
+    levelBackup: { erase: () => true },
     setAside: { upTo: 0 },
     freeBytes: () => disk.freeBytes,
     limits: { minFreeBytes },
