@@ -159,7 +159,7 @@ export interface LateBindings {
   greet?: (caller: MemberIntroduction) => MemberIntroduction;
   /** Absent until the node serves. */
   inviter?: {
-    readonly service: Pick<Service, "signer">;
+    readonly service: Pick<Service, "signer" | "remotes">;
     readonly invitations: Pick<Invitations, "issue">;
     readonly meetings: { readonly alert: NodeAlert | undefined };
   };
