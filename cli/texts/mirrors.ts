@@ -37,8 +37,6 @@ export const englishMirrors = {
   },
   promotionHint: (name: string) =>
     `the promotion goes on when that ends; to stop it, run deposito remote promote ${name} --cancel. If the backup is gone for good, add --accept-data-loss`,
-  endsStandby: (former: string, name: string) =>
-    `${former} will no longer stand by, and ${name} gets a point every 15 minutes. To keep a standby, add --standby.`,
   promoted: (name: string, isStandby: boolean) => `${name} is the backup${isStandby ? ", and stands by" : ""}`,
   formerBackup: (name: string) =>
     `${name} is now a mirror, and the recovery key stays the same. To do without it: deposito remote remove ${name}`,
@@ -96,8 +94,6 @@ export const portugueseMirrors: typeof englishMirrors = {
   },
   promotionHint: (name) =>
     `a promoção continua quando isso passar; para interrompê-la, execute deposito remote promote ${name} --cancel. Se o backup não existe mais, acrescente --accept-data-loss`,
-  endsStandby: (former, name) =>
-    `${former} deixará de ser a reserva, e ${name} recebe um ponto a cada 15 minutos. Para manter uma reserva, acrescente --standby.`,
   promoted: (name, isStandby) => `${name} é o backup${isStandby ? ", e está de reserva" : ""}`,
   formerBackup: (name) =>
     `${name} agora é um espelho, e a chave de recuperação continua a mesma. Para abrir mão dele: deposito remote remove ${name}`,

@@ -184,7 +184,9 @@ test("Standby: no promotion ends a hand-over, or shortens the history in silence
   const { remotes, mirrors } = first.operator;
   const disk = join(first.folder, "usb");
   assert.equal((await first.run(["remote", "add", "usb", disk, "--mirror", "--limit-rate", "1", "-f"])).code, 0);
-  await mirrors.promote("usb");
+  await assert.rejects(mirrors.promote("usb"), /standby-ended/);
+  const endpoints = [first.server.apiUrl];
+  await new OperatorClient({ endpoints, ...root, confirm: () => true }).mirrors.promote("usb");
 
   const refused = await first.run(["remote", "hand-over", "second"]);
   assert.equal(refused.code, 5, refused.stderr);

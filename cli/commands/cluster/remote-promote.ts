@@ -43,8 +43,6 @@ async function promote(session: Session, name: string, options: PromoteOptions):
   const { mirrors, remotes } = session.operator();
   if (cancel) return output.result(await mirrors.cancel(name, { signal }), texts.stays(name));
   const mirror = await findMirror(session, name);
-  const former = mirror && (await remotes.list({ signal })).find((each) => each.name === mirror.mirrorOf);
-  if (former?.standby !== undefined && !standby) output.note(texts.endsStandby(former.name, name));
   if (mirror !== undefined && acceptDataLoss) await confirmLoss(session, mirror);
   const { done } = await mirrors.promote(name, { standby, acceptDataLoss, signal });
   if (mirror !== undefined && !done) await follow(session, mirror);

@@ -12,6 +12,8 @@ const period = ({ oldest, newest }: Points, to: string): string =>
   oldest === newest ? timeText(oldest) : `${timeText(oldest)} ${to} ${timeText(newest)}`;
 
 const en = {
+  "standby-ended": ({ subject, mirror }: { readonly subject: string; readonly mirror: string }) =>
+    `${subject} will no longer stand by, and ${mirror} gets a point every 15 minutes. To keep a standby, add --standby.`,
   "backups-outdated": () =>
     "The metadata backups that were saved so far cannot bring back the files that this job encrypts, so a downgrade loses them too. " +
     "When the job has ended, make a new backup on a server: deposito backup DIR --out FILE",
@@ -26,6 +28,8 @@ const en = {
 };
 
 const pt: typeof en = {
+  "standby-ended": ({ subject, mirror }) =>
+    `${subject} deixará de ser a reserva, e ${mirror} recebe um ponto a cada 15 minutos. Para manter uma reserva, acrescente --standby.`,
   "backups-outdated": () =>
     "Os backups dos metadados gravados até agora não recuperam os arquivos que esta tarefa criptografar, então voltar a uma versão anterior também os perde. " +
     "Quando a tarefa terminar, faça um novo backup em um servidor: deposito backup DIR --out ARQUIVO",

@@ -6,6 +6,7 @@ import { hasFeature } from "../../catalog/model/level.ts";
 import {
   type MirrorRecord,
   type MirrorSettings,
+  type Promotion,
   placeOf,
   type RemoteRecord,
 } from "../../catalog/model/remote-types.ts";
@@ -18,7 +19,7 @@ import { hasSuccessor } from "../../maintenance/remote/find-successor.ts";
 import { relatedOwner } from "../../remote/owner.ts";
 import { isFolder, type RemoteAddress, type RemoteCredentials } from "../../remote/types.ts";
 import type { ServiceOptions } from "../options.ts";
-import { type Consent, requireConsent } from "../request/consent.ts";
+import { type Consent, type Consequence, consequence, requireConsent } from "../request/consent.ts";
 import type { MembershipContext } from "../request/propose-once.ts";
 import { refuseOverlap, requireFreeName } from "./add-remote.ts";
 import { changeRemote } from "./change-remote.ts";
@@ -232,9 +233,7 @@ export async function promoteMirror(
           : interval,
       formerSettings: defaultSettings(backup),
     };
-    // Repeating the request only waits again.
-    if (mirror.promotion?.backupEveryMs !== promotion.backupEveryMs)
-      requireConsent(context.consent, shortenedReach(backup, { backupEveryMs: promotion.backupEveryMs }, promotion.at));
+    requireConsent(context.consent, promotionConsequences(found, promotion, acceptLoss));
     return { promotion, ...(acceptLoss && { request: "switch-now" }) };
   }).catch((error: unknown) => {
     // The leader may have switched in between.
@@ -242,6 +241,19 @@ export async function promoteMirror(
   });
   logger.info({ mirror: name, isStandby, acceptLoss }, "promoting a mirror");
   return readMirrorByName(replication.catalog, name);
+}
+
+function promotionConsequences(
+  { backup, mirror }: FoundMirror,
+  promotion: Promotion,
+  isBackupGone: boolean,
+): readonly Consequence[] {
+  const { isStandby, backupEveryMs, at } = promotion;
+  // Repeating the request only waits again.
+  if (mirror.promotion?.isStandby === isStandby) return [];
+  const endsStandby = backup.standby !== undefined && !backup.isOnOwnMachine && !isBackupGone && !isStandby;
+  const ended = endsStandby ? [consequence("standby-ended", backup.name, 1, { mirror: mirror.name })] : [];
+  return [...ended, ...shortenedReach(backup, { backupEveryMs }, at)];
 }
 
 function requireUncontested({ name, contestedAt }: RemoteRecord): void {

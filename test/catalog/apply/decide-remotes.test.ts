@@ -56,19 +56,21 @@ test("Remotes: every command about remotes, and every rule that names one, needs
   for (const command of [...remoteCommands.flatMap((each) => fc.sample(each, 3)), ...rules])
     assert.equal(
       levelOfCommand(command),
-      ["agedByMs", "read", "checked", "isProtected", "waitedUntil"].some((field) => field in command) ||
-        command.type.endsWith("-mirror") ||
-        ((command.type === "set-remote" || command.type === "forget-remote") && "at" in command)
-        ? 10
-        : isPoint(command)
-          ? 9
-          : "isBackup" in command || "contents" in command
-            ? 8
-            : isProof(command)
-              ? 6
-              : isEvidence(command)
-                ? 5
-                : 4,
+      "isDetaching" in command || "folders" in command
+        ? 11
+        : ["agedByMs", "read", "checked", "isProtected", "waitedUntil"].some((field) => field in command) ||
+            command.type.endsWith("-mirror") ||
+            ((command.type === "set-remote" || command.type === "forget-remote") && "at" in command)
+          ? 10
+          : isPoint(command)
+            ? 9
+            : "isBackup" in command || "contents" in command
+              ? 8
+              : isProof(command)
+                ? 6
+                : isEvidence(command)
+                  ? 5
+                  : 4,
       command.type,
     );
 });
