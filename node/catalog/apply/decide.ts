@@ -10,6 +10,7 @@ import type { Command, CommandOf } from "../commands/command-types.ts";
 import type { DecidedChange } from "../events/file-events.ts";
 import { addToOutbox, decideNoteDelivered } from "../events/outbox.ts";
 import { decideRemoveWebhook, decideSetWebhook } from "../events/webhooks.ts";
+import { decideAdvanceMove, decideStartMove } from "../folders/decide-moves.ts";
 import { hasFeature, hasFolderAndVersionRows, requireKnownLevel } from "../model/level.ts";
 import { refuseOutdatedCommand } from "../model/preconditions.ts";
 import type { Actor, Author, DecisionContext, Outcome } from "../model/types.ts";
@@ -40,7 +41,6 @@ import { decideCountFiles } from "./decide-count-files.ts";
 import { decideDeposit } from "./decide-deposit.ts";
 import { decideEdit, decideRestore } from "./decide-edit.ts";
 import { decideEncryptBlob, decideNoteEncryption, decideRequestEncryption } from "./decide-encrypt.ts";
-import { decideAdvanceMove, decideStartMove } from "./decide-folder-moves.ts";
 import { decideFolders, decideForgetPeriods } from "./decide-folders.ts";
 import { decideUseInvitation } from "./decide-invitations.ts";
 import {

@@ -1,8 +1,8 @@
 /** The types and layouts of the commands that record a folder's move. The files themselves move by `edit`. */
 
 import { optional } from "../codec/layouts.ts";
+import { type FolderMove, type MoveOrder, moveOrderLayout } from "../folders/folder-moves.ts";
 import { featureLevels } from "../model/level.ts";
-import { type FolderMove, type MoveOrder, moveOrderLayout } from "../tables/folder-moves.ts";
 
 export type MoveCommand =
   | ({ readonly type: "start-move" } & MoveOrder)

@@ -253,7 +253,7 @@ export const featureLevels = {
   harmlessRemovals: 11,
   /** A backup for which nobody has chosen a history gets one when the cluster reaches this level. */
   historyForOldBackups: 11,
-  /** The cluster records a folder's move, and finishes it (`tables/folder-moves.ts`). */
+  /** The cluster records a folder's move, and finishes it (`folders/folder-moves.ts`). */
   folderMoves: 11,
   /** The delete marker of a move that copies an S3 version says so, and a purge of the old name stops there. */
   copiedMoves: 11,

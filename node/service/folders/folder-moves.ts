@@ -13,11 +13,11 @@
 
 import { asExpectedError, DepositoError, type ErrorCode } from "../../base/errors.ts";
 import type { MoveCommand } from "../../catalog/commands/move-commands.ts";
+import { type FolderMove, readFolderMove, readFolderMoves } from "../../catalog/folders/folder-moves.ts";
 import { hasFeature } from "../../catalog/model/level.ts";
 import { type FileName, parseFileName } from "../../catalog/model/names.ts";
 import { recordTag } from "../../catalog/model/preconditions.ts";
 import type { FileRecord } from "../../catalog/model/types.ts";
-import { type FolderMove, readFolderMove, readFolderMoves } from "../../catalog/tables/folder-moves.ts";
 import { fileRange } from "../../catalog/tables/keys.ts";
 import { readFile, readLevel } from "../../catalog/tables/read-rows.ts";
 import { endLinksUnder } from "../access/link-reach.ts";

@@ -6,8 +6,8 @@ import { bool, type Field, type Layout, logIndex, optional, rowOf, verbatim } fr
 import { maxNameBytes } from "../model/names.ts";
 import { provenByField, type SecretFingerprint } from "../model/secret-fingerprint.ts";
 import type { CatalogReader, CatalogView } from "../model/types.ts";
-import type { KeyId } from "./access-keys.ts";
-import { folderMoveKey, folderMoveRange } from "./keys.ts";
+import type { KeyId } from "../tables/access-keys.ts";
+import { folderMoveKey, folderMoveRange } from "../tables/keys.ts";
 
 export interface MoveOrder {
   readonly clientId: ClientId;

@@ -5,8 +5,8 @@ import type { CommandOf } from "../commands/command-types.ts";
 import { compareNames } from "../model/names.ts";
 import type { Outcome } from "../model/types.ts";
 import type { Draft } from "../tables/draft.ts";
-import { encodeFolderMove, readFolderMove } from "../tables/folder-moves.ts";
 import { folderMoveKey } from "../tables/keys.ts";
+import { encodeFolderMove, readFolderMove } from "./folder-moves.ts";
 
 /** Has no effect if the folder is being moved already. The proposer reads the row to see whose move that is. */
 export function decideStartMove(draft: Draft, since: LogIndex, order: CommandOf<"start-move">): Outcome {
