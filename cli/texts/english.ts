@@ -118,8 +118,6 @@ export const english = {
   },
   willReplace: (paths: readonly string[]) =>
     `${paths.length === 1 ? "This local file has different content" : `These ${paths.length} local files have different content`}: ${paths.slice(0, 5).join(", ")}${paths.length > 5 ? ", …" : ""}. ${paths.length === 1 ? "It" : "They"} will be replaced.`,
-  confirmRemoval: (prefix: string, count: number, file?: string) =>
-    `Remove ${file === undefined ? "" : `the file ${file} and `}${count === 1 ? "the file" : `all ${count} files`} under ${prefix}?`,
   clientRemoval: (client: string, files: number, size: string) =>
     `The client ${client} will be removed with ${files === 1 ? "its file" : `all its ${files} files`}, ${size}. This cannot be undone.`,
   fileOrFolder: (file: string, folder: string) =>
@@ -303,8 +301,6 @@ export const english = {
   revertWouldPublish: (from: string, name: string) => `this version is from ${from}, and would be public as ${name}`,
   revertLeavesRules: (folder: string) =>
     `the rules of ${folder} do not follow its files, because a revert moves no rules: to undo a rename with its rules, use deposito mv`,
-  versionsUnderEarlierName: (name: string) =>
-    `the versions under the file's earlier name are still kept: deposito history ${name} lists them`,
   earlierNameHint: (name: string) =>
     `deposito history ${name} lists the versions under its earlier names, and --to restores one`,
   restoredLater: (time: string) => `${time}, restored later`,
@@ -323,9 +319,6 @@ export const english = {
   fileRevertUnsupported: "this node is too old to revert a single file to a point in time",
   revertToVersionHint: (name: string) => `deposito history ${name} lists its versions; choose one with --to`,
   fromBackup: englishFromBackup,
-  confirmRevert: "Revert? Files created later will be deleted, but kept in the history.",
-  revertsToStartOfDay: (start: string, end: string) =>
-    `a date means the start of that day, ${start}; to keep the changes of a past day, use --as-of ${end}`,
   undoRevert: (name: string, time: string) => `to undo this: deposito revert ${name} --as-of ${time}`,
   revertsFolderOnly: (name: string) =>
     `${name} is both a folder and a file; this command applies to the folder. For the file, use deposito revert ${name} --to VERSION`,
@@ -488,9 +481,6 @@ export const english = {
   noFilesUnderHint: "deposito ls lists your files",
   needsRecursive: (prefix: string) => `${prefix} is a folder; removing it requires --recursive`,
   needsRecursiveHint: (prefix: string) => `deposito rm --recursive ${prefix}`,
-  needsForce: (prefix: string, count: number, file?: string) =>
-    `${file === undefined ? "" : `${file} is a file, and `}${count === 1 ? "1 file is" : `${count} files are`} under ${prefix}, and there is no terminal to confirm on`,
-  needsForceHint: "add --force to remove without confirmation",
   emptyInput: (name: string, size: string) => `standard input was empty, so ${name} (${size}) was not replaced`,
   emptyInputHint: (name: string) =>
     `did the command before the pipe fail? deposito put /dev/null --name ${name} empties the file`,

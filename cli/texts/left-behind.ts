@@ -8,7 +8,6 @@ export const englishLeftBehind = {
   aborted: (folder: string, count: number) => `unfinished uploads aborted in ${folder}: ${count}`,
   newerUploads: (count: number) => `uploads that stay, because they began or got a part after the count: ${count}`,
   newerUploadsHint: "Stop the program that is uploading, and repeat the command.",
-  confirm: "Continue?",
   purged: (folder: string, count: number) => `earlier versions deleted in ${folder}: ${count}`,
 };
 
@@ -20,6 +19,5 @@ export const portugueseLeftBehind: typeof englishLeftBehind = {
   aborted: (folder, count) => `uploads incompletos cancelados em ${folder}: ${count}`,
   newerUploads: (count) => `uploads mantidos, porque começaram ou receberam uma parte após a contagem: ${count}`,
   newerUploadsHint: "Pare o programa que está enviando e repita o comando.",
-  confirm: "Continuar?",
   purged: (folder, count) => `versões anteriores excluídas em ${folder}: ${count}`,
 };

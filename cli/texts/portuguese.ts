@@ -120,8 +120,6 @@ export const portuguese: Texts = {
   },
   willReplace: (paths) =>
     `${paths.length === 1 ? "Este arquivo local tem conteúdo diferente" : `Estes ${paths.length} arquivos locais têm conteúdo diferente`}: ${paths.slice(0, 5).join(", ")}${paths.length > 5 ? ", …" : ""}. ${paths.length === 1 ? "Ele será substituído" : "Eles serão substituídos"}.`,
-  confirmRemoval: (prefix, count, file) =>
-    `Remover ${file === undefined ? "" : `o arquivo ${file} e `}${count === 1 ? "o arquivo" : `os ${count} arquivos`} em ${prefix}?`,
   clientRemoval: (client, files, size) =>
     `O cliente ${client} será removido com ${files === 1 ? "seu arquivo" : `todos os seus ${files} arquivos`}, ${size}. Esta ação não pode ser desfeita.`,
   fileOrFolder: (file, folder) =>
@@ -304,8 +302,6 @@ export const portuguese: Texts = {
   revertWouldPublish: (from, name) => `esta versão é de ${from}, e ficaria pública como ${name}`,
   revertLeavesRules: (folder) =>
     `as regras de ${folder} não acompanham seus arquivos, porque uma reversão não move regras: para desfazer uma renomeação com as regras, use deposito mv`,
-  versionsUnderEarlierName: (name) =>
-    `as versões sob o nome anterior do arquivo continuam guardadas: deposito history ${name} as lista`,
   earlierNameHint: (name) => `deposito history ${name} lista as versões sob os nomes anteriores, e --to restaura uma`,
   restoredLater: (time) => `${time}, restaurado depois`,
   unpublishParentHint: (folder) => `deposito unpublish ${folder} torna privada essa pasta e todo o seu conteúdo`,
@@ -322,9 +318,6 @@ export const portuguese: Texts = {
   fileRevertUnsupported: "este nó é antigo demais para restaurar um único arquivo a um ponto no tempo",
   revertToVersionHint: (name) => `deposito history ${name} lista as versões; escolha uma com --to`,
   fromBackup: portugueseFromBackup,
-  confirmRevert: "Restaurar? Os arquivos criados depois serão excluídos, mas mantidos no histórico.",
-  revertsToStartOfDay: (start, end) =>
-    `uma data significa o início desse dia, ${start}; para manter as alterações de um dia passado, use --as-of ${end}`,
   undoRevert: (name, time) => `para desfazer: deposito revert ${name} --as-of ${time}`,
   revertsFolderOnly: (name) =>
     `${name} é tanto uma pasta quanto um arquivo; este comando se aplica à pasta. Para o arquivo, use deposito revert ${name} --to VERSÃO`,
@@ -486,9 +479,6 @@ export const portuguese: Texts = {
   noFilesUnderHint: "deposito ls lista seus arquivos",
   needsRecursive: (prefix) => `${prefix} é uma pasta; para removê-la, use --recursive`,
   needsRecursiveHint: (prefix) => `deposito rm --recursive ${prefix}`,
-  needsForce: (prefix, count, file) =>
-    `${file === undefined ? "" : `${file} é um arquivo, e `}há ${count === 1 ? "1 arquivo" : `${count} arquivos`} em ${prefix}, e não há terminal para pedir confirmação`,
-  needsForceHint: "use --force para remover sem confirmação",
   emptyInput: (name, size) => `a entrada padrão estava vazia, por isso ${name} (${size}) não foi substituído`,
   emptyInputHint: (name) => `o comando antes do pipe falhou? deposito put /dev/null --name ${name} esvazia o arquivo`,
   folderLinks: portugueseFolderLinks,

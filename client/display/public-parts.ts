@@ -85,12 +85,6 @@ export function becomesListed(publications: readonly Report[], from: string, to:
   return isListed(to) && !isListed(from);
 }
 
-/** Whether a file that a link's guest uploads to `folder` can be public. Guests cannot write to its other subfolders. */
-export function publishesGuestFiles(publications: readonly Report[], folder: string): boolean {
-  const around = publications.filter((each) => folder.startsWith(each.folder));
-  return accessAt(around, folder).read !== undefined;
-}
-
 /** Which files under the name are public whatever their ACL, and whether an ACL can make others public. */
 function accessAt(publications: readonly Report[], name: string) {
   const parts = publications.map((publication) =>
