@@ -87,6 +87,20 @@ test("Console: batch actions on files and folders", async (t) => {
     for (const error of visitor.errors.splice(0)) assert.match(error, /status of 404/);
   });
 
+  await t.test("Undo does not replace a newer file", async () => {
+    await client.put("docs/again.txt", "old");
+    await page.goto(`${api}/console#/files/docs/`);
+    await page.getByRole("link", { name: "again.txt" }).press("Delete");
+    await dialog.getByRole("button", { name: "Delete" }).click();
+    await page.getByText("1 of 1 deleted").waitFor();
+    await client.put("docs/again.txt", "newer");
+    await page.getByRole("button", { name: "Undo" }).click();
+    await page.getByRole("list", { name: "Not restored" }).getByText("docs/again.txt").waitFor();
+    assert.equal(await (await client.get("docs/again.txt")).text(), "newer");
+    for (const error of visitor.errors.splice(0)) assert.match(error, /status of 412/);
+    await client.remove("docs/again.txt");
+  });
+
   await t.test("the version history shows moves and deletions", async () => {
     await page.goto(`${api}/console#/files/docs/old/`);
     await page.getByRole("link", { name: "b.txt" }).click();

@@ -21,7 +21,8 @@ const markup = "<img src=x onerror=alert(1)>";
 async function start(t: TestContext) {
   const browser = await openBrowser(t);
   const { api } = await startServer(t, { DEPOSITO_BUCKETS: "photos,inbox" });
-  const client = new DepositoClient({ endpoints: [api], ...admin });
+  // Some tests show a folder that also receives files.
+  const client = new DepositoClient({ endpoints: [api], ...admin, confirm: () => Promise.resolve(true) });
   const share = async (request: FolderLinkRequest) => {
     const { id, url } = await client.folderLinks.create(request);
     const { hash } = new URL(url);

@@ -89,11 +89,17 @@ test("Console: links to folders", async (t) => {
     await guest.put(`${visitFolder("photos/")}a.txt`, "x".repeat(10_240));
   });
 
-  await t.test("Request files warns first if the folder is public", async () => {
-    await client.publish("photos/");
+  await t.test("Request files asks first if the folder is public", async () => {
+    const accepting = new DepositoClient({ endpoints: [api], ...credentials, confirm: () => Promise.resolve(true) });
+    await accepting.publish("photos/");
     await admin.choose("Folder", "Request files");
     const dialog = page.getByRole("dialog");
-    await dialog.getByText(/This folder is public/).waitFor();
+    await dialog.getByRole("button", { name: "Create link" }).click();
+    const question = page.getByRole("dialog", { name: "This has consequences" });
+    await question.getByText(/is public, so guests can publish files/).waitFor();
+    await question.getByRole("button", { name: "Cancel" }).click();
+    await question.waitFor({ state: "hidden" });
+    for (const error of admin.errors.splice(0)) assert.match(error, /status of 409/);
     await dialog.getByRole("button", { name: "Cancel" }).click();
     await client.unpublish("photos/");
   });

@@ -134,7 +134,7 @@ test("revert: --as-of undoes renames, and names the files without calling a rena
   const then = mark();
   await client.move("d/plan", "d/plna");
   mark();
-  const { code, stdout } = await run(["revert", "d/", "--as-of", then]);
+  const { code, stdout } = await run(["revert", "d/", "--as-of", then, "--force"]);
   assert.deepEqual([code, await contents()], [0, { "d/plan": "plan" }]);
   assert.match(stdout, /^reverted to .+:\n1 file was reverted\n {2}d\/plan\n/);
   assert.match(stdout, /1 later name was removed \(a file renamed within the folder has its old name back;/);
@@ -202,16 +202,16 @@ test("history: shows moves and deletions between the versions, and with --json o
   await client.remove("a");
   await client.put("a", "22");
   await client.move("a", "b");
-  await client.put("a", "333");
-  const rows = (await run(["history", "a"])).stdout.trimEnd().split("\n").slice(1);
-  const expected = [/3 B +now/, /moved .* to b/, /^ *- .* removed/, /1 B +removed/];
+  await client.put("b", "333");
+  const rows = (await run(["history", "b"])).stdout.trimEnd().split("\n").slice(1);
+  const expected = [/3 B +now/, /2 B +replaced/, /moved .* to b/, /^ *- .* removed/, /1 B +removed/];
   assert.deepEqual(
     rows.map((row, at) => expected[at]?.test(row)),
-    [true, true, true, true],
+    [true, true, true, true, true],
     rows.join("\n"),
   );
-  const sizes = jsonLines((await run(["history", "a", "--json"])).stdout).map(({ size }) => size);
-  assert.deepEqual(sizes, [3, 1]);
+  const sizes = jsonLines((await run(["history", "b", "--json"])).stdout).map(({ size }) => size);
+  assert.deepEqual(sizes, [3, 2, 1]);
 });
 
 test("revert: of a file without versions it suggests no rule that would shorten retention", async () => {
@@ -237,7 +237,7 @@ test("revert: --as-of reports that a file moved in from outside the folder is de
   await client.put("d/a", "new");
   await client.move("outside/b", "d/b");
   mark();
-  for (const more of [["--dry-run"], []]) {
+  for (const more of [["--dry-run"], ["--force"]]) {
     const { stdout } = await run(["revert", "d/", "--as-of", then, ...more]);
     assert.match(stdout, /moved in (was|would be) deleted.*\n {2}d\/b\n/);
   }
