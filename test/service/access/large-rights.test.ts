@@ -59,6 +59,7 @@ test("Large rights: users come in pages, and the library reads them all", async 
     can: "write",
     folder: "",
     endsAt: undefined,
+    isAdmin: true,
   });
   const library = new DepositoClient({ endpoints: [`http://127.0.0.1:${api.port}`], clientId: key.keyId, secret });
   assert.deepEqual(
