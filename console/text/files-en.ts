@@ -22,6 +22,7 @@ export const filesEn = {
     search: "Search by name",
     columns: { name: "Name", size: "Size", replicas: "Replicas", changed: "Modified" },
     empty: "This folder is empty.",
+    leftBehind: (folder: string) => `Some files are still in ${folder}. Move the folder again.`,
     partial: (folder: string) => `You may list only a part of ${folder || "all files"}. Any other files are left out.`,
     noMatch: (search: string) => `No results for “${search}”.`,
     more: "Show more",

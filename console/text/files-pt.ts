@@ -21,6 +21,7 @@ export const filesPt: FilesText = {
     search: "Buscar por nome",
     columns: { name: "Nome", size: "Tamanho", replicas: "Réplicas", changed: "Modificado" },
     empty: "Esta pasta está vazia.",
+    leftBehind: (folder) => `Ainda há arquivos em ${folder}. Mova a pasta de novo.`,
     partial: (folder) =>
       `Você só pode listar parte de ${folder || "todos os arquivos"}. Outros arquivos ficam de fora.`,
     noMatch: (search) => `Nenhum resultado para “${search}”.`,

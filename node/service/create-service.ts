@@ -180,7 +180,8 @@ export function createService(node: NotifierOptions): RunningService {
   const folders = { ...options, throttle: urgentThrottle, ticks, files: fileOperations };
   const batches = batchOperations({ ...options, ticks: new TickLimiter(options.clock, 1) }, fileOperations);
   const rules = ruleOperations(folders);
-  const moves = new FolderMoves({ ...folders, ...batches, rules });
+  const folderLinks = folderLinkOperations({ ...options, signers, chosenSecrets, ticks });
+  const moves = new FolderMoves({ ...folders, ...batches, rules, folderLinks });
   return {
     ...fileOperations,
     ...clusterOperations(options, localReplicas),
@@ -203,7 +204,7 @@ export function createService(node: NotifierOptions): RunningService {
     resetSecret: (clientId, context) => replaceSecret({ ...options, signers }, { clientId }, context),
     ...keyOperations({ ...options, signers, chosenSecrets, ticks, throttle: urgentThrottle }, uses),
     users: userOperations({ ...options, signers, chosenSecrets, guesses, ticks }),
-    folderLinks: folderLinkOperations({ ...options, signers, chosenSecrets, ticks }),
+    folderLinks,
     groups: groupOperations({ ...options, ticks }),
     policies: policyOperations({ ...options, ticks }),
     publications: publicationOperations(folders, barrier),

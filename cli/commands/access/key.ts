@@ -63,7 +63,8 @@ export function addKey(program: Command): void {
       .option(
         "--admin",
         "also let the key manage users and keys, set rules and publish; needs --can write on all files",
-      ),
+      )
+      .option("--no-admin", "the default: the key only reads and changes files"),
     {
       "--can": "always",
       "--folder": "always",
@@ -71,9 +72,10 @@ export function addKey(program: Command): void {
       "--secret-file": { needs: ["--id"] },
       "--expires": "always",
       "--admin": "always",
+      "--no-admin": "always",
     },
   ).run(async (session, label: string | undefined, options: AddOptions) => {
-    const { can, folder: folders = [], id: keyId, secretFile, expires, admin } = options;
+    const { can, folder: folders = [], id: keyId, secretFile, expires, admin = false } = options;
     const secret =
       secretFile === undefined
         ? undefined

@@ -8,7 +8,9 @@ import { clusterCommand } from "../../cluster-command.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import { toFolderPrefix } from "../../options/common-options.ts";
 import { isFolderName } from "../../options/option-rules.ts";
+import { requireConsent } from "../../output/confirm.ts";
 import type { CommonOptions, Session } from "../../session.ts";
+import { readPublications, unlessHidden } from "../../stored-files/move-effects.ts";
 import { AdaptiveConcurrency } from "../../transfer/adaptive-concurrency.ts";
 import { inParallel } from "../../transfer/in-parallel.ts";
 
@@ -23,10 +25,11 @@ export function addUndelete(program: Command): void {
       .summary("bring deleted files back from the trash")
       .description(
         "Brings back a deleted file, or all deleted files of a folder, as deposito history --deleted lists them.\n" +
-          "Files that exist stay as they are. A deleted bucket returns with its trash period, rules and quota.",
+          "Files that exist stay as they are. A deleted bucket returns with its trash period, replica counts and quota.",
       )
-      .option("--dry-run", "only show what would come back"),
-    { "--dry-run": "always" },
+      .option("--dry-run", "only show what would come back")
+      .option("-f, --force", "accept that the files return to a public or shared folder"),
+    { "--dry-run": "always", "--force": { conflicts: ["--dry-run"] } },
   ).run(undelete);
 }
 
@@ -34,6 +37,7 @@ async function undelete(session: Session, name: string, { dryRun = false }: Unde
   const { output, signal } = session;
   const { fromBackup: texts, locale } = output.texts;
   const { versions } = session.client();
+  if (!dryRun && (await isOpenToOthers(session, name))) await requireConsent(session, [texts.undeletesInOpen(name)]);
   let count = 0;
   await inParallel(deletedFiles(session, name), new AdaptiveConcurrency(), (file) =>
     session.attempt(file.name, async () => {
@@ -46,6 +50,14 @@ async function undelete(session: Session, name: string, { dryRun = false }: Unde
   );
   if (count === 0)
     throw new CommandError("notFound", texts.nothingDeleted(name), texts.nothingDeletedHint(shellQuote(name)));
+}
+
+/** The trash can hold files that were deleted long before the folder was published or shared. */
+async function isOpenToOthers(session: Session, name: string): Promise<boolean> {
+  const prefix = name === "." ? "" : toFolderPrefix(name);
+  const links = await unlessHidden(session.client().folderLinks.list({ signal: session.signal }));
+  const open = [...(await readPublications(session, [prefix])), ...links.filter(({ kind }) => kind === "view")];
+  return open.some(({ folder }) => folder.startsWith(prefix) || prefix.startsWith(folder));
 }
 
 /** A name without a final `/` selects both the file and the folder of that name. */

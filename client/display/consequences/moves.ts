@@ -13,6 +13,8 @@ const en = {
     "To keep those people out, first give the new name the same Deny.",
   "moved-under-link": ({ subject, count }: Facts) =>
     `The guests of a shared link will see ${subject}${count > 1 ? ` and ${count - 1} more` : ""}.`,
+  "links-ended": ({ subject, count }: Facts) =>
+    `${counted(count, "link")} to ${subject} or its subfolders will end for good. Share the new name again.`,
   "publication-stays": ({ subject, count }: Facts) =>
     `${subject}${count > 1 ? ` and ${count - 1} more stay` : " stays"} published, so whatever is stored there later is ` +
     `public. To avoid that, first run: deposito unpublish ${shellQuote(subject)}`,
@@ -26,6 +28,8 @@ const pt: typeof en = {
     "Para manter essas pessoas de fora, dê antes o mesmo Deny ao novo nome.",
   "moved-under-link": ({ subject, count }) =>
     `Os convidados de um link compartilhado verão ${subject}${count > 1 ? ` e mais ${count - 1}` : ""}.`,
+  "links-ended": ({ subject, count }) =>
+    `Isto revoga ${counted(count, "link")} para ${subject} ou suas subpastas. Compartilhe o novo nome outra vez.`,
   "publication-stays": ({ subject, count }) =>
     `A publicação de ${subject}${count > 1 ? ` e de mais ${count - 1}` : ""} continua, então o que for guardado lá depois ` +
     `será público. Para evitar isso, execute antes: deposito unpublish ${shellQuote(subject)}`,

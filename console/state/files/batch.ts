@@ -13,6 +13,7 @@ import {
   type MovedFile,
   type RulesMoved,
 } from "../../../client/index.ts";
+import { text } from "../../text/text.ts";
 import { baseUrl } from "../base-url.ts";
 import { owner, refreshAccount, signOutIfUnauthenticated, transferClient } from "../session.ts";
 import type { Entry, FolderEntry } from "./entries.ts";
@@ -265,7 +266,9 @@ async function* resultsOf(
 
 /** Follows the move to its end even after a stop, because the cluster would finish it anyway. */
 async function* followMove([from, to]: Rename, move: FolderMove, run: BatchRun): AsyncGenerator<Result> {
+  let hasRefusal = false;
   for await (const { files, end } of move.steps()) {
+    hasRefusal ||= files.some(({ outcome }) => outcome === "refused");
     for (const file of files.map((each) => toFileResult<MovedFile>(each, baseUrl))) {
       const { name } = file;
       if ("error" in file) {
@@ -280,6 +283,13 @@ async function* followMove([from, to]: Rename, move: FolderMove, run: BatchRun):
     }
     if (end === undefined) continue;
     if (end.isPartial) run.onPartial(from);
+    // Such as files that were stored meanwhile, or refused in a step that the leader took.
+    if (end.hasFilesLeft && !hasRefusal)
+      yield {
+        name: from,
+        target: { name: from, version: 0, etag: "" },
+        problem: new Error(text.peek().files.leftBehind(from)),
+      };
     run.rules.push({ from, to, ...((move.rules.reason === "source-has-files" && end.rules) || move.rules) });
   }
 }

@@ -227,9 +227,10 @@ function countAfterMove(draft: Draft, target: WriteTarget, source: FileRecord, {
 /** Refuses a move with `noOverwrite` if a file already exists under the new name. */
 export function refuseByNewName(
   view: CatalogView,
-  { clientId, name, newName = name, noOverwrite }: Pick<Edit, "clientId" | "name" | "newName" | "noOverwrite">,
+  edit: Pick<Edit, "clientId" | "name" | "newName" | "noOverwrite" | "overwritesUpTo">,
 ): Outcome | undefined {
-  const mayConflict = noOverwrite === true && newName !== name;
-  if (!mayConflict || readFile(view, clientId, newName) === undefined) return undefined;
+  const { clientId, name, newName = name, noOverwrite, overwritesUpTo = -1 } = edit;
+  const existing = noOverwrite === true && newName !== name ? readFile(view, clientId, newName) : undefined;
+  if (existing === undefined || existing.version <= overwritesUpTo) return undefined;
   return refuseTakenFileName(newName);
 }

@@ -283,6 +283,7 @@ const layouts: { readonly [T in Command["type"]]: CommandLayout<Extract<Command,
       keepsNoncurrent: { number: 15, level: featureLevels.separatePeriods, ...flag },
       isLimited: { number: 16, level: featureLevels.bucketOptions, ...flag },
       request: { number: 17, ...request },
+      overwritesUpTo: { number: 18, level: featureLevels.folderMoves, ...logIndex },
     },
   },
   remove: {

@@ -263,6 +263,8 @@ export type Command =
       readonly newName?: FileName | undefined;
       /** The edit is refused if a file exists under the new name. */
       readonly noOverwrite?: true | undefined;
+      /** With `noOverwrite`: a file whose version is not above this one may be replaced all the same. */
+      readonly overwritesUpTo?: LogIndex | undefined;
       /** As in a deposit. */
       readonly isLimited?: true | undefined;
       /** The move may not evict or replace any noncurrent version. */

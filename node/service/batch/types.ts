@@ -38,7 +38,10 @@ export type FileChange =
       readonly metadata: FileMetadata;
       readonly preconditions: Preconditions;
     }
-  | ({ readonly type: "edit" } & Pick<EditRequest, "name" | "metadata" | "newName" | "noOverwrite" | "preconditions">)
+  | ({ readonly type: "edit" } & Pick<
+      EditRequest,
+      "name" | "metadata" | "newName" | "noOverwrite" | "overwritesUpTo" | "preconditions"
+    >)
   | ({ readonly type: "remove"; readonly name: FileName; readonly preconditions: Preconditions } & Pick<
       RemoveRequest,
       "needsNoFile"

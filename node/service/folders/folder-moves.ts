@@ -11,16 +11,15 @@
  * Both may work on one page at once: a file moves only in the version that was listed, so it moves once.
  */
 
-import { asExpectedError, DepositoError, type ErrorCode } from "../../base/errors.ts";
+import { asExpectedError, DepositoError, type ErrorCode, hasCode } from "../../base/errors.ts";
 import type { MoveCommand } from "../../catalog/commands/move-commands.ts";
 import { type FolderMove, readFolderMove, readFolderMoves } from "../../catalog/folders/folder-moves.ts";
 import { hasFeature } from "../../catalog/model/level.ts";
 import { type FileName, parseFileName } from "../../catalog/model/names.ts";
 import { recordTag } from "../../catalog/model/preconditions.ts";
 import type { FileRecord } from "../../catalog/model/types.ts";
-import { fileRange } from "../../catalog/tables/keys.ts";
 import { readFile, readLevel } from "../../catalog/tables/read-rows.ts";
-import { endLinksUnder } from "../access/link-reach.ts";
+import type { FolderLinkOperations } from "../access/folder-links.ts";
 import type { BatchContext, BatchOperations, FileChange } from "../batch/types.ts";
 import { list } from "../read/list.ts";
 import { type Consent, type Consequence, requireConsent } from "../request/consent.ts";
@@ -35,6 +34,7 @@ import type { RuleOperations } from "./rules.ts";
 
 export interface FolderMoveOptions extends FolderOptions, Pick<BatchOperations, "changeBatch"> {
   readonly rules: Pick<RuleOperations, "move">;
+  readonly folderLinks: Pick<FolderLinkOperations, "endWithFolder">;
 }
 
 export type MovedFile = { readonly name: FileName } & (
@@ -142,14 +142,15 @@ export class FolderMoves {
 
   /** Takes a step in the place of the move's caller. A move whose key has lost its secret or its rights just ends. */
   async #stepFor(move: FolderMove, signal: AbortSignal): Promise<undefined> {
-    const { replication, clock, openid } = this.#options;
-    const { keyId, secret, sessionLimits } = move;
+    const { replication, clock, openid, logger } = this.#options;
+    const { keyId, secret, sessionLimits, clientId, since } = move;
     await replication.barrier();
     const key = Grant.forwarded(replication.catalog, keyId, secret, clock.wallMs(), openid);
     const grant = sessionLimits === undefined ? key : key?.within(JSON.parse(sessionLimits));
-    const error = grant && (await this.#step({ grant, isAborted: () => signal.aborted }, move).catch(asExpectedError));
-    if (error instanceof DepositoError && error.code !== "forbidden" && error.code !== "unauthenticated") throw error;
-    if (error === undefined || error instanceof DepositoError) await this.#advance(move, undefined);
+    const step = grant && (await this.#step({ grant, isAborted: () => signal.aborted }, move).catch(unlessWithdrawn));
+    if (step === undefined) await this.#advance(move, undefined);
+    if (step === undefined || step.end?.hasFilesLeft)
+      logger.warn({ client: clientId, since }, "a folder's move has ended, and left files under the old name");
   }
 
   async #step(context: BatchContext, move: FolderMove): Promise<MoveStep> {
@@ -162,17 +163,10 @@ export class FolderMoves {
       return { files };
     }
     const rules = await this.#options.rules.move(grant, { from, to, isDryRun: false, isAborted }).catch(unlessPassing);
-    await this.#endLinksIfEmpty(grant, from);
+    // Their guests would otherwise see whatever gets the old name next. A folder without files has not moved.
+    if (records.length > 0 || move.after !== "") await this.#options.folderLinks.endWithFolder(grant, from);
     await this.#advance(move, undefined);
     return { files, end: { hasFilesLeft: await this.#hasFiles(grant, from), ...(rules && { rules }) } };
-  }
-
-  /** Otherwise their guests would see whatever gets the old name next. */
-  async #endLinksIfEmpty(grant: Grant, folder: string): Promise<void> {
-    const range = { ...fileRange(grant.clientId, folder, undefined), limit: 1 };
-    const isEmpty = (await this.#options.replication.catalog.range(range)).length === 0;
-    if (isEmpty && grant.mayAlso("delete", folder, { isPrefix: true }))
-      await endLinksUnder(this.#options, grant, folder);
   }
 
   async #moveFiles(context: BatchContext, move: FolderMove, records: readonly FileRecord[]): Promise<MovedFile[]> {
@@ -183,8 +177,7 @@ export class FolderMoves {
     for (const source of records)
       try {
         const newName = parseFileName(move.to + source.name.slice(move.from.length));
-        const target = read(newName);
-        const replaces = move.mayReplace && target && Math.max(source.version, target.version) <= move.checkedAt;
+        const replaces = move.mayReplace && source.version <= move.checkedAt && read(newName) !== undefined;
         const preconditions = {
           ifMatch: { type: "tags", tags: [recordTag(source.version)] },
           ifNoneMatch: undefined,
@@ -195,17 +188,18 @@ export class FolderMoves {
           newName,
           metadata: {},
           preconditions,
-          ...(!replaces && { noOverwrite: true }),
+          noOverwrite: true,
+          overwritesUpTo: replaces ? move.checkedAt : undefined,
         });
       } catch (error) {
         files.push({ name: source.name, refusal: asExpectedError(error) });
       }
     const results = await changeBatch(context, changes);
-    for (const [at, { name, noOverwrite }] of changes.entries()) {
+    for (const [at, { name, overwritesUpTo }] of changes.entries()) {
       const result = results[at];
       if (result === undefined) continue;
       if ("value" in result && result.value.type === "edited")
-        files.push({ name, record: result.value.record, hasReplaced: noOverwrite === undefined });
+        files.push({ name, record: result.value.record, hasReplaced: overwritesUpTo !== undefined });
       // A file that is gone was deleted meanwhile, or moved by the other node that works on this page.
       if ("refusal" in result && !unlessPassing(result.refusal) && read(name) !== undefined)
         files.push({ name, refusal: result.refusal });
@@ -235,7 +229,7 @@ export class FolderMoves {
     return this.#note({ type: "advance-move", clientId, from, since, after });
   }
 
-  /** The row is only bookkeeping. The log checks the key for each file, and the audit log has each file's move. */
+  /** The row is only bookkeeping. The log checks the key for each file. */
   async #note(command: MoveCommand): Promise<void> {
     await proposeAudited(undefined, this.#options.replication, command);
   }
@@ -245,6 +239,11 @@ export class FolderMoves {
 function requireSomewhere(grant: Grant, right: "list" | "add" | "delete", folder: string): void {
   if (grant.access.reach(right, folder, { isPrefix: true }) === "none")
     throw lackOf(grant, right, folder, { isPrefix: true });
+}
+
+/** @throws the error, unless it says that the key may not go on */
+function unlessWithdrawn(error: unknown): undefined {
+  if (!hasCode(error, "forbidden") && !hasCode(error, "unauthenticated")) throw error;
 }
 
 /** @throws the error, if trying again can help or the key's secret is gone */

@@ -7,7 +7,7 @@ import type { FileRecord } from "../../catalog/model/types.ts";
 import { fileRange } from "../../catalog/tables/keys.ts";
 import { readFile } from "../../catalog/tables/read-rows.ts";
 import { shownSha256 } from "../../encryption/digests.ts";
-import { linksAround } from "../access/link-reach.ts";
+import { linksAround, linksUnder } from "../access/link-reach.ts";
 import { type Consequence, consequence } from "../request/consent.ts";
 import type { Grant } from "../request/grant.ts";
 import { reportOf } from "./exposure.ts";
@@ -58,7 +58,14 @@ export async function folderMoveConsequences(
     ...(request.mayReplace ? await replacements(options, grant, request) : []),
     ...(await openingsOf(options, grant, [request])),
     ...publicationsLeft(options, grant, request.from),
+    ...(await linksEnded(options, grant, request.from)),
   ];
+}
+
+async function linksEnded(options: FolderOptions, grant: Grant, from: string): Promise<readonly Consequence[]> {
+  const links = await linksUnder(options, grant.clientId, from);
+  const ending = links.filter(({ link }) => grant.access.reach("delete", link.folder, { isPrefix: true }) === "all");
+  return ending.length === 0 ? [] : [consequence("links-ended", from, ending.length)];
 }
 
 /** The files at the destination whose content would be gone for good. */

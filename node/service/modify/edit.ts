@@ -149,6 +149,7 @@ function commandFor(options: ServiceOptions, request: EditRequest, ranking: read
     isNewVersion,
     newName,
     noOverwrite,
+    overwritesUpTo: request.overwritesUpTo,
     // Documents exist only from level 6 on, as does this field.
     keepsNoncurrent: (isMove && grant.hasDocuments && grant.actorFor(newName).mayOnlyAdd) || undefined,
     isLimited: grant.sessionLimits && true,

@@ -138,6 +138,8 @@ export interface EditRequest extends RequestContext {
   readonly newName?: FileName | undefined;
   /** Refuses the move if a file with the new name exists. */
   readonly noOverwrite?: true | undefined;
+  /** With `noOverwrite`: a file whose version is not above this one may be replaced all the same. */
+  readonly overwritesUpTo?: LogIndex | undefined;
   /** The caller shows nothing of the resulting record, so the key need not be able to read it. */
   readonly hidesRecord?: true | undefined;
   /** Called when a move starts to copy the file's bytes, which may take a long time. */

@@ -277,7 +277,7 @@ export function restrictEdit(catalog: CatalogView, request: EditRequest): EditRe
     throw refusalOf(grant, "add", newName, `move files only in ${grant.folders.join(", ")}`);
   requireAttributes(grant, "add", newName, metadata.attributes);
   requireStorable(grant, newName, { ...readFile(catalog, grant.clientId, name)?.attributes, ...metadata.attributes });
-  return grant.may("put", newName) ? request : { ...request, noOverwrite: true };
+  return grant.may("put", newName) ? request : { ...request, noOverwrite: true, overwritesUpTo: undefined };
 }
 
 /** An edit overwrites the content type of an S3 version for good, so it needs the right to delete that version. */

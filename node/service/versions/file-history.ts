@@ -29,7 +29,10 @@ export async function readFileHistory(
       // The HTTP API shows the move event in place of this marker.
       if (entry.type === "marker" && entry.movedTo !== undefined) continue;
       const { movedFrom, ...fields } = toEntry(entry);
-      const follows = movedFrom !== undefined && entry.position <= upTo && grant.may("list", movedFrom.name);
+      const follows =
+        movedFrom !== undefined &&
+        entry.position <= upTo &&
+        grant.may("list", movedFrom.name, { action: "s3:ListBucketVersions" });
       yield follows ? { ...fields, movedFrom } : fields;
     }
   }

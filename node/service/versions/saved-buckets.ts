@@ -26,7 +26,7 @@ import { checkNewBucket } from "../request/implied-actions.ts";
 import { proposeSetting } from "../request/propose-once.ts";
 import type { PointReader } from "./point-reader.ts";
 
-type Test = (folder: Folder) => unknown;
+type Test = (folder: Folder, index: number, all: readonly Folder[]) => unknown;
 
 const returning = {
   denials: ({ policy }) => statementsOf(policy, "Deny").length > 0,
@@ -39,7 +39,7 @@ const returning = {
   "minio-keys": ({ settings }) => settings?.hasMinioKeys,
   tags: ({ settings }) => settings?.tags,
   trash: ({ rules = {} }) => trashPeriodMs(rules) ?? ownS3VersionsMs(rules),
-  replicas: ({ rules = {} }) => rules.replicas ?? ownLater(rules),
+  replicas: ({ rules = {} }, _, all) => countsOf(rules, all).replicas ?? countsOf(rules, all).later,
   quota: ({ settings }) => settings?.quotaBytes,
 } satisfies Record<string, Test>;
 
@@ -166,8 +166,9 @@ function protectionsOf(bucket: string, folders: readonly Folder[]) {
   const { policy, settings: { isSuspended, blocks, ownership, hasMinioKeys, tags, quotaBytes } = {} } =
     folders.find(({ prefix }) => prefix === bucket) ?? {};
   const rules = folders.flatMap(({ prefix, rules: saved = {} }) => {
-    const { s3Versions, hasLocks, retention, encryption, replicas, trashMs } = saved;
-    const periods = { trashMs, s3VersionsMs: ownS3VersionsMs(saved), later: ownLater(saved) };
+    const { s3Versions, hasLocks, retention, encryption, trashMs } = saved;
+    const { replicas, later } = countsOf(saved, folders);
+    const periods = { trashMs, s3VersionsMs: ownS3VersionsMs(saved), later };
     const kept = unlessEmpty<Rules>({ s3Versions, hasLocks, retention, encryption, replicas, ...periods });
     return kept === undefined ? [] : withVersionsKept<FolderRules>({ folder: prefix, ...kept });
   });
@@ -177,6 +178,15 @@ function protectionsOf(bucket: string, folders: readonly Folder[]) {
     settings: unlessEmpty({ isSuspended, blocks, ownership, hasMinioKeys, tags, quotaBytes }),
     policy: policy && Statement.length > 0 ? JSON.stringify({ ...JSON.parse(policy), Statement }) : undefined,
   };
+}
+
+/**
+ * A remote rule does not return, so the counts of its bucket do not either. In cold storage a count of 1 means the
+ * remote's replica, and would now leave one copy on a node.
+ */
+function countsOf(rules: Rules, folders: readonly Folder[]): Pick<Rules, "replicas" | "later"> {
+  const usesRemote = folders.some((folder) => (folder.rules?.remote ?? "none") !== "none");
+  return usesRemote ? {} : { replicas: rules.replicas, later: ownLater(rules) };
 }
 
 /** The lifecycle configuration does not return, so neither does a rule that came from it. */

@@ -65,7 +65,7 @@ test("Harm: these commands can need consent, and so take --force", async () => {
     ...(command.options.some(({ long }) => long === "--force") ? [path.trim()] : []),
     ...command.commands.flatMap((each) => forced(each, `${path} ${each.name()}`)),
   ];
-  const expected = `get, rm, sync, mv, cp, revert, purge, rule set, rule remove, share, publish, profile remove,
+  const expected = `get, rm, sync, mv, cp, undelete, revert, purge, rule set, rule remove, share, publish, profile remove,
     user remove, node prune, remote add, remote set, remote forget, remote promote, remote prune, remote remove,
     encryption existing, client remove, reset, take-over, import`;
   assert.deepEqual(forced(await createProgram(), "").toSorted(), expected.split(/,\s+/).sort());

@@ -888,6 +888,7 @@ export const anyCommand: fc.Arbitrary<Command> = fc.oneof(
       isNewVersion: fc.constant(true as const),
       newName: anyName,
       noOverwrite: fc.constant(true as const),
+      overwritesUpTo: anyInteger.map(logIndex),
       keepsNoncurrent: anyTrue,
       isLimited: anyTrue,
       request: anyRequest,

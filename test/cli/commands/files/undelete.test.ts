@@ -28,3 +28,16 @@ test("undelete: a file that was moved in a bucket with S3 versions does not come
   await client.move("v/a", "v/b");
   assert.equal((await run(["undelete", "v/"])).code, 3);
 });
+
+test("undelete: files return to a public or shared folder only with --force", async () => {
+  const { client, run } = await startCliUser();
+  await client.rules.set({ folder: "", keepVersionsDays: 7 });
+  for (const folder of ["site/", "shown/"]) {
+    for (const name of ["kept", "salaries"]) await client.put(folder + name, "bytes");
+    await client.remove(`${folder}salaries`);
+  }
+  await client.publish("site/");
+  await client.folderLinks.create({ folder: "shown/", kind: "view" });
+  for (const name of ["site/", "shown/salaries", "."]) assert.equal((await run(["undelete", name])).code, 2, name);
+  assert.equal((await run(["undelete", "site/", "--force"])).code, 0);
+});

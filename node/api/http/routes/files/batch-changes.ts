@@ -78,8 +78,10 @@ export function batchChangesRoute(options: RouteOptions): Route {
     );
 }
 
-function renameIn(change: ChangeJson): readonly { readonly from: string; readonly to: string }[] {
-  return "edit" in change && change.edit.name !== undefined ? [{ from: change.name, to: change.edit.name }] : [];
+/** An invalid name is refused by itself later. It must not reach the policies' patterns, because it can be very long. */
+function renameIn(json: ChangeJson): readonly { readonly from: string; readonly to: string }[] {
+  const change = "edit" in json ? parseOrRefuse(() => parseChange(json)) : undefined;
+  return change && "newName" in change && change.newName ? [{ from: change.name, to: change.newName }] : [];
 }
 
 async function changeAll(

@@ -87,6 +87,7 @@ test("Folder moves: a publication that stays and a link at the new name need con
   assert.deepEqual(await codesOf(client.folders.move("private/", "shown/in/")), ["moved-under-link"]);
   assert.deepEqual(await codesOf(client.move("private/a", "shown/b")), ["moved-under-link"]);
   assert.deepEqual(await codesOf(client.move("shown/a", "shown/b")), []);
+  assert.deepEqual(await codesOf(client.folders.move("shared/", "unshared/")), ["links-ended"]);
   await Array.fromAsync((await consenting.folders.move("shared/", "unshared/")).steps());
   assert.deepEqual(
     (await client.folderLinks.list()).map(({ folder }) => folder),
