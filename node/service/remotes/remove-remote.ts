@@ -1,6 +1,5 @@
 /** Starts and cancels the removal of a remote, and reports what it takes. The leader carries it out. */
 
-import { sizeText } from "../../../client/display/sizes.ts";
 import { DepositoError } from "../../base/errors.ts";
 import type { ClientId } from "../../base/ids.ts";
 import { uuidText } from "../../catalog/codec/uuid-bytes.ts";
@@ -83,7 +82,7 @@ function requireSpace({ name, lacksSpace, onlyThere, freeBytes, backup }: Remova
   const move = backup ? ". Moving the backup needs no space: use deposito remote add --mirror and remote promote" : "";
   throw new DepositoError(
     "not-enough-space",
-    `only ${name} holds ${sizeText(onlyThere.bytes, "en")} of files, and the nodes have ${sizeText(freeBytes, "en")} free: add a node or delete files${move}`,
+    `only ${name} holds ${onlyThere.bytes} bytes of files, and the nodes have ${freeBytes} bytes free: add a node or delete files${move}`,
   );
 }
 
