@@ -184,7 +184,7 @@ test("Standby: no promotion ends a hand-over, or shortens the history in silence
   const { remotes, mirrors } = first.operator;
   const disk = join(first.folder, "usb");
   assert.equal((await first.run(["remote", "add", "usb", disk, "--mirror", "--limit-rate", "1", "-f"])).code, 0);
-  await assert.rejects(mirrors.promote("usb"), /standby-ended/);
+  await assert.rejects(mirrors.promote("usb"), /no longer stand by/);
   const endpoints = [first.server.apiUrl];
   await new OperatorClient({ endpoints, ...root, confirm: () => true }).mirrors.promote("usb");
 
