@@ -8,7 +8,7 @@
  */
 
 /** The fields of `FileVersion` and `HistoryEvent` that matter here. */
-export interface Entry {
+interface Entry {
   readonly name: string;
   readonly version: number;
   /** Absent for a version. */
@@ -73,6 +73,14 @@ export async function* followMoves<E extends Entry>(
   }
 }
 
+/** What a purge deletes. The moves to other names separate the files that have had a name, so they outlast each. */
+export async function* ownEntries<E extends Entry>(
+  name: string,
+  entriesOf: (name: string) => AsyncIterator<E, void>,
+): AsyncGenerator<E> {
+  for await (const entry of followMoves(name, entriesOf)) if (!isMoveAway(entry)) yield entry;
+}
+
 /** The history whose next entry is the newest. Drops those that have ended. */
 async function newestOf<E extends Entry>(open: Set<History<E>>): Promise<History<E> | undefined> {
   let newest: History<E> | undefined;
@@ -96,6 +104,6 @@ function belongs(history: History<Entry>, entry: Entry): boolean {
 }
 
 /** A revert also leaves a move event, whose destination is the same name. */
-export function isMoveAway({ type, name, to, isMove }: Entry): boolean {
+function isMoveAway({ type, name, to, isMove }: Entry): boolean {
   return type === "moved" ? to !== name : isMove === true;
 }

@@ -123,8 +123,16 @@ test("Model: a purge follows a file through renames, and spares the other files 
     const steps = [
       { operation: "rule", folder: "alpha/", rules: { keepVersionsDays: 3 } },
       ...setUp,
-      ...[put(1000), put(2000), move("alpha/a", "alpha/d/b"), put(3000), ...purge("alpha/a")],
-      ...[move("alpha/d/b", "alpha/a"), put(4000), move("alpha/a", "alpha/d/b"), put(1000), ...purge("alpha/d/b")],
+      put(1000),
+      put(2000),
+      move("alpha/a", "alpha/d/b"),
+      put(3000),
+      ...purge("alpha/a"),
+      move("alpha/d/b", "alpha/a"),
+      put(4000),
+      move("alpha/a", "alpha/d/b"),
+      put(1000),
+      ...purge("alpha/d/b"),
     ] as const;
     assert.equal(await run(startNodes, steps, { outcomes }), undefined);
     assert.equal(outcomes.get("purgeFile: ok"), 2);
@@ -140,7 +148,10 @@ test("Model: a deleted bucket returns with its settings, unless its name was use
     const outcomes: Outcomes = new Map();
     const steps = [
       { operation: "rule", folder: "alpha/", rules: { keepVersionsDays: 3, replicas: 3, deleteAfterDays: 3 } },
-      ...[put, remove, { operation: "deleteBucket", bucket: "alpha" } as const, ...between],
+      put,
+      remove,
+      { operation: "deleteBucket", bucket: "alpha" } as const,
+      ...between,
       { operation: "restore", name: "alpha/a", version: 0 },
       { ...put, size: 3000 },
     ] as const;

@@ -1,10 +1,26 @@
 /** Finds the entries of a file's history for a purge, with the function that also shows them to the user. */
 
-import { type Entry, followMoves, isMoveAway } from "../../../client/base/follow-moves.ts";
 import type { FileName } from "../../catalog/model/names.ts";
 import type { HistoryEntry } from "../../catalog/versions/history-entries.ts";
 import type { Grant } from "../request/grant.ts";
 import { HistoryReader, type HistorySource } from "./history-reader.ts";
+
+/** An entry as the HTTP API shows it. */
+interface Entry {
+  readonly name: string;
+  readonly version: number;
+  readonly type?: "deleted" | "moved";
+  readonly ended?: string | null;
+  readonly to?: string;
+  readonly isMove?: true | undefined;
+  readonly movedFrom?: { readonly name: string; readonly version: number } | undefined;
+}
+
+/** `ownEntries` of the library, which lies above this layer. */
+export type OwnEntries = (
+  name: string,
+  entriesOf: (name: string) => AsyncIterator<Entry, void>,
+) => AsyncIterable<Entry>;
 
 /** The positions of a file's entries under each of its names. The present name comes first. */
 export type FileHistory = ReadonlyMap<FileName, ReadonlySet<number>>;
@@ -16,7 +32,7 @@ export type FileHistory = ReadonlyMap<FileName, ReadonlySet<number>>;
 export async function readFileHistory(
   source: HistorySource,
   grant: Grant,
-  name: FileName,
+  { name, ownEntries }: { readonly name: FileName; readonly ownEntries: OwnEntries },
   upTo: number,
 ): Promise<FileHistory> {
   async function* entriesOf(each: string): AsyncGenerator<Entry, void> {
@@ -37,9 +53,7 @@ export async function readFileHistory(
     }
   }
   const history = new Map([[name, new Set<number>()]]);
-  for await (const entry of followMoves(name, entriesOf)) {
-    // These separate the files that have had a name, so they outlast the purge of each.
-    if (isMoveAway(entry)) continue;
+  for await (const entry of ownEntries(name, entriesOf)) {
     const positions = history.get(entry.name as FileName) ?? new Set();
     history.set(entry.name as FileName, positions.add(entry.version));
   }

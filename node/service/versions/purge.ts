@@ -21,7 +21,7 @@ import { fileNotFound } from "../request/read-record.ts";
 import { scanScope } from "../request/scan-scope.ts";
 import { type CleanupResult, type CleanupScope, requireOnWhole } from "../space/cleanup.ts";
 import type { RequestContext } from "../types.ts";
-import { readFileHistory } from "./file-history.ts";
+import { type OwnEntries, readFileHistory } from "./file-history.ts";
 import { HistoryReader, type HistoryScope, refOf } from "./history-reader.ts";
 import { migrateName } from "./legacy-versions.ts";
 import { LockedFiles } from "./locked-files.ts";
@@ -36,11 +36,11 @@ interface PurgeRequest extends Pick<RequestContext, "grant" | "isAborted"> {
   readonly upTo?: Version | undefined;
 }
 
-export interface PurgeNameRequest extends PurgeRequest {
-  readonly name: FileName;
-  /** The version to remove; undefined for the whole history. */
-  readonly version: Version | undefined;
-}
+/** Without a `version`, the file's whole history is removed. */
+export type PurgeNameRequest = PurgeRequest & { readonly name: FileName } & (
+    | { readonly version: Version }
+    | { readonly version: Version | undefined; readonly ownEntries: OwnEntries }
+  );
 
 export interface PurgeFolderRequest extends PurgeRequest {
   readonly prefix: string;
@@ -69,8 +69,7 @@ export async function purgeName(options: VersionOptions, request: PurgeNameReque
   const { catalog } = options.replication;
   requireAction(grant, "delete", name);
   const purger = new Purger(options, request);
-  if (version === undefined) await purger.purgeFile(name);
-  else {
+  if (version !== undefined) {
     const record = readVersionAt(catalog, grant.clientId, name, version);
     if (
       readFile(catalog, grant.clientId, name)?.version === version ||
@@ -79,7 +78,7 @@ export async function purgeName(options: VersionOptions, request: PurgeNameReque
       throw new DepositoError("invalid-query", `version ${version} is the current version: delete the file instead`);
     await migrateName(options, { clientId: grant.clientId, name });
     if (record !== undefined) await purger.remove({ type: "version", name, position: version, record });
-  }
+  } else if ("ownEntries" in request) await purger.purgeFile(request);
   if (purger.found === 0 && !purger.isRetry) throw fileNotFound();
   const refusal = purger.locked.refusal(
     version === undefined ? "all other versions were removed" : "remove it once the lock has ended",
@@ -150,10 +149,10 @@ class Purger {
   }
 
   /** Begins with the earliest name, because only the later entries lead a retry there. */
-  async purgeFile(name: FileName): Promise<void> {
+  async purgeFile(file: { readonly name: FileName; readonly ownEntries: OwnEntries }): Promise<void> {
     const { grant, upTo = Number.POSITIVE_INFINITY } = this.#request;
     const source = historySourceOf(this.#options);
-    const history = await readFileHistory(source, grant, name, Math.min(upTo, this.#since ?? upTo));
+    const history = await readFileHistory(source, grant, file, Math.min(upTo, this.#since ?? upTo));
     for (const each of history.keys()) requireAction(grant, "delete", each);
     for (const [each, positions] of [...history].toReversed())
       await this.run({ of: { name: each }, positions }, Number.POSITIVE_INFINITY);

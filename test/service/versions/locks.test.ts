@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { ownEntries } from "../../../client/base/follow-moves.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
 import type { FileAttributes } from "../../../node/catalog/model/types.ts";
 import { BatchIdempotency } from "../../../node/service/request/batch-idempotency.ts";
@@ -44,7 +45,7 @@ test("Locks: a purge removes all noncurrent versions except the locked ones, and
   await put("some", "last");
   const { versions } = cluster.node(0).service;
   const name = parseFileName("some");
-  await assert.rejects(versions.remove({ grant: cluster.grant, name, version: undefined }), {
+  await assert.rejects(versions.remove({ grant: cluster.grant, name, version: undefined, ownEntries }), {
     code: "forbidden",
     message: `2 locked versions stay, the last until ${new Date(until).toISOString()}, 1 of them until the client ends their legal hold: all other versions were removed`,
   });

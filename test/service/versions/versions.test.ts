@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { ownEntries } from "../../../client/base/follow-moves.ts";
 import { version } from "../../../node/base/ids.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
 import { BatchIdempotency } from "../../../node/service/request/batch-idempotency.ts";
@@ -198,7 +199,7 @@ test("Versions: a key sees only the versions in its folder, and needs write perm
     await assert.rejects(versions.revert({ grant, ...ref }), { code: "forbidden" });
     await assert.rejects(versions.remove({ grant, isAborted: undefined, ...ref }), { code: "forbidden" });
   }
-  await assert.rejects(versions.remove({ grant: writing, isAborted: undefined, ...others }), {
+  await assert.rejects(versions.remove({ grant: writing, isAborted: undefined, ...others, ownEntries }), {
     code: "file-not-found",
   });
   await versions.remove({ grant: writing, isAborted: undefined, ...ref });
@@ -233,7 +234,7 @@ test("Versions: purged versions free their disk space", async () => {
   assert.deepEqual(await replicaCounts(), [2, 2, 2]);
   await cluster
     .node(0)
-    .service.versions.remove({ grant: cluster.grant, isAborted: undefined, name, version: undefined });
+    .service.versions.remove({ grant: cluster.grant, isAborted: undefined, name, version: undefined, ownEntries });
   await cluster.until(async () => (await replicaCounts()).every((count) => count === 0), "their replicas are deleted");
 });
 

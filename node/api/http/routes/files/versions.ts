@@ -4,6 +4,7 @@
  */
 
 import { z } from "zod";
+import { ownEntries } from "../../../../../client/base/follow-moves.ts";
 import {
   type FileVersion,
   type FolderReverted,
@@ -156,7 +157,8 @@ function removeRoute({ service }: ApiOptions): Route {
       const { version: one, upTo } = query;
       if (one !== undefined && upTo !== undefined)
         throw new DepositoError("invalid-query", "give either `version` or `upTo`, not both");
-      await service.versions.remove({ ...batchContextOf(exchange, grant, { one, upTo }), name, version: one, upTo });
+      const context = batchContextOf(exchange, grant, { one, upTo });
+      await service.versions.remove({ ...context, name, version: one, upTo, ownEntries });
     });
 }
 
