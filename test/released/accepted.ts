@@ -16,7 +16,243 @@ interface AcceptedDifference {
   readonly matches: readonly RegExp[];
 }
 
+/** The unsafe defaults that 0.11.0 ends. */
+const unsafeDefaults: readonly AcceptedDifference[] = [
+  {
+    from: upTo10,
+    reason: "`--after 6m delete` deleted everything older than six minutes.",
+    changelog: "A bare `m` is refused",
+    matches: [],
+  },
+  {
+    from: upTo10,
+    reason: "A quota that was a thousand times too low evicted the trash.",
+    changelog: "refuse a size such as",
+    matches: [],
+  },
+  {
+    from: upTo10,
+    reason: "A revert to a date deleted the files of that day.",
+    changelog: "goes to the end of that day",
+    matches: [],
+  },
+  {
+    from: upTo10,
+    reason: "A missing terminal counted as consent.",
+    changelog: "a `revert` that would delete files",
+    matches: [],
+  },
+  {
+    from: upTo10,
+    reason: "Newer files were overwritten.",
+    changelog: "leave a file that is newer",
+    matches: [],
+  },
+  {
+    from: upTo10,
+    reason: "Merging two folders destroyed files.",
+    changelog: "refuse to replace other content",
+    matches: [],
+  },
+  {
+    from: upTo10,
+    reason: "A purge destroyed the history of another file, and left the named file's own.",
+    changelog: "A purge of one file",
+    matches: [],
+  },
+  {
+    from: upTo10,
+    reason: "An unset variable purged or reverted all files.",
+    changelog: "refuse an empty `prefix`",
+    matches: [],
+  },
+  {
+    from: upTo10,
+    reason: "An empty guard protected nothing.",
+    changelog: "A resumable upload with an empty",
+    matches: [],
+  },
+  {
+    from: upTo10,
+    reason: "An application's key could manage users and publish.",
+    changelog: "makes an administrator's key only with",
+    matches: [],
+  },
+  {
+    from: upTo10,
+    reason: "Readers could download files that were deleted before.",
+    changelog: "do not reach the trash",
+    matches: [/^library .*\.sampleLeftBehind is gone$/],
+  },
+  {
+    from: upTo10,
+    reason: "A partial listing made sync programs delete their copies.",
+    changelog: "an S3 listing of a folder above",
+    matches: [],
+  },
+  {
+    from: upTo10,
+    reason: "The names in a denied folder were listed.",
+    changelog: "covers a folder from `--deny`",
+    matches: [],
+  },
+  {
+    from: upTo10,
+    reason: "A rename opened a denied folder, and left links and publications to the next owner of its name.",
+    changelog: "A move that takes files out",
+    matches: [],
+  },
+  {
+    from: upTo10,
+    reason: "A removed administrator kept full access.",
+    changelog: "who has made administrator's keys",
+    matches: [],
+  },
+  {
+    from: upTo10,
+    reason: "An unset variable gave a key all files.",
+    changelog: "an empty `folder` of a key",
+    matches: [
+      /^openapi POST \/v1\/keys body\.folder has (?:pattern|default) /,
+      /^request GET \/openapi\.json, [\w -]+: lost components\.schemas\.(?:NewKey\.properties\.folder\.default|(?:NewKey|NewUser|UserEdit)\.properties\.rights\.items\.\$ref)$/,
+    ],
+  },
+  {
+    from: upTo10,
+    reason: "A policy for the local network admitted every visitor.",
+    changelog: "a proxy that is not trusted",
+    matches: [],
+  },
+  {
+    from: upTo10,
+    reason: "An application that kept its files private on MinIO published them.",
+    changelog: "has no public ACLs yet",
+    matches: [],
+  },
+  {
+    from: upTo10,
+    reason: "It succeeded, and left files public.",
+    changelog: "`mc anonymous set none` fails",
+    matches: [],
+  },
+  {
+    from: upTo10,
+    reason: "An old link opened the next bucket of that name.",
+    changelog: "A link ends with its bucket",
+    matches: [],
+  },
+  {
+    from: upTo10,
+    reason: "Guests' files became public, or were shown to other guests.",
+    changelog: "A link that receives files in a public",
+    matches: [/^request POST \/v1\/folder-links, [\w -]+: 201 became 409 consent-required$/],
+  },
+  {
+    from: upTo10,
+    reason: "Such a policy was public by mistake.",
+    changelog: "from before 0.4 whose `Principal`",
+    matches: [],
+  },
+  {
+    from: upTo10,
+    reason: "Such a policy allows more than it says, and nothing reported that.",
+    changelog: "`policies-translated`",
+    matches: [],
+  },
+  {
+    from: upTo10,
+    reason: "In a script, a removal erased the backup and its history.",
+    changelog: "deletes nothing on the remote",
+    matches: [],
+  },
+  {
+    from: upTo10,
+    reason: "Settings deleted recovery points without a question.",
+    changelog: "whatever deletes recovery points",
+    matches: [],
+  },
+  {
+    from: upTo10,
+    reason: "The removal ended the backup, and filled the disks.",
+    changelog: "whose files do not fit",
+    matches: [],
+  },
+  {
+    from: upTo10,
+    reason: "The root password, which applications have, erased the history.",
+    changelog: "A new backup or standby is",
+    matches: [],
+  },
+  {
+    from: upTo10,
+    reason: "The root password led to the cluster's secrets.",
+    changelog: "admits no machine",
+    matches: [],
+  },
+  {
+    from: upTo10,
+    reason: "A former cold folder was on no remote at all.",
+    changelog: "A remote rule goes with",
+    matches: [],
+  },
+  {
+    from: upTo10,
+    reason: "If the backup's disk was not mounted, the backup went to the data's disk.",
+    changelog: "on the data's own disk",
+    matches: [],
+  },
+  {
+    from: upTo10,
+    reason: "A backup from 0.8 had no history.",
+    changelog: "gets 30 days of history",
+    matches: [],
+  },
+  {
+    from: upTo10,
+    reason: "It voided earlier backups without a question.",
+    changelog: "would outdate a metadata backup",
+    matches: [],
+  },
+  {
+    from: upTo10,
+    reason: "A restore reopened revoked keys and unpublished folders.",
+    changelog: "keeps closed the access",
+    matches: [],
+  },
+  {
+    from: upTo10,
+    reason: "Anybody could make an account and publish files.",
+    changelog: "default to `admin`",
+    matches: [],
+  },
+  {
+    from: upTo10,
+    reason: "A user who was taken out of the values kept access.",
+    changelog: "that leaves the values",
+    matches: [],
+  },
+  {
+    from: upTo10,
+    reason: "Without its disk, the server started empty and took writes.",
+    changelog: "never create a store",
+    matches: [],
+  },
+  {
+    from: upTo10,
+    reason: "Secrets went into the journal and the container's log.",
+    changelog: "a generated root key goes into",
+    matches: [],
+  },
+  {
+    from: upTo10,
+    reason: "A power cut there lost acknowledged files.",
+    changelog: "on mergerfs, FAT or exFAT is refused",
+    matches: [],
+  },
+];
+
 export const acceptedDifferences: readonly AcceptedDifference[] = [
+  ...unsafeDefaults,
   {
     from: ["0.5.0"],
     reason: "It reported what a caller may not see as absent or empty.",
