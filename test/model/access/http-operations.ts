@@ -285,7 +285,7 @@ const settings = {
   },
   publications: get(() => "public-folders", enough(onFolder("configure"))),
   publish: {
-    request: ({ folder }) => http("PUT", `public-folders/${folder}`, { name: wordOf(folder), list: true }),
+    request: ({ folder }) => consenting(http("PUT", `public-folders/${folder}`, { name: wordOf(folder), list: true })),
     rule: publishes,
   },
   unpublish: { request: ({ folder }) => http("DELETE", `public-folders/${folder}`), rule: onFolder("configure") },
