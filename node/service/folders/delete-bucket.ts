@@ -7,7 +7,7 @@ import { DepositoError } from "../../base/errors.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import { foldersIn } from "../../catalog/folders/read-folders.ts";
 import { sizeOf } from "../../catalog/model/seal.ts";
-import { endLinksUnder } from "../access/link-reach.ts";
+import { endLinksUnder } from "../access/links/link-reach.ts";
 import { uploadsTo } from "../multipart/find-uploads.ts";
 import { list } from "../read/list.ts";
 import type { Grant } from "../request/grant.ts";

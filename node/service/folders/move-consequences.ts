@@ -7,7 +7,7 @@ import type { FileRecord } from "../../catalog/model/types.ts";
 import { fileRange } from "../../catalog/tables/keys.ts";
 import { readFile } from "../../catalog/tables/read-rows.ts";
 import { shownSha256 } from "../../encryption/digests.ts";
-import { linksAround, linksUnder } from "../access/link-reach.ts";
+import { linksAround, linksUnder } from "../access/links/link-reach.ts";
 import { type Consequence, consequence } from "../request/consent.ts";
 import type { Grant } from "../request/grant.ts";
 import { reportOf } from "./exposure.ts";

@@ -23,7 +23,7 @@ import {
   publicationChangeFields,
 } from "../../catalog/tables/publications.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
-import { consequencesOfPublication } from "../access/link-exposure.ts";
+import { consequencesOfPublication } from "../access/links/link-exposure.ts";
 import { uploadsTo } from "../multipart/find-uploads.ts";
 import { type Consent, requireConsent } from "../request/consent.ts";
 import { Grant } from "../request/grant.ts";

@@ -43,11 +43,13 @@ export class ConsentRequired extends DepositoError {
   }
 }
 
+export function covers(consent: Consent | undefined, consequences: readonly Consequence[]): boolean {
+  return consent === "all" || consequences.every((each) => each.count <= (consent?.get(keyOf(each)) ?? 0));
+}
+
 /** @throws {ConsentRequired} unless `consent` covers each consequence */
 export function requireConsent(consent: Consent | undefined, consequences: readonly Consequence[]): void {
-  if (consent === "all") return;
-  if (consequences.some((each) => each.count > (consent?.get(keyOf(each)) ?? 0)))
-    throw new ConsentRequired(consequences);
+  if (!covers(consent, consequences)) throw new ConsentRequired(consequences);
 }
 
 /** The token that accepts these consequences. It is no secret: whoever may send the request may also send `*`. */

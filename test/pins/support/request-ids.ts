@@ -81,6 +81,7 @@ const service = {
   edit: change,
   remove: change,
   changeBatch: change,
+  moves: { openings: async () => [] },
   storedDeposit: change,
   editClient: change,
   removeKey: change,

@@ -149,7 +149,7 @@ test("a bucket stays while its history has the denied names of files that were m
   await attach(allow("s3:*"));
   await create("left");
   await denyInBucket("left", "s3:ListBucket");
-  await owner("PATCH /v1/records/left/a", { body: { name: "elsewhere/b" } });
+  await owner("PATCH /v1/records/left/a", { body: { name: "elsewhere/b" }, headers: { "deposito-consent": "*" } });
   await expect(409, user, "DELETE /left");
   await owner("POST /v1/purges", { body: { prefix: "left/" } });
   await expect(204, user, "DELETE /left");

@@ -24,7 +24,7 @@ import { modifiedAtOf } from "../../../../catalog/model/record-updates.ts";
 import type { FileRecord } from "../../../../catalog/model/types.ts";
 import type { ListRequest } from "../../../../service/read/list-types.ts";
 import type { SearchRequest } from "../../../../service/read/search.ts";
-import { requireConsent } from "../../../../service/request/consent.ts";
+import { covers, requireConsent } from "../../../../service/request/consent.ts";
 import type { EditPlan, PlannedSpace } from "../../../../service/types.ts";
 import type { AuthorFilter } from "../../../../service/versions/authors.ts";
 import { largeResponseBytes, RequestQueue } from "../../../admission/request-queue.ts";
@@ -174,6 +174,8 @@ export function editRoute({ service, config }: ApiOptions): Route {
             ...(consequences.length > 0 && { consequences: consequencesJson(consequences) }),
           });
         }
+        // Nobody is asked about a move that would be refused, or learns its consequences.
+        if (!covers(consent, consequences)) await service.planEdit(request);
         requireConsent(consent, consequences);
         let isCopying = false;
         const onRemoteRead = delayForRemote(exchange.response);

@@ -6,9 +6,9 @@
  * the statements that applied there, from the maker's policies and from the bucket's.
  */
 
-import { DepositoError } from "../../base/errors.ts";
-import { userNamedBy } from "../../catalog/folders/bucket-policies.ts";
-import { maxPolicyBytes } from "../../catalog/model/limits.ts";
+import { DepositoError } from "../../../base/errors.ts";
+import { userNamedBy } from "../../../catalog/folders/bucket-policies.ts";
+import { maxPolicyBytes } from "../../../catalog/model/limits.ts";
 import {
   type Action,
   allRights,
@@ -17,16 +17,16 @@ import {
   normalizeRights,
   prefixesOf,
   type Rights,
-} from "../../catalog/model/rights.ts";
-import type { CatalogView } from "../../catalog/model/types.ts";
-import { type AccessKey, publicIdOf } from "../../catalog/tables/access-keys.ts";
-import { actionsOfRight } from "../policy/actions.ts";
-import { bindStatement } from "../policy/bind-statement.ts";
-import { readPolicyOver } from "../policy/bucket-statements.ts";
-import { type PolicyStatement, parsePolicy } from "../policy/parse-policy.ts";
-import { questionAboutAll } from "../policy/principal.ts";
-import { readHolding } from "../policy/read-principal.ts";
-import type { Grant } from "../request/grant.ts";
+} from "../../../catalog/model/rights.ts";
+import type { CatalogView } from "../../../catalog/model/types.ts";
+import { type AccessKey, publicIdOf } from "../../../catalog/tables/access-keys.ts";
+import { actionsOfRight } from "../../policy/actions.ts";
+import { bindStatement } from "../../policy/bind-statement.ts";
+import { readPolicyOver } from "../../policy/bucket-statements.ts";
+import { type PolicyStatement, parsePolicy } from "../../policy/parse-policy.ts";
+import { questionAboutAll } from "../../policy/principal.ts";
+import { readHolding } from "../../policy/read-principal.ts";
+import type { Grant } from "../../request/grant.ts";
 
 /** @throws {DepositoError} `limit-reached` */
 export function ceilingOf(

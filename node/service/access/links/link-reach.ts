@@ -3,13 +3,13 @@
  * whatever gets that name next.
  */
 
-import type { ClientId } from "../../base/ids.ts";
-import { refusalError } from "../../catalog/commands/refusal-error.ts";
-import { isLink, type LinkKey, publicIdOf } from "../../catalog/tables/access-keys.ts";
-import type { ServiceOptions } from "../options.ts";
-import type { Grant } from "../request/grant.ts";
-import { proposeAudited } from "../request/propose.ts";
-import { AccessLists, type ListingOptions } from "./lists.ts";
+import type { ClientId } from "../../../base/ids.ts";
+import { refusalError } from "../../../catalog/commands/refusal-error.ts";
+import { isLink, type LinkKey, publicIdOf } from "../../../catalog/tables/access-keys.ts";
+import type { ServiceOptions } from "../../options.ts";
+import type { Grant } from "../../request/grant.ts";
+import { proposeAudited } from "../../request/propose.ts";
+import { AccessLists, type ListingOptions } from "../lists.ts";
 
 export type LinkOptions = ListingOptions & Pick<ServiceOptions, "clock">;
 

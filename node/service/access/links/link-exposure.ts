@@ -1,13 +1,13 @@
 /** The consequences of combining a link that receives files with a publication or a link that shows those files. */
 
-import type { ClientId } from "../../base/ids.ts";
-import { bucketOf, type Folder } from "../../catalog/folders/folder.ts";
-import { foldersIn } from "../../catalog/folders/read-folders.ts";
-import type { CatalogView } from "../../catalog/model/types.ts";
-import type { LinkKey } from "../../catalog/tables/access-keys.ts";
-import { accessWithin, reportOf } from "../folders/exposure.ts";
-import { type Consequence, consequence } from "../request/consent.ts";
-import type { Grant } from "../request/grant.ts";
+import type { ClientId } from "../../../base/ids.ts";
+import { bucketOf, type Folder } from "../../../catalog/folders/folder.ts";
+import { foldersIn } from "../../../catalog/folders/read-folders.ts";
+import type { CatalogView } from "../../../catalog/model/types.ts";
+import type { LinkKey } from "../../../catalog/tables/access-keys.ts";
+import { accessWithin, reportOf } from "../../folders/exposure.ts";
+import { type Consequence, consequence } from "../../request/consent.ts";
+import type { Grant } from "../../request/grant.ts";
 import { type LinkOptions, linksAround, linksUnder } from "./link-reach.ts";
 
 export async function consequencesOfLink(
