@@ -17,6 +17,7 @@ interface AcceptedDifference {
 }
 
 /** The unsafe defaults that 0.11.0 ends. */
+const upTo10: readonly Release[] = ["0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0", "0.10.0"];
 const unsafeDefaults: readonly AcceptedDifference[] = [
   {
     from: upTo10,
