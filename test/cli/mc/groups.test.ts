@@ -18,7 +18,7 @@ test("mc: a group is managed, and user info shows a user's groups and own rights
     ["admin policy attach s readonly --group staff", /To Group: staff/],
     ["admin policy attach s readonly --group staff --user ana", /either the user/],
     ["admin policy attach s readwrite --group staff", /To Group: staff\n$/],
-    ["admin policy detach s readwrite readonly --group staff", /by ana .*mirror/],
+    ["admin policy detach s readwrite readonly --group staff", /From Group: staff\n$/],
     ["admin policy set s writeonly group=staff", /is set on group/],
     ["admin group disable s staff", /Disabled group/],
     ["admin group info s staff", /Status: disabled\nPolicy: writeonly\nMembers: ana/],

@@ -39,7 +39,7 @@ test("Space: the figures include deleted buckets and files outside buckets, and 
       ["kept/", 2, 1, 4],
     ],
   );
-  await allow({ "kept/": ["list"], "gone/sub/": ["list"] });
+  await allow({ "kept/": ["list", "delete"], "gone/sub/": ["list", "delete"] });
   assert.partialDeepStrictEqual(await space("", user), { isPartial: true });
   assert.deepEqual((await space("", user)).folders, all.slice(2));
   assert.equal(first.disks, undefined);
