@@ -80,8 +80,3 @@ export function cancelBucketDeletion(draft: Draft, index: LogIndex, clientId: Cl
   else if (bucket.unchangedSince !== undefined)
     putFolder(draft, index, clientId, { ...bucket, unchangedSince: undefined });
 }
-
-export function bucketBeingDeleted(draft: Draft, clientId: ClientId, name: string): Folder | undefined {
-  const bucket = readFolderRow(draft, clientId, bucketOf(name));
-  return bucket?.unchangedSince === undefined ? undefined : bucket;
-}
