@@ -213,7 +213,9 @@ function addRemoteReplica(draft: Draft, { remote, blob }: FileRecord, { source }
     return remote.state === "leaving" ? undefined : { ...targetOf(remote), state: "missing", damaged: false };
   putObjectEntry(draft, object, entry);
   const live = { liveBlobs: object.liveBlobs + 1, liveBytes: object.liveBytes + entry.sealedBytes };
-  changeObject(draft, object, { ...object, ...live, deadAtIndex: undefined });
+  // The object's row can be older than the entry that it regained.
+  const revival = entry.sealedId !== undefined && ({ isRevived: true } as const);
+  changeObject(draft, object, { ...object, ...live, ...revival, deadAtIndex: undefined });
   return remote;
 }
 
