@@ -86,7 +86,10 @@ describe("saving a backup", () => {
     });
     writeFileSync(options.out, "an older one");
     const { header, sizeBytes } = await saveBackup(options);
-    assert.deepEqual(requests, [["/v1/cluster/backup", "Bearer the token"]]);
+    assert.deepEqual(requests, [
+      ["/v1/cluster/backup", "Bearer the token"],
+      ["/v1/cluster/backup/confirm", "Bearer the token"],
+    ]);
     assert.deepEqual([header.applied.index, sizeBytes], [11, bytes.length]);
     assert.ok(readFileSync(options.out).equals(bytes));
     assert.equal(statSync(options.out).mode & 0o077, 0);

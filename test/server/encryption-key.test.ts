@@ -25,7 +25,7 @@ const withKeys = (own?: string, other?: string) => ({
 const automatic = { MINIO_KMS_AUTO_ENCRYPTION: "on" };
 
 const operatorOf = ({ apiUrl }: InProcessServer) =>
-  new OperatorClient({ endpoints: [apiUrl], clientId: root.id, secret: root.secret });
+  new OperatorClient({ endpoints: [apiUrl], clientId: root.id, secret: root.secret, confirm: () => true });
 const command = ({ apiUrl }: InProcessServer, ...words: string[]) =>
   runCommand(["encryption", ...words], environmentOf([apiUrl], { clientId: root.id, secret: root.secret }));
 const read = async (server: InProcessServer, name: string) => (await server.s3("GET", `/files/${name}`)).text();

@@ -92,6 +92,8 @@ test("Remote scan: it starts over for a rule that changes meanwhile, and the nex
   await record(300);
   await rule("b/", { remote });
   const job = { step: remoteAssignment(options) };
+  // The first step reads the rules, and the second some of the files.
+  await job.step();
   await job.step();
   await rule("b/", { remote: null });
   await run(job);

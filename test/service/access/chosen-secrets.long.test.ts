@@ -23,7 +23,12 @@ async function startWithKey(t: TestContext, servesS3: boolean) {
   await restart(servesS3 ? withS3 : {});
   const endpoints = [node.apiUrl];
   const owner = await DepositoClient.register({ endpoints });
-  await new DepositoClient({ endpoints, ...owner }).addKey({ can: "write", keyId: key.clientId, secret: key.secret });
+  await new DepositoClient({ endpoints, ...owner }).addKey({
+    can: "write",
+    admin: true,
+    keyId: key.clientId,
+    secret: key.secret,
+  });
   const isAcceptedByS3 = async () => {
     const headers = signRequest({ ...key, method: "GET", url: "/", port, nowMs: Date.now() });
     const response = await fetch(`http://127.0.0.1:${port}/`, { headers: { ...headers, connection: "close" } });

@@ -139,7 +139,9 @@ for (const [at, [needs, ...template]] of requests.entries())
     await allow({});
     assert.doesNotMatch((await user(line, options)).text, /current|"locked"|<Key>a<|\/a"/);
     assert.equal(await versions(), before);
-    await allow({ [`${bucket}/`]: needs });
+    // Only a right that can also change files reaches earlier versions.
+    const readsHistory = /^GET .*(version|past)/.test(line);
+    await allow({ [`${bucket}/`]: readsHistory ? [...needs, "delete"] : needs });
     const { status, text } = await user(line, options);
     assert.ok(status < 300 && !text.includes("<Error>"), `${status} ${text}`);
   });
