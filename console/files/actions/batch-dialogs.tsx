@@ -17,6 +17,7 @@ import type { Entry } from "../../state/files/entries.ts";
 import { areEmptyFolders } from "../../state/files/folders.ts";
 import { baseNameOf, isTopFolder } from "../../state/files/names.ts";
 import { keepsSome, restorableDays } from "../../state/files/restorable-days.ts";
+import { hasRulesBesidesTrash } from "../../state/files/top-folders.ts";
 import type { SelectionTotals } from "../../state/files/totals.ts";
 import { client } from "../../state/session.ts";
 import { text } from "../../text/text.ts";
@@ -71,6 +72,9 @@ export function ConfirmRemove({ entries, sum, title, onRemove, onClose }: Remove
     >
       {warning}
       {buckets.length > 0 && <p class="dim">{actions.buckets.deleted}</p>}
+      {buckets.some((name) => hasRulesBesidesTrash(rules ?? [], name)) && (
+        <p class="dim">{actions.buckets.staysForRules}</p>
+      )}
     </Confirm>
   );
 }

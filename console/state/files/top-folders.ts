@@ -1,7 +1,9 @@
 /** Top-level folders, which S3 calls buckets. Unlike other folders they can exist without files, through their settings. */
 
 import { type DepositoClient, DepositoProblem } from "../../../client/index.ts";
+import { rulesAround } from "../../../client/operations/lists.ts";
 import { may } from "../access/own-key.ts";
+import { take } from "../take.ts";
 import { isTopFolder, topFoldersOf } from "./names.ts";
 
 export async function folderExists(api: DepositoClient, folder: string): Promise<boolean> {
@@ -34,12 +36,22 @@ export async function remainingBuckets(api: DepositoClient, emptied: readonly st
 /** `precondition-failed`: below level 5, the trash would go with the bucket's rules. */
 const reasonsToStay = ["bucket-not-empty", "forbidden", "precondition-failed", "invalid-name"];
 
+/** Only some rules return with a deleted bucket. Without the others, a restored file could expire earlier. */
+async function trashNeedsRules(api: DepositoClient, bucket: string): Promise<boolean> {
+  const hasMoreThanTrash = (await rulesAround(api, [bucket])).folders.some(
+    ({ folder, ...kinds }) =>
+      folder.startsWith(bucket) &&
+      (folder !== bucket || Object.keys(kinds).some((kind) => kind !== "keepVersionsDays")),
+  );
+  return hasMoreThanTrash && (await take(api.versions.list({ prefix: bucket, deleted: true }), 1)).length > 0;
+}
+
 /** Deletes emptied buckets with their settings. The files in their trash keep their periods. Returns those that stay. */
 export async function deleteBuckets(api: DepositoClient, buckets: readonly string[]): Promise<readonly string[]> {
   const staying: string[] = [];
   for (const folder of buckets) {
     try {
-      if (may("bucket", folder)) await api.deleteBucket(folder.slice(0, -1));
+      if (may("bucket", folder) && !(await trashNeedsRules(api, folder))) await api.deleteBucket(folder.slice(0, -1));
       else staying.push(folder);
     } catch (error) {
       const slug = error instanceof DepositoProblem ? error.slug : "";

@@ -116,7 +116,7 @@ test("Command line: mv ends the links to a folder's old name", async () => {
   await client.put("photos/trip/day/a.jpg", "photo");
   await client.folderLinks.create({ folder: "photos/", kind: "view" });
   await client.folderLinks.create({ folder: "photos/trip/day/", kind: "view" });
-  const { code } = await run(["mv", "photos/trip/", "photos/2026/"]);
+  const { code } = await run(["mv", "photos/trip/", "photos/2026/", "--force"]);
   assert.deepEqual(
     [code, (await client.folderLinks.list()).filter(({ folder }) => folder.startsWith("photos/trip/"))],
     [0, []],
