@@ -46,6 +46,7 @@ export const actionsEn = {
     nothingLost: "No files will be lost.",
     deleted:
       "A bucket is deleted with its settings and its links. Restoring its files brings back its trash, protections, replica counts and quota, but not its links, public access, expiry or remote.",
+    staysForRules: "A bucket with rules of its own stays, with its settings, if its files go to the trash.",
   },
   invalidName: "A name cannot be “.” or “..”, or contain “/”.",
   moveWarnings: {

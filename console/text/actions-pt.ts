@@ -48,6 +48,8 @@ export const actionsPt: ActionsText = {
     nothingLost: "Nenhum arquivo será perdido.",
     deleted:
       "Um bucket é excluído com suas configurações e seus links. Restaurar os arquivos traz de volta a lixeira, as proteções, o número de réplicas e a cota, mas não os links, o acesso público, a expiração nem o remoto.",
+    staysForRules:
+      "Um bucket com regras próprias permanece, com suas configurações, se os arquivos forem para a lixeira.",
   },
   invalidName: "Um nome não pode ser “.” ou “..”, nem conter “/”.",
   moveWarnings: {

@@ -1,6 +1,6 @@
 /** Top-level folders, which S3 calls buckets. Unlike other folders they can exist without files, through their settings. */
 
-import { type DepositoClient, DepositoProblem } from "../../../client/index.ts";
+import { type DepositoClient, DepositoProblem, type FolderRulesJson } from "../../../client/index.ts";
 import { rulesAround } from "../../../client/operations/lists.ts";
 import { may } from "../access/own-key.ts";
 import { take } from "../take.ts";
@@ -36,14 +36,18 @@ export async function remainingBuckets(api: DepositoClient, emptied: readonly st
 /** `precondition-failed`: below level 5, the trash would go with the bucket's rules. */
 const reasonsToStay = ["bucket-not-empty", "forbidden", "precondition-failed", "invalid-name"];
 
-/** Only some rules return with a deleted bucket. Without the others, a restored file could expire earlier. */
-async function trashNeedsRules(api: DepositoClient, bucket: string): Promise<boolean> {
-  const hasMoreThanTrash = (await rulesAround(api, [bucket])).folders.some(
+export function hasRulesBesidesTrash(rules: readonly FolderRulesJson[], bucket: string): boolean {
+  return rules.some(
     ({ folder, ...kinds }) =>
       folder.startsWith(bucket) &&
       (folder !== bucket || Object.keys(kinds).some((kind) => kind !== "keepVersionsDays")),
   );
-  return hasMoreThanTrash && (await take(api.versions.list({ prefix: bucket, deleted: true }), 1)).length > 0;
+}
+
+/** Only some rules return with a deleted bucket. Without the others, a restored file could expire earlier. */
+async function trashNeedsRules(api: DepositoClient, bucket: string): Promise<boolean> {
+  if (!hasRulesBesidesTrash((await rulesAround(api, [bucket])).folders, bucket)) return false;
+  return (await take(api.versions.list({ prefix: bucket, deleted: true }), 1)).length > 0;
 }
 
 /** Deletes emptied buckets with their settings. The files in their trash keep their periods. Returns those that stay. */
