@@ -23,6 +23,8 @@ const en = {
     `${counted(points.count, "recovery point")} on ${points.subject} will be deleted for good (${period(points, "to")}).`,
   "points-lose-files": ({ subject, remote }: Dependence) =>
     `The existing recovery points on ${subject} will lose the files that lie on ${remote}.`,
+  "cold-files-released": ({ subject, remote }: Dependence) =>
+    `${remote} will stop keeping deleted files for the recovery points on ${subject}, which then lose those files.`,
   "nodes-may-fill": ({ subject, neededBytes, freeBytes }: Space) =>
     `The replicas from ${subject} may fill the nodes, which need up to ${sizeText(neededBytes, "en")} for them, and have ${sizeText(freeBytes, "en")} free.`,
 };
@@ -39,6 +41,8 @@ const pt: typeof en = {
     `Exclusão definitiva de ${counted(points.count, "ponto", "pontos")} de recuperação em ${points.subject} (${period(points, "a")}).`,
   "points-lose-files": ({ subject, remote }) =>
     `Os pontos de recuperação existentes em ${subject} perderão os arquivos que estão em ${remote}.`,
+  "cold-files-released": ({ subject, remote }) =>
+    `${remote} deixará de guardar arquivos excluídos para os pontos de recuperação em ${subject}, que então perdem esses arquivos.`,
   "nodes-may-fill": ({ subject, neededBytes, freeBytes }) =>
     `As réplicas de ${subject} podem encher os nós, que precisam de até ${sizeText(neededBytes, "pt")} para elas e têm ${sizeText(freeBytes, "pt")} livres.`,
 };

@@ -87,17 +87,30 @@ function requireSpace({ name, lacksSpace, onlyThere, freeBytes, backup }: Remova
 }
 
 /** Lists none for a removal that is refused anyway, so that nobody is asked in vain. */
-function consequencesOf(record: RemoteRecord, removal: Omit<Removal, "consequences">): readonly Consequence[] {
+function consequencesOf(
+  record: RemoteRecord,
+  removal: Omit<Removal, "consequences">,
+  others: readonly RemoteRecord[],
+): readonly Consequence[] {
   const { name, neededBytes, freeBytes, dependentRemotes = [], detaches } = removal;
   if (removal.lacksSpace || removal.mirrors !== undefined) return [];
   const mayFill = record.state === "active" && neededBytes > freeBytes;
   const filling = mayFill ? [consequence("nodes-may-fill", name, 1, { neededBytes, freeBytes })] : [];
-  if (detaches) return filling;
+  // Cold storage keeps a deleted file only for the points that the cluster knows.
+  const released = others
+    .filter((other) => record.isBackup && mayNeed(record, other))
+    .map((other) => consequence("cold-files-released", name, 1, { remote: other.name }));
+  if (detaches) return [...filling, ...released];
   return [
     ...filling,
     ...pointsDeleted(name, record.backups.filter(isFinished)),
     ...dependentRemotes.map((other) => consequence("points-lose-files", other, 1, { remote: name })),
   ];
+}
+
+/** Whether a point on `store` may need files on `other`. A remote's id is the index of the entry that added it. */
+function mayNeed(store: RemoteRecord, other: RemoteRecord): boolean {
+  return store.backups.some(({ index }) => index > other.id);
 }
 
 export async function cancelRemoval(
@@ -148,6 +161,7 @@ async function describeRemoval(
     assignedBytes += replication.totals().nodes.get(id)?.missingBytes ?? 0;
   }
   const detaches = !request.deletesObjects && (canDetach(options) || readProtected(replication.catalog) !== undefined);
+  const others = readRemotes(replication.catalog).filter(({ id }) => id !== record.id);
   const removal: Omit<Removal, "consequences"> = {
     name: record.name,
     state: record.state,
@@ -164,14 +178,11 @@ async function describeRemoval(
     history,
     ...(record.mirrors && { mirrors: record.mirrors.map(({ name }) => name) }),
     backups: record.backups.filter(isFinished).length,
-    // A remote's id is the index of the entry that added it.
-    dependentRemotes: readRemotes(replication.catalog)
-      .filter(({ id, backups }) => id !== record.id && backups.some(({ index }) => index > record.id))
-      .map(({ name }) => name),
+    dependentRemotes: others.filter((other) => mayNeed(other, record)).map(({ name }) => name),
     ruleCount: totals.rules,
     rules: await findRules(options, record, Math.min(totals.rules, maxListedRules)),
   };
-  return { ...removal, consequences: request.acceptLoss ? [] : consequencesOf(record, removal) };
+  return { ...removal, consequences: request.acceptLoss ? [] : consequencesOf(record, removal, others) };
 }
 
 async function findRules(

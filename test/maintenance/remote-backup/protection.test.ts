@@ -151,8 +151,9 @@ for (const first of ["usb", "cold"])
     await write({ "cold/a": undefined });
     const before = dataKeys("cold");
 
+    await assert.rejects(settle(remotes.remove("usb")), /consequences: cold-files-released$/);
     for (const name of first === "usb" ? ["usb", "cold"] : ["cold", "usb"]) {
-      assert.equal((await settle(remotes.remove(name))).detaches, true);
+      assert.equal((await settle(remotes.remove(name, accepted))).detaches, true);
       for (let count = 0; count < 4; count++) await pass(6 * hourMs);
       assert.equal(readRemoteByName(replication.catalog, name), undefined);
     }
