@@ -45,6 +45,7 @@ export const headerSamples: Readonly<Record<string, string>> = {
   "content-type": "text/plain; charset=utf-8",
   cookie: "other=1; deposito-sign-in=uniq",
   date: pastDate,
+  "deposito-consent": "0123456789ab-1",
   digest: `SHA-256=${sha256}`,
   expect: "100-continue",
   expires: futureDate,
