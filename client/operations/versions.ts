@@ -284,8 +284,8 @@ export class Versions {
   }
 
   /**
-   * Permanently deletes the histories of all names that start with `prefix`. Current files and locked versions stay.
-   * An empty prefix needs `all`.
+   * Does what `remove` does for all names that start with `prefix`. Current files, locked versions and the versions of
+   * files that were moved to other names stay. An empty prefix needs `all`.
    */
   async purge({
     prefix,

@@ -19,3 +19,12 @@ export function fileHistory(store: Store, name: Name, follows: (entry: Entry) =>
   walk(name);
   return own;
 }
+
+/** True for a version, and for a move that leads from a version to its earlier names. */
+export function isPartOfHistory(store: Store, entry: Entry): boolean {
+  const endsAtVersion = (at: Entry | undefined): boolean =>
+    at?.kind === "moved"
+      ? endsAtVersion(store.history(at.toName).find(({ serial }) => serial === at.to))
+      : at?.kind === "version";
+  return entry.kind === "version" || (entry.movedFrom !== undefined && endsAtVersion(entry));
+}

@@ -1,7 +1,7 @@
 /** The operations of the reference model: what each step changes, or why it is refused. */
 
 import { forgetRecreatedBuckets, rememberBucket } from "./deleted-buckets.ts";
-import { fileHistory } from "./file-history.ts";
+import { fileHistory, isPartOfHistory } from "./file-history.ts";
 import { withDate } from "./filtered-rules.ts";
 import { actionsOf, ageKinds, isEnabled, keepPeriods, refusalOfPeriods } from "./periods.ts";
 import { rename } from "./rename.ts";
@@ -342,11 +342,8 @@ export class Model extends Store {
         refuseIf(entry?.kind === "version" && this.isLocked(entry), "locked");
         return entry && this.erase(entry);
       }
-      case "purgeFolder": {
-        const upTo = this.#numberOf(step.upTo);
-        for (const name of names) if (name.startsWith(step.folder) && canAccess(by, name)) this.#purge(name, upTo);
-        return;
-      }
+      case "purgeFolder":
+        return this.#purgeFolder(step.folder, this.#numberOf(step.upTo), by);
       case "purgeVersions":
         for (const name of names) if (name.startsWith(step.folder)) this.#purge(name, Number.POSITIVE_INFINITY);
         return;
@@ -647,10 +644,25 @@ export class Model extends Store {
     return target && (this.pick("http", target.name, target.version)?.number ?? 1);
   }
 
-  #purgeFile(name: Name, upTo: number | undefined, by: Actor): "ok" | "idle" | "partly locked" {
-    const own = fileHistory(this, name, ({ number = 0, movedFrom }) => {
+  #historyOf(name: Name, upTo: number | undefined, by: Actor): ReadonlySet<Entry> {
+    return fileHistory(this, name, ({ number = 0, movedFrom }) => {
       return movedFrom !== undefined && number <= (upTo ?? number) && canAccess(by, movedFrom.name);
     });
+  }
+
+  /** Purges each file of the folder, and then the traces under its names that belong to no history. */
+  #purgeFolder(folder: string, upTo: number | undefined, by: Actor): void {
+    const inside = names.filter((name) => name.startsWith(folder) && canAccess(by, name));
+    const files = inside.map((name) => ({ name, own: this.#historyOf(name, upTo, by) }));
+    for (const { name, own } of files) for (const each of names) if (each !== name) this.#purge(each, upTo, own);
+    for (const { name, own } of files) this.#purge(name, upTo, own);
+    const noncurrent = inside.map((name) => this.history(name).filter(({ endedAt }) => endedAt !== undefined));
+    const traces = noncurrent.filter((entries) => !entries.some((entry) => isPartOfHistory(this, entry)));
+    for (const entry of traces.flat()) this.erase(entry);
+  }
+
+  #purgeFile(name: Name, upTo: number | undefined, by: Actor): "ok" | "idle" | "partly locked" {
+    const own = this.#historyOf(name, upTo, by);
     const outcomes = names
       .filter((each) => own.values().some((entry) => entry.name === each))
       .map((each) => this.#purge(each, upTo, own));

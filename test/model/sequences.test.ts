@@ -139,6 +139,27 @@ test("Model: a purge follows a file through renames, and spares the other files 
   }
 });
 
+test("Model: a folder's purge follows the files that were moved in, and spares those that were moved out", async () => {
+  const put = (name: Name, size: number) => ({ operation: "put", name, size }) as const;
+  const move = (name: Name, to: Name) => ({ operation: "move", name, to }) as const;
+  const versioning = { operation: "versioning", bucket: "alpha", status: "Enabled" } as const;
+  for (const setUp of [[], [versioning]]) {
+    const steps = [
+      { operation: "rule", folder: "", rules: { keepVersionsDays: 3 } },
+      ...setUp,
+      ...[1000, 2000].flatMap((size) => [put("alpha/a", size), put("alpha/d/b", size)]),
+      move("alpha/d/b", "beta/a"),
+      move("alpha/a", "alpha/d/c"),
+      { operation: "purgeFolder", folder: "alpha/d/" },
+      move("beta/a", "alpha/d/c"),
+      move("alpha/d/c", "alpha/a"),
+      { operation: "purgeFolder", folder: "alpha/d/" },
+      { operation: "purgeFolder", folder: "alpha/" },
+    ] as const;
+    assert.equal(await run(startNodes, steps, { outcomes: new Map() }), undefined);
+  }
+});
+
 test("Model: a deleted bucket returns with its settings, unless its name was used again", async () => {
   const [put, remove] = [
     { operation: "put", name: "alpha/a", size: 1000 },

@@ -300,8 +300,9 @@ function names(change: Change, item: Stored): boolean {
   const { asked } = change;
   const { kind, name } = item;
   if (asked.operation === "abortUploads") return kind === "upload" && name.startsWith(asked.folder);
-  if (asked.operation === "purgeFolder" || asked.operation === "purgeVersions")
-    return kind === "version" && name.startsWith(asked.folder);
+  if (asked.operation === "purgeVersions") return kind === "version" && name.startsWith(asked.folder);
+  // As in `mayPurge`, the histories reach beyond the folder.
+  if (asked.operation === "purgeFolder") return kind === "version";
   if (asked.operation === "deleteBucket") return kind === "upload" && name.startsWith(`${asked.bucket}/`);
   if (asked.operation === "purgeFile") return kind === "version" && mayPurge(asked, name);
   if (asked.operation === "s3Delete" && "version" in asked) return kind !== "upload" && name === asked.name;

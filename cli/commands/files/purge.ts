@@ -2,10 +2,13 @@
  * Permanently deletes version histories for `deposito rm --forever`, sparing any version created after the
  * command has looked.
  */
+import { ruleFor } from "../../../client/display/folder-rules.ts";
+import { shellQuote } from "../../../client/display/shell-quote.ts";
 import type { FileVersion } from "../../../client/index.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import { lockText } from "../../output/lock-text.ts";
 import type { Session } from "../../session.ts";
+import { readRules } from "../../stored-files/move-effects.ts";
 import { isForbidden, unlessNotFound } from "../../stored-files/resolve-name.ts";
 import { AdaptiveConcurrency } from "../../transfer/adaptive-concurrency.ts";
 import { inParallel } from "../../transfer/in-parallel.ts";
@@ -17,36 +20,71 @@ interface PurgeScope {
   readonly removed?: ReadonlySet<string>;
 }
 
-/** Deletes the histories in a folder after its files were removed. `isEmptied` is true if no file remains. */
+/**
+ * Without a trash, a removal destroys the only entry that leads to the file's earlier names. So such a folder is also
+ * purged before its files are removed. Returns the names that had versions until then.
+ */
+export async function purgeUnlessTrashed(session: Session, prefix: string, upTo: number): Promise<readonly string[]> {
+  const { signal } = session;
+  const { versions } = session.client();
+  const rules = await readRules(session, [prefix]);
+  const folders = [prefix, ...rules.map(({ folder }) => folder).filter((folder) => folder.startsWith(prefix))];
+  if (folders.every((folder) => ruleFor(rules, folder, "keepVersionsDays")?.value)) return [];
+  const names = await Array.fromAsync(versions.list({ prefix, signal }), ({ name }) => name);
+  // The key may still remove some of the files, and hears of the others then.
+  await versions.purge({ prefix, upTo, signal }).catch((error: unknown) => {
+    if (!isForbidden(error)) throw error;
+  });
+  return names;
+}
+
+/**
+ * Deletes the histories in a folder after its files were removed. `isEmptied` is true if no file remains. `purged` comes
+ * from `purgeUnlessTrashed`.
+ */
 export async function purgeFolder(
   session: Session,
   prefix: string,
-  purge: PurgeScope & { readonly isEmptied: boolean },
+  purge: PurgeScope & { readonly isEmptied: boolean; readonly purged: readonly string[] },
 ): Promise<void> {
-  const { output, signal } = session;
+  const { signal } = session;
   const { versions } = session.client();
-  const unreported = new Set<string>();
+  const names = new Set(purge.purged);
   let isAllConfirmed = purge.isEmptied;
   for await (const { name, version } of versions.list({ prefix, signal })) {
     if (version > purge.confirmedUpTo) isAllConfirmed = false;
-    if (purge.removed?.has(name) !== true) unreported.add(name);
+    names.add(name);
   }
   // Purging the whole prefix would also delete the histories of remaining files, and unconfirmed versions.
   if (!isAllConfirmed) return await purgeNames(session, versions.list({ prefix, signal }), purge);
   const { locked } = await versions.purge({ prefix, upTo: purge.confirmedUpTo, signal });
-  if (locked > 0) {
-    session.setExitReason("refused");
-    for await (const version of versions.list({ prefix, signal })) {
-      if (version.lockedUntil === undefined) continue;
-      const { texts } = output;
+  const kept = await reportKept(session, prefix, { locked, upTo: purge.confirmedUpTo });
+  for (const name of names) if (!kept.has(name) && purge.removed?.has(name) !== true) reportRemoved(session, name);
+}
+
+/** Says why versions are left after a folder's purge, and returns their names. */
+async function reportKept(
+  session: Session,
+  prefix: string,
+  { locked, upTo }: { readonly locked: number; readonly upTo: number },
+): Promise<ReadonlySet<string>> {
+  const { output, signal } = session;
+  const { texts } = output;
+  const refuse = (message: string) => session.fail(new CommandError("refused", message));
+  const names = new Set<string>();
+  let [unnamed, hasMovedFiles] = [locked, false];
+  if (locked > 0) session.setExitReason("refused");
+  for await (const version of session.client().versions.list({ prefix, signal })) {
+    names.add(version.name);
+    if (locked > 0 && version.lockedUntil !== undefined) {
       const subject = texts.versionOf(version.name, version.version);
-      session.fail(
-        new CommandError("refused", texts.lockedNotRemoved(subject, lockText(version, texts) ?? texts.locked)),
-      );
-      unreported.delete(version.name);
-    }
+      refuse(texts.lockedNotRemoved(subject, lockText(version, texts) ?? texts.locked));
+      unnamed -= 1;
+    } else hasMovedFiles ||= version.version <= upTo;
   }
-  for (const name of unreported) reportRemoved(session, name);
+  if (unnamed > 0) refuse(texts.users.leftBehind.lockedElsewhere(unnamed));
+  if (hasMovedFiles) output.note(texts.users.leftBehind.ofMovedFiles(shellQuote(prefix)));
+  return names;
 }
 
 /**

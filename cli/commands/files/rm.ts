@@ -28,6 +28,7 @@ import {
   purgeFolder,
   purgeHistory,
   purgeNames,
+  purgeUnlessTrashed,
   removeVersions,
 } from "./purge.ts";
 
@@ -107,6 +108,7 @@ async function removeFolder(session: Session, prefix: string, options: RmOptions
   if (file !== undefined) await removeIfUnchanged(session, file, options, client);
   else if (name !== undefined && shouldPurge(options))
     await purgeNames(session, session.client().versions.history(name, { signal }), { confirmedUpTo });
+  const purged = shouldPurge(options) ? await purgeUnlessTrashed(session, prefix, confirmedUpTo) : [];
   const removed = new Set<string>();
   let isEmptied = true;
   // `purgeFolder` deletes the versions afterwards, so this loop removes only the current files.
@@ -119,7 +121,7 @@ async function removeFolder(session: Session, prefix: string, options: RmOptions
     else if (shouldPurge(options)) removed.add(record.name);
   });
   if (prefix !== "/") await endLinks(session, prefix);
-  if (shouldPurge(options)) await purgeFolder(session, prefix, { confirmedUpTo, removed, isEmptied });
+  if (shouldPurge(options)) await purgeFolder(session, prefix, { confirmedUpTo, removed, isEmptied, purged });
 }
 
 /** A key that may delete nothing in the folder has been told so for each file. */
@@ -148,7 +150,7 @@ async function confirmUpTo(
   const [files, noncurrent] = [await tally(listPrefix(session, prefix, { deletes: true })), await tally(versions())];
   if (options.force !== true) {
     if (files.count + noncurrent.count === 0) throw emptyPrefixError(session, prefix);
-    const counts = { files: files.count, versions: noncurrent.count };
+    const counts = { files: files.count, versions: noncurrent.count, isPurge: shouldPurge(options) };
     await confirmRemoval(session, prefix, counts, fileName);
   }
   return Math.max(files.newest, noncurrent.newest);
@@ -235,11 +237,12 @@ async function removeOne(
 async function confirmRemoval(
   session: Session,
   prefix: string,
-  { files, versions }: { readonly files: number; readonly versions: number },
+  { files, versions, isPurge }: { readonly files: number; readonly versions: number; readonly isPurge: boolean },
   file: string | undefined,
 ): Promise<void> {
   const { texts } = session.output;
   const ambiguityHint = file === undefined ? undefined : texts.fileOrFolder(shellQuote(file), shellQuote(prefix));
   const forever = versions === 0 ? [] : [texts.versionsDeletedPermanently(versions)];
+  if (isPurge) forever.push(texts.users.leftBehind.followsMoves);
   await requireConsent(session, [texts.buckets.removalCount(prefix, files, file), ...forever], ambiguityHint);
 }

@@ -39,11 +39,11 @@ export async function refuseGuardedTrash(catalog: CatalogReader, grant: Grant, b
     const prefixes = guardedPrefixes(denial, bucket);
     // The traces of deletions and moves have no bytes, but they reveal names. `deposito purge` would leave them.
     const traces = hidesNames(denial) ? prefixes.map(eventsIn) : [];
-    const command = traces.length > 0 ? "rm -rf --forever" : "purge";
+    const thenTraces = traces.length > 0 ? ` && deposito rm -rf --forever ${bucket}` : "";
     if (await hasRows(catalog, [...prefixes.map(versionsIn), ...traces]))
       throw new DepositoError(
         "precondition-failed",
-        `the trash of ${bucket} would outlast its policy, whose ${denial.label} denies access to it. First remove the bucket's policy, or empty the trash: deposito ${command} ${bucket}`,
+        `the trash of ${bucket} would outlast its policy, whose ${denial.label} denies access to it. First remove the bucket's policy, or empty the trash: deposito purge ${bucket}${thenTraces}`,
       );
   }
 }

@@ -1,9 +1,9 @@
-/** Finds the entries of a file's history for a purge, with the function that also shows them to the user. */
+/** Finds the entries of files' histories for a purge, with the function that also shows them to the user. */
 
 import type { FileName } from "../../catalog/model/names.ts";
 import type { HistoryEntry } from "../../catalog/versions/history-entries.ts";
 import type { Grant } from "../request/grant.ts";
-import { HistoryReader, type HistorySource } from "./history-reader.ts";
+import { HistoryReader, type HistoryScope, type HistorySource } from "./history-reader.ts";
 
 /** An entry as the HTTP API shows it. */
 interface Entry {
@@ -58,6 +58,33 @@ export async function readFileHistory(
     history.set(entry.name as FileName, positions.add(entry.version));
   }
   return history;
+}
+
+/** One page of a folder's names. */
+export interface FolderHistories {
+  /** The positions of all entries under each name. */
+  readonly positions: ReadonlyMap<FileName, ReadonlySet<number>>;
+  /** The names that a file was moved to or from. The entries of any other name are exactly the history of its file. */
+  readonly moved: ReadonlySet<FileName>;
+  /** The page's last name, if more remain. */
+  readonly next: FileName | undefined;
+}
+
+/** Reads whole names until `scope.sizeHint` entries are reached. */
+export async function readFolderHistories(source: HistorySource, scope: HistoryScope): Promise<FolderHistories> {
+  const reader = new HistoryReader(source, scope);
+  const positions = new Map<FileName, Set<number>>();
+  const moved = new Set<FileName>();
+  let last: FileName | undefined;
+  for (let read = 0; ; read++) {
+    const entry = await reader.next();
+    if (entry === undefined) return { positions, moved, next: undefined };
+    if (read >= scope.sizeHint && entry.name !== last) return { positions, moved, next: last };
+    last = entry.name;
+    positions.set(last, (positions.get(last) ?? new Set<number>()).add(entry.position));
+    const { type, isMove, movedFrom } = toEntry(entry);
+    if (type === "moved" || isMove || movedFrom) moved.add(last);
+  }
 }
 
 function toEntry(entry: HistoryEntry): Entry {

@@ -38,6 +38,8 @@ export interface HistoryScope {
    * returned again first, followed by the entries older than `entry`.
    */
   readonly after?: { readonly name: string; readonly entry?: EntryRef | undefined } | undefined;
+  /** The last name to read. */
+  readonly through?: FileName | undefined;
   /** Roughly how many entries the caller needs. */
   readonly sizeHint: number;
   /** Restricts reading to current versions or to all other entries. Default: both. */
@@ -71,13 +73,14 @@ export class HistoryReader {
   #listed: string | undefined;
   #current: HistoryEntry | undefined;
 
-  constructor({ catalog, ticks }: HistorySource, { clientId, of, after, sizeHint, tables }: HistoryScope) {
+  constructor({ catalog, ticks }: HistorySource, { clientId, of, after, through, sizeHint, tables }: HistoryScope) {
     this.#catalog = catalog;
     this.#after = after;
     const prefix = "name" in of ? `${of.name}\0` : of.prefix;
     const table = (rangeOf: Table["rangeOf"], read: Table["read"], from?: Uint8Array): Table => {
       const start = from ?? (after && rangeOf(`${after.name}\0`).before);
-      const range = start === undefined ? rangeOf(prefix) : rangeFrom(rangeOf(prefix), start);
+      const whole = { ...rangeOf(prefix), ...(through && { before: rangeOf(`${through}\0`).before }) };
+      const range = start === undefined ? whole : rangeFrom(whole, start);
       return { rows: new RowStream(catalog, ticks, range, sizeHint), read, rangeOf, head: undefined };
     };
     const version = (row: Row) => entryOf(listedFile(clientId, row));

@@ -1,5 +1,8 @@
 /**
  * Permanently deletes (purges) the version history of a file or a folder. Current files and locked versions are kept.
+ *
+ * A purge follows files through their moves (`file-history.ts`). A cleanup frees the space under a prefix instead, so it
+ * takes whatever is stored there.
  */
 
 import { DepositoError } from "../../base/errors.ts";
@@ -12,16 +15,16 @@ import { sizeOf } from "../../catalog/model/seal.ts";
 import type { CatalogReader } from "../../catalog/model/types.ts";
 import { readFile, readLevel } from "../../catalog/tables/read-rows.ts";
 import { type HistoryEntry, isS3Version } from "../../catalog/versions/history-entries.ts";
-import { readVersionAt } from "../../catalog/versions/read-history.ts";
+import { followMoves, readVersionAt } from "../../catalog/versions/read-history.ts";
 import type { BatchIdempotency } from "../request/batch-idempotency.ts";
 import { BatchProposer } from "../request/batch-proposer.ts";
 import { requireAction, requireThroughout } from "../request/permissions.ts";
 import { proposeAllAs } from "../request/propose.ts";
 import { fileNotFound } from "../request/read-record.ts";
-import { scanScope } from "../request/scan-scope.ts";
+import { type ScanScope, scanScope } from "../request/scan-scope.ts";
 import { type CleanupResult, type CleanupScope, requireOnWhole } from "../space/cleanup.ts";
 import type { RequestContext } from "../types.ts";
-import { type OwnEntries, readFileHistory } from "./file-history.ts";
+import { type FileHistory, type OwnEntries, readFileHistory, readFolderHistories } from "./file-history.ts";
 import { HistoryReader, type HistoryScope, refOf } from "./history-reader.ts";
 import { migrateName } from "./legacy-versions.ts";
 import { LockedFiles } from "./locked-files.ts";
@@ -86,19 +89,19 @@ export async function purgeName(options: VersionOptions, request: PurgeNameReque
   if (refusal !== undefined) throw refusal;
 }
 
-/** Purges the histories of one page of names. @throws {DepositoError} `forbidden`, `upload-aborted`, `no-quorum` */
-export async function purgeFolder(options: VersionOptions, request: PurgeFolderRequest): Promise<PurgeFolderResult> {
-  const { grant, after } = request;
+/**
+ * Purges the history of each file on one page of names, as `purgeName` would.
+ * @throws {DepositoError} `forbidden`, `upload-aborted`, `no-quorum`
+ */
+export async function purgeFolder(
+  options: VersionOptions,
+  request: PurgeFolderRequest & { readonly ownEntries: OwnEntries },
+): Promise<PurgeFolderResult> {
+  const { grant } = request;
   requireThroughout(grant, ["delete", "list"], request.prefix);
   const scope = scanScope(options.replication.catalog, grant, request.prefix);
   const purger = new Purger(options, request);
-  const next =
-    scope &&
-    (await purger.run(
-      { of: { prefix: scope.prefix }, after: after && { name: after } },
-      entriesPerPage,
-      scope.catalog,
-    ));
+  const next = scope && (await purger.purgeFiles(scope, request));
   return { ...purger.removed, locked: purger.locked.count, next };
 }
 
@@ -116,6 +119,13 @@ export async function cleanUpVersions(
   return { count: removed.versions, bytes: removed.bytes, locked: locked.count, newer, next };
 }
 
+/** The earliest name comes first, because only the later entries lead a retry there. */
+function earlierNamesOf(history: FileHistory): readonly FileName[] {
+  return [...history.keys()].slice(1).reverse();
+}
+
+type Names = Pick<HistoryScope, "of" | "after" | "through">;
+
 class Purger {
   readonly locked: LockedFiles;
   readonly removed = { versions: 0, bytes: 0 };
@@ -128,7 +138,7 @@ class Purger {
   /** On a retry, the log index of the first attempt. Entries that became noncurrent after it are kept. */
   readonly #since: number | undefined;
   #pending: HistoryEntry[] = [];
-  /** Names for which at least one version is kept. */
+  /** Names for which the present `run` keeps at least one version. */
   readonly #kept = new Set<FileName>();
 
   constructor(options: VersionOptions, request: PurgeRequest & Partial<CleanupScope>) {
@@ -148,33 +158,89 @@ class Purger {
     await this.#flush();
   }
 
-  /** Begins with the earliest name, because only the later entries lead a retry there. */
-  async purgeFile(file: { readonly name: FileName; readonly ownEntries: OwnEntries }): Promise<void> {
-    const { grant, upTo = Number.POSITIVE_INFINITY } = this.#request;
-    const source = historySourceOf(this.#options);
-    const history = await readFileHistory(source, grant, file, Math.min(upTo, this.#since ?? upTo));
-    for (const each of history.keys()) requireAction(grant, "delete", each);
-    for (const [each, positions] of [...history].toReversed())
-      await this.run({ of: { name: each }, positions }, Number.POSITIVE_INFINITY);
+  async purgeFile({ name, ownEntries }: { readonly name: FileName; readonly ownEntries: OwnEntries }): Promise<void> {
+    const history = await this.#historyOf(name, ownEntries);
+    for (const each of [...earlierNamesOf(history), name]) await this.#purgeUnder(each, history);
   }
 
-  /** Purges whole names until `maxEntries` is reached. Returns the last name purged if more remain. */
+  /** Returns the page's last name if more remain. */
+  async purgeFiles(
+    { prefix, catalog }: ScanScope,
+    { after, ownEntries }: Pick<PurgeFolderRequest, "after"> & { readonly ownEntries: OwnEntries },
+  ): Promise<FileName | undefined> {
+    const scope = { of: { prefix }, after: after && { name: after } };
+    const { positions, moved, next } = await readFolderHistories(
+      { ...historySourceOf(this.#options), catalog },
+      { ...scope, clientId: this.#request.grant.clientId, sizeHint: entriesPerPage },
+    );
+    const own = new Map(positions);
+    const histories: FileHistory[] = [];
+    for (const name of moved) {
+      const history = await this.#historyOf(name, ownEntries);
+      own.set(name, history.get(name) ?? new Set());
+      histories.push(history);
+    }
+    for (const history of histories) for (const name of earlierNamesOf(history)) await this.#purgeUnder(name, history);
+    await this.run({ ...scope, through: next, own }, Number.POSITIVE_INFINITY, catalog);
+    await this.#removeTraces({ ...scope, through: next }, catalog);
+    // The page of an earlier name may have passed while that name still had versions.
+    for (const name of new Set(histories.flatMap(earlierNamesOf)))
+      if (name.startsWith(prefix) && !own.has(name)) await this.#removeTraces({ of: { name } });
+    return next;
+  }
+
+  async #historyOf(name: FileName, ownEntries: OwnEntries): Promise<FileHistory> {
+    const { grant, upTo = Number.POSITIVE_INFINITY } = this.#request;
+    const source = historySourceOf(this.#options);
+    const history = await readFileHistory(source, grant, { name, ownEntries }, Math.min(upTo, this.#since ?? upTo));
+    for (const each of history.keys()) requireAction(grant, "delete", each);
+    return history;
+  }
+
+  async #purgeUnder(name: FileName, own: FileHistory): Promise<void> {
+    await this.run({ of: { name }, own }, Number.POSITIVE_INFINITY);
+  }
+
+  /** Removes the markers and moves of each name under which no file has a history any more. They would reveal the name. */
+  async #removeTraces(scope: Names, catalog?: CatalogReader): Promise<void> {
+    const reader = this.#readerOf(scope, catalog);
+    const traces: HistoryEntry[] = [];
+    const needed = new Set<FileName>();
+    for (let entry = await reader.next(); entry !== undefined; entry = await reader.next())
+      if (this.#isNeeded(entry)) {
+        needed.add(entry.name);
+        reader.skipName(entry.name);
+      } else traces.push(entry);
+    await this.#removeOldestFirst(traces, needed);
+  }
+
+  #isNeeded(entry: HistoryEntry): boolean {
+    if (entry.type === "version" || this.#isUnseen(entry, entry.type === "moved" ? entry.to.position : 0)) return true;
+    // A file that only passed through this name finds its earlier names by this move.
+    if (entry.type === "marker" || entry.movedFrom === undefined) return false;
+    return followMoves(this.#options.replication.catalog, entry.clientId, entry.to, () => true) !== undefined;
+  }
+
+  #readerOf(scope: Names, catalog: CatalogReader = this.#options.replication.catalog): HistoryReader {
+    return new HistoryReader(
+      { ...historySourceOf(this.#options), catalog },
+      { ...scope, clientId: this.#request.grant.clientId, sizeHint: commandsPerBatch, tables: "noncurrent" },
+    );
+  }
+
+  /**
+   * Purges whole names until `maxEntries` is reached, or with `own` only those of their entries. Returns the last name
+   * purged if more remain.
+   */
   async run(
-    { positions, ...scope }: Pick<HistoryScope, "of" | "after"> & { readonly positions?: ReadonlySet<number> },
+    { own, ...scope }: Names & { readonly own?: FileHistory },
     maxEntries: number,
-    catalog: CatalogReader = this.#options.replication.catalog,
+    catalog?: CatalogReader,
   ): Promise<FileName | undefined> {
     const { grant, upTo, asOf, isDryRun } = this.#request;
     const { clientId } = grant;
-    const reader = new HistoryReader(
-      { ...historySourceOf(this.#options), catalog },
-      {
-        ...scope,
-        clientId,
-        sizeHint: commandsPerBatch,
-        tables: "noncurrent",
-      },
-    );
+    const reader = this.#readerOf(scope, catalog);
+    this.#kept.clear();
     // An S3 delete marker hides the older versions, so it is removed only after all of them. With a bound, any marker
     // or move may belong to a version that stays.
     const goesLast = (entry: HistoryEntry) =>
@@ -197,19 +263,23 @@ class Purger {
       }
       const isUnseen = this.#isUnseen(entry, newer);
       [last, newer] = [entry.name, entry.position];
-      if (positions?.has(entry.position) === false) this.#leave(entry);
+      if (own !== undefined && own.get(entry.name)?.has(entry.position) !== true) this.#leave(entry);
       else if (isUnseen) this.#keepUnseen(entry);
       else if (goesLast(entry)) markers.push(entry);
       else this.#add(entry);
       if (this.#pending.length === commandsPerBatch) await this.#flush();
     }
     await this.#flush();
-    for (const marker of markers.toReversed()) {
-      if (!this.#kept.has(marker.name)) this.#add(marker);
+    await this.#removeOldestFirst(markers, this.#kept);
+    return entry === undefined ? undefined : last;
+  }
+
+  async #removeOldestFirst(events: readonly HistoryEntry[], exceptOf: ReadonlySet<FileName>): Promise<void> {
+    for (const event of events.toReversed()) {
+      if (!exceptOf.has(event.name)) this.#add(event);
       if (this.#pending.length === commandsPerBatch) await this.#flush();
     }
     await this.#flush();
-    return entry === undefined ? undefined : last;
   }
 
   /** Leaves an entry of another file. If S3 lists that file's version, the delete markers must go on hiding it. */

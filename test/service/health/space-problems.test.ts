@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { ownEntries } from "../../../client/base/follow-moves.ts";
 import { problemText, stepText } from "../../../client/display/problems/texts.ts";
 import { grantOf } from "../../support/grants.ts";
 import { InProcessCluster, minFreeBytes, someBytes } from "../../support/in-process-cluster.ts";
@@ -44,7 +45,7 @@ async function start(options: Parameters<typeof InProcessCluster.start>[0] = { n
         grant: grantOf(replication.catalog, keyId),
         ...overrides,
       }),
-    purge: () => service.versions.purgeFolder({ grant: cluster.grant, prefix: "", after: undefined }),
+    purge: () => service.versions.purgeFolder({ grant: cluster.grant, prefix: "", after: undefined, ownEntries }),
     /** Of a disk of 100 MB, whose reserve is 6 MB. */
     leave(usableBytes: number, nodes = cluster.ids) {
       for (const id of nodes) {

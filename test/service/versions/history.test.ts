@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
+import { ownEntries } from "../../../client/base/follow-moves.ts";
 import { TickLimiter } from "../../../node/base/flow/tick-limiter.ts";
 import { version } from "../../../node/base/ids.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
@@ -7,7 +8,7 @@ import type { S3Entry } from "../../../node/catalog/versions/history-entries.ts"
 import type { VersionId } from "../../../node/catalog/versions/s3-version-id.ts";
 import { BatchIdempotency } from "../../../node/service/request/batch-idempotency.ts";
 import type { Grant } from "../../../node/service/request/grant.ts";
-import type { VersionsRequest } from "../../../node/service/versions/list-versions.ts";
+import { type VersionsRequest, versionRefOf } from "../../../node/service/versions/list-versions.ts";
 import type { RevertFolderRequest } from "../../../node/service/versions/revert-folder.ts";
 import { s3EntriesOf, uniqueIdOf } from "../../../node/service/versions/s3-find.ts";
 import { InProcessCluster, noPreconditions } from "../../support/in-process-cluster.ts";
@@ -148,17 +149,47 @@ test("Purge: a folder's history is deleted in a few log entries, and a locked ve
   await move("d/moved", "elsewhere");
   const { replication } = cluster.node(0);
   const before = replication.applied;
-  const purged = await service.versions.purgeFolder({ grant, prefix: "d/", after: undefined });
-  assert.deepEqual([purged, replication.applied - before], [{ versions: 6, bytes: 18, locked: 1, next: undefined }, 2]);
+  const purged = await service.versions.purgeFolder({ grant, prefix: "d/", after: undefined, ownEntries });
+  assert.deepEqual([purged, replication.applied - before], [{ versions: 4, bytes: 12, locked: 1, next: undefined }, 2]);
   assert.deepEqual(
     (await s3Entries("d/held")).map(({ type }) => type),
     ["marker", "version"],
   );
-  for (const name of ["d/gone", "d/moved"].map(parseFileName))
-    assert.deepEqual(await list({ name }), { versions: [], events: [], next: undefined });
+  assert.deepEqual(await list({ name: parseFileName("d/gone") }), { versions: [], events: [], next: undefined });
   assert.deepEqual(await files(), { "d/stays": "two", elsewhere: "two", other: "two" });
   assert.equal((await list({ prefix: "other" })).versions.length, 1);
 });
+
+for (const isVersioned of [false, true])
+  test(`Purge: a folder's files take their histories along, into it and out of it${isVersioned ? ", with S3 versions" : ""}`, async (t) => {
+    const { put, move, remove, list, service, grant } = await start(t);
+    if (isVersioned)
+      for (const bucket of ["d/", "e/"]) await service.rules.set(grant, bucket, { s3Versions: "enabled" });
+    const paths = [
+      ["d/out", "e/out"],
+      ["e/in", "d/in"],
+      ["e/past", "d/past", "e/beyond"],
+      ["d/z", "d/m", "d/a"],
+    ];
+    for (const [first = "", ...later] of paths) {
+      for (const text of ["one", "two"]) await put(first, text);
+      for (const [at, name] of later.entries()) await move(later[at - 1] ?? first, name);
+    }
+    await put("d/out", "of the next file");
+    for (const name of ["d/out", "d/in", "d/a", "e/beyond"]) await remove(name);
+    const kept = async () => [
+      ...new Set((await list({ prefix: "" })).versions.map(({ record }) => versionRefOf(record).name)),
+    ];
+
+    await service.versions.purgeFolder({ grant, prefix: "d/", after: undefined, ownEntries });
+
+    assert.deepEqual(await kept(), ["d/out", ...(isVersioned ? ["d/past"] : []), "e/beyond", "e/past"]);
+    assert.equal((await list({ prefix: "d/out" })).versions.length, isVersioned ? 2 : 1);
+    for (const name of ["d/a", "d/m", "d/z"].map(parseFileName))
+      assert.deepEqual((await list({ name })).events, [], name);
+    await service.versions.remove({ grant, name: parseFileName("e/beyond"), version: undefined, ownEntries });
+    assert.deepEqual(await kept(), ["d/out"], "the file that passed through the folder still has its first name");
+  });
 
 test("Purge: a retry keeps the versions that became noncurrent in the meantime", async (t) => {
   const { put, list, service, grant } = await start(t);
@@ -167,6 +198,7 @@ test("Purge: a retry keeps the versions that became noncurrent in the meantime",
       grant,
       prefix: "",
       after: undefined,
+      ownEntries,
       idempotency: new BatchIdempotency({ grant, key: "once" }),
     });
   await put("a", "one");

@@ -15,12 +15,14 @@ async function startWithDeleted(...deleted: readonly string[]) {
   return { ...user, versions: async () => (await Array.fromAsync(client.versions.list())).map(({ name }) => name) };
 }
 
-test("rm: -r --forever deletes the versions of files that were deleted or moved away earlier", async () => {
+test("rm: -r --forever deletes the versions of files that were deleted earlier, but not of one that was moved away", async () => {
   const { client, run, versions } = await startWithDeleted("docs", "docs/gone", "docs/gone", "docs2/gone");
   for (const name of ["docs/here", "docs/moved"]) for (const text of ["one", "two"]) await client.put(name, text);
   await client.move("docs/moved", "elsewhere");
-  const { code, stderr } = await run(["rm", "-rf", "--forever", "docs"]);
-  assert.deepEqual([code, await versions()], [0, ["docs2/gone"]], stderr);
+  const { code, stdout, stderr } = await run(["rm", "-rf", "--forever", "docs"]);
+  assert.deepEqual([code, await versions()], [0, ["docs/moved", "docs2/gone"]], stderr);
+  assert.doesNotMatch(stdout, /docs\/moved/);
+  assert.match(stderr, /deposito purge docs\/ --left-behind/);
   assert.deepEqual(
     (await Array.fromAsync(client.list())).map(({ name }) => name),
     ["elsewhere"],
@@ -112,10 +114,11 @@ for (const isOlderNode of [false, true])
     await assert.rejects(client.versions.remove("docs/a", { upTo, version: upTo }), { slug: "invalid-query" });
   });
 
-test("rm: --forever deletes the versions under a file's earlier name, also if its present folder has no trash", async () => {
-  const { client, run, versions } = await startWithDeleted();
-  await client.rules.set({ folder: "unkept/", keepVersionsDays: 0 });
-  for (const text of ["draft", "final"]) await client.put("docs/a", text);
-  await client.move("docs/a", "unkept/a");
-  assert.deepEqual([(await run(["rm", "--forever", "unkept/a"])).code, await versions()], [0, []]);
-});
+for (const target of ["unkept/a", "-rf unkept/"])
+  test(`rm: --forever ${target} deletes the versions under a file's earlier name, also if its present folder has no trash`, async () => {
+    const { client, run, versions } = await startWithDeleted();
+    await client.rules.set({ folder: "unkept/", keepVersionsDays: 0 });
+    for (const text of ["draft", "final"]) await client.put("docs/a", text);
+    await client.move("docs/a", "unkept/a");
+    assert.deepEqual([(await run(["rm", "--forever", ...target.split(" ")])).code, await versions()], [0, []]);
+  });

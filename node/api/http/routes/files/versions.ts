@@ -275,7 +275,7 @@ function revertedJson({
 function purgeRoute({ service, config }: ApiOptions): Route {
   return clientRoute("purgeFolder", "post", "/v1/purges", [...historyActions, "s3:DeleteObjectVersion"])
     .describe(
-      "Permanently delete the version histories in a folder, except for current files and locked versions. Each request handles one batch: repeat it with `after` until `next` is null",
+      "Permanently delete the history of each file in a folder, also under the file's earlier names. Current files, locked versions and the versions of files that were moved out stay. Each request handles one batch: repeat it with `after` until `next` is null",
     )
     .problems("invalid-name", "invalid-header")
     .headers(idempotencyHeader)
@@ -287,6 +287,7 @@ function purgeRoute({ service, config }: ApiOptions): Route {
       const work = service.versions.purgeFolder({
         ...context,
         prefix,
+        ownEntries,
         upTo: upTo === undefined ? undefined : version(upTo),
         after: after === undefined ? undefined : parseFileName(after),
       });
