@@ -10,11 +10,14 @@ import {
   changesRequest,
   changesResponse,
 } from "../../../../../client/wire/batch.ts";
+import { asExpectedError, hasCode } from "../../../../base/errors.ts";
 import type { Sha256 } from "../../../../base/ids.ts";
 import { parseFileName } from "../../../../catalog/model/names.ts";
 import type { FileRecord } from "../../../../catalog/model/types.ts";
 import type { BatchContext, FileChange, ChangeResult as ServiceChangeResult } from "../../../../service/batch/types.ts";
-import { requireConsent } from "../../../../service/request/consent.ts";
+import type { Rename } from "../../../../service/folders/lasting-denials.ts";
+import { type Consent, covers, requireConsent } from "../../../../service/request/consent.ts";
+import type { Grant } from "../../../../service/request/grant.ts";
 import type { Service } from "../../../../service/service.ts";
 import { largeResponseBytes } from "../../../admission/request-queue.ts";
 import type { Exchange } from "../../../exchange.ts";
@@ -38,6 +41,7 @@ const headers = idempotencyHeader.extend({
 });
 
 type ChangeJson = z.output<typeof changesRequest>["changes"][number];
+type Move = Extract<FileChange, { type: "edit" }> & Rename;
 
 export function batchChangesRoute(options: RouteOptions): Route {
   const { service, config } = options;
@@ -66,7 +70,7 @@ export function batchChangesRoute(options: RouteOptions): Route {
       { 200: jsonResponse("The result of each change", changesResponse) },
       async ({ exchange, grant, consent, body }) => {
         const { changes } = body;
-        requireConsent(consent, await service.moves.openings(grant, changes.flatMap(renameIn)));
+        await requireConsentToMoves(service, grant, consent, changes.flatMap(moveIn));
         let isCopying = false;
         const context = { ...batchContextOf(exchange, grant), onCopy: () => (isCopying = true) };
         await sendJsonWithKeepAlive(exchange, changeAll(service, exchange, context, changes), {
@@ -79,9 +83,27 @@ export function batchChangesRoute(options: RouteOptions): Route {
 }
 
 /** An invalid name is refused by itself later. It must not reach the policies' patterns, because it can be very long. */
-function renameIn(json: ChangeJson): readonly { readonly from: string; readonly to: string }[] {
+function moveIn(json: ChangeJson): readonly Move[] {
   const change = "edit" in json ? parseOrRefuse(() => parseChange(json)) : undefined;
-  return change && "newName" in change && change.newName ? [{ from: change.name, to: change.newName }] : [];
+  return change && "newName" in change && change.newName ? [{ ...change, from: change.name, to: change.newName }] : [];
+}
+
+/** A key is not asked about a move that it may not make, and does not learn its consequences. The batch refuses it. */
+async function requireConsentToMoves(
+  service: Service,
+  grant: Grant,
+  consent: Consent,
+  moves: readonly Move[],
+): Promise<void> {
+  if (covers(consent, await service.moves.openings(grant, moves))) return;
+  const allowed: Move[] = [];
+  for (const move of moves) {
+    await grant.pacer?.next();
+    const refusal = await service.planEdit({ ...move, grant }).then(() => undefined, asExpectedError);
+    // An earlier change of the batch can remove any other reason, such as a missing file.
+    if (![refusal, refusal?.cause].some((error) => hasCode(error, "forbidden"))) allowed.push(move);
+  }
+  requireConsent(consent, await service.moves.openings(grant, allowed));
 }
 
 async function changeAll(

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type ConsentRequired, DepositoClient } from "../../../../../client/index.ts";
+import { type ConsentRequired, DepositoClient, type DepositoProblem } from "../../../../../client/index.ts";
 import { InProcessCluster } from "../../../../support/in-process-cluster.ts";
 import { HttpClient } from "../../../s3/support/http-client.ts";
 
@@ -93,6 +93,29 @@ test("Folder moves: a publication that stays and a link at the new name need con
     (await client.folderLinks.list()).map(({ folder }) => folder),
     ["shown/"],
   );
+});
+
+test("Folder moves: a batch refuses a move that the key may not make, and tells it of no link", async () => {
+  const { client, endpoints, put } = await setUp();
+  await put("shown/a", "private/a", "read/a", "own/a");
+  await client.folderLinks.create({ folder: "shown/", kind: "view" });
+  const { keyId, secret } = await client.addKey({
+    can: "custom",
+    rights: [
+      { prefix: "shown/", actions: ["add"] },
+      { prefix: "read/", actions: ["get"] },
+      { prefix: "own/", actions: ["get", "put", "add", "delete"] },
+    ],
+  });
+  const key = new DepositoClient({ endpoints, clientId: keyId, secret });
+  const move = (...renames: [string, string][]) =>
+    Array.fromAsync(
+      key.editMany(renames.map(([name, to]) => ({ name, change: { name: to } }))),
+      (result) => "error" in result && (result.error as DepositoProblem).slug,
+    );
+
+  assert.deepEqual(await move(["private/a", "shown/b"], ["read/a", "shown/c"]), ["file-not-found", "forbidden"]);
+  assert.deepEqual(await move(["own/a", "shown/b"]), ["consent-required"]);
 });
 
 test("Folder moves: a move keeps the rights of its key, belongs to it, and ends with it", async () => {
