@@ -17,6 +17,7 @@ import {
 } from "../connection/response-checks.ts";
 import { DepositoProblem } from "../errors.ts";
 import type {
+  FileReverted,
   FileVersion,
   FolderReverted,
   HistoryEvent,
@@ -26,7 +27,6 @@ import type {
   Purged,
   VersionPage,
 } from "../wire/versions.ts";
-import type { FileRecordJson } from "../wire.ts";
 import { withHealth } from "./legacy-records.ts";
 import { onNewerNode } from "./newer-routes.ts";
 import { type PointRevertOptions, type PointRevertResult, revertToPoint } from "./revert-to-point.ts";
@@ -181,7 +181,7 @@ export class Versions {
   /**
    * Restores an earlier version of a file. The current content becomes a noncurrent version. `from` is the name whose
    * history has the version, if the file has been moved since. With `overwrite: false`, it fails as
-   * `precondition-failed` if the name has a file.
+   * `precondition-failed` if the name has a file. `buckets` is set if the file's deleted bucket returned with it.
    */
   async revert(
     name: string,
@@ -191,7 +191,7 @@ export class Versions {
       overwrite,
       signal,
     }: Abortable & { readonly from?: string | undefined; readonly overwrite?: boolean | undefined } = {},
-  ): Promise<FileRecordJson> {
+  ): Promise<FileReverted> {
     const json = { version, from: from === name ? undefined : from, overwrite };
     const request = { method: "POST", path: pathOf(name), json, isChange: true, signal };
     return withHealth(await this.#connection.requestJson(request, record));

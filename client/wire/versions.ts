@@ -4,7 +4,7 @@
  */
 
 import { z } from "zod";
-import { flag, lockedUntil, partialMark } from "../wire.ts";
+import { fileRecord, flag, lockedUntil, partialMark } from "../wire.ts";
 import { author } from "./author.ts";
 
 const time = z.iso
@@ -198,6 +198,11 @@ const returnedBuckets = z
     description:
       "Deleted buckets that return, with the settings that return and those that do not, such as `denials` or `publication`",
   });
+export type ReturnedBucket = NonNullable<z.infer<typeof returnedBuckets>>[number];
+
+/** The response to `POST /v1/versions/{name}`. */
+export const fileReverted = z.object({ ...fileRecord.shape, buckets: returnedBuckets }).meta({ id: "FileReverted" });
+export type FileReverted = z.infer<typeof fileReverted>;
 
 /** The body of `POST /v1/reverts`. */
 export const folderRevertRequest = z

@@ -36,6 +36,7 @@ import { client, owner } from "../state/session.ts";
 import { take } from "../state/take.ts";
 import { text } from "../text/text.ts";
 import { BackupMatches } from "./backup-matches.tsx";
+import { OmittedSettings } from "./omitted-settings.tsx";
 import { type Column, PickTable } from "./pick-table.tsx";
 import { RetentionNote } from "./retention-note.tsx";
 
@@ -232,7 +233,7 @@ function JobReport() {
   const job = trashJob.value;
   const { trash: strings, deposits } = text.value;
   if (job === undefined) return null;
-  const { action, done, total, skipped, error, isFinished } = job;
+  const { action, done, total, skipped, returned, error, isFinished } = job;
   const dismiss = () => {
     trashJob.value = undefined;
   };
@@ -249,6 +250,7 @@ function JobReport() {
         </Button>
       </div>
       <ErrorMessage error={error} />
+      <OmittedSettings buckets={returned} />
       {skipped.length > 0 && (
         <ul class="name-list" aria-label={strings.skipped} tabIndex={0}>
           {skipped.slice(0, maxNames).map((file) => (

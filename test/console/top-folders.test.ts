@@ -9,7 +9,7 @@ await FakePage.open();
 const { endpoints, signInClient } = await import("../../console/state/session.ts");
 const { batchProgress, runBatch } = await import("../../console/state/files/batch.ts");
 const { folderEntry } = await import("../../console/state/files/entries.ts");
-const { runTrashJob } = await import("../../console/state/history/trash-job.ts");
+const { runTrashJob, trashJob } = await import("../../console/state/history/trash-job.ts");
 
 test("Console: deleting and restoring a bucket", async (t) => {
   const server = await InProcessServer.create(t);
@@ -42,6 +42,19 @@ test("Console: deleting and restoring a bucket", async (t) => {
     await runTrashJob("purge", await trashOf("archive/"));
     await remove("archive/");
     assert.deepEqual([batchProgress.value?.buckets, await rulesIn("archive/")], [[], []]);
+  });
+
+  await t.test("Undo and Restore name the settings that do not return with a bucket", async () => {
+    const returned = [{ name: "site/", omitted: ["publication"] }];
+    await api.put("site/a", "a");
+    await api.publish("site/");
+    await remove("site/");
+    await batchProgress.value?.undo?.();
+    assert.partialDeepStrictEqual(batchProgress.value?.returned, returned);
+    await api.publish("site/");
+    await remove("site/");
+    await runTrashJob("restore", await trashOf("site/"));
+    assert.partialDeepStrictEqual(trashJob.value?.returned, returned);
   });
 
   await t.test("restoring from the trash ends the offer to undo the deletion", async () => {

@@ -115,6 +115,7 @@ async function revertToVersion(session: Session, name: string, { to, dryRun }: R
   }));
   const { outcomes, locale } = output.texts;
   output.result({ ...record, outcome: "reverted" }, `${outcomes.reverted}  ${name}  ${sizeText(record.size, locale)}`);
+  for (const note of bucketLines(output.texts, record)) output.note(note);
   if (from !== name) warnOfPublicChange(session, await readPublications(session, [from, name]), from, name);
 }
 

@@ -13,6 +13,7 @@ import type { CommonOptions, Session } from "../../session.ts";
 import { readPublications, unlessHidden } from "../../stored-files/move-effects.ts";
 import { AdaptiveConcurrency } from "../../transfer/adaptive-concurrency.ts";
 import { inParallel } from "../../transfer/in-parallel.ts";
+import { bucketLines } from "./revert-from-backup.ts";
 
 interface UndeleteOptions extends CommonOptions {
   readonly dryRun?: boolean;
@@ -39,6 +40,8 @@ async function undelete(session: Session, name: string, { dryRun = false }: Unde
   const { versions } = session.client();
   if (!dryRun && (await isOpenToOthers(session, name))) await requireConsent(session, [texts.undeletesInOpen(name)]);
   let count = 0;
+  // Requests that run side by side may each report the same bucket.
+  const notes = new Set<string>();
   await inParallel(deletedFiles(session, name), new AdaptiveConcurrency(), (file) =>
     session.attempt(file.name, async () => {
       count += 1;
@@ -46,6 +49,10 @@ async function undelete(session: Session, name: string, { dryRun = false }: Unde
       if (dryRun) return output.result({ ...file, dryRun }, line(texts.wouldUndelete));
       const record = await versions.revert(file.name, file.version, { overwrite: false, signal });
       output.result({ ...record, outcome: "undeleted" }, line(texts.undeleted));
+      for (const note of bucketLines(output.texts, record)) {
+        if (!notes.has(note)) output.note(note);
+        notes.add(note);
+      }
     }),
   );
   if (count === 0)

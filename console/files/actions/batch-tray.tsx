@@ -9,6 +9,7 @@ import { Button } from "../../components/button.tsx";
 import { ErrorMessage } from "../../components/error-message.tsx";
 import { batchProgress, dismissBatch, stopBatch } from "../../state/files/batch.ts";
 import { text } from "../../text/text.ts";
+import { OmittedSettings } from "../../trash/omitted-settings.tsx";
 
 /** The maximum number of skipped files that are listed. */
 const maxNames = 1000;
@@ -17,7 +18,7 @@ export function BatchTray() {
   const job = batchProgress.value;
   const { selection, deposits, actions } = text.value;
   if (job === undefined) return null;
-  const { task, total, done, refused, locked, buckets, rules, error, undo, isFinished } = job;
+  const { task, total, done, refused, locked, buckets, returned, rules, error, undo, isFinished } = job;
   return (
     <section class="tray" aria-labelledby="work-title">
       <header>
@@ -31,6 +32,7 @@ export function BatchTray() {
       </header>
       <progress max={total} value={done} aria-labelledby="work-title" />
       <ErrorMessage error={error} />
+      <OmittedSettings buckets={returned} />
       <Skipped reason={selection.refused[task.type]} names={refused} />
       <Skipped reason={actions.locks.refused} names={locked} />
       <Skipped reason={actions.bucketsStay[task.type === "move" ? "move" : "remove"]} names={buckets} />

@@ -8,11 +8,11 @@ import { toFileResult } from "../../../client/batch/results.ts";
 import {
   type DepositoClient,
   DepositoProblem,
-  type FileRecordJson,
   type FolderMove,
   type MovedFile,
   type RulesMoved,
 } from "../../../client/index.ts";
+import type { FileReverted, ReturnedBucket } from "../../../client/wire/versions.ts";
 import { text } from "../../text/text.ts";
 import { baseUrl } from "../base-url.ts";
 import { owner, refreshAccount, signOutIfUnauthenticated, transferClient } from "../session.ts";
@@ -72,6 +72,8 @@ export interface BatchProgress {
   readonly locked: readonly string[];
   /** The top-level folders that were emptied, but that still exist. */
   readonly buckets: readonly string[];
+  /** The deleted buckets that returned with their files. */
+  readonly returned: readonly ReturnedBucket[];
   readonly rules: readonly FolderRulesMove[];
   /** The error that stopped the task. */
   readonly error: unknown;
@@ -120,6 +122,7 @@ export async function runBatch(selection: readonly (Entry | Target)[], task: Bat
   const refused: string[] = [];
   const locked: string[] = [];
   let buckets: readonly string[] = [];
+  const returned: ReturnedBucket[] = [];
   let emptied: readonly FolderEntry[] = [];
   const rules: FolderRulesMove[] = [];
   /** The original names of the files in `done`. */
@@ -143,6 +146,7 @@ export async function runBatch(selection: readonly (Entry | Target)[], task: Bat
       refused: [...refused],
       locked: [...locked],
       buckets,
+      returned: [...returned],
       rules: isFinished ? rules : [],
       error,
       undo,
@@ -155,7 +159,8 @@ export async function runBatch(selection: readonly (Entry | Target)[], task: Bat
       if (!stopped.aborted) rules.push({ from, to, ...(await api.rules.move(from, to)) });
     let partial: PartialFolder | undefined;
     const onPartial = (folder: string) => (partial ??= new PartialFolder(folder));
-    for await (const { name, target, problem } of resultsOf(selection, task, { api, stopped, onPartial, rules })) {
+    const run = { api, stopped, onPartial, rules, returned };
+    for await (const { name, target, problem } of resultsOf(selection, task, run)) {
       if (problem === undefined) {
         done.push(target);
         doneNames.push(name);
@@ -239,6 +244,8 @@ interface BatchRun {
   readonly onPartial: (folder: string) => void;
   /** Collects what becomes of the rules of moved folders. */
   readonly rules: FolderRulesMove[];
+  /** Collects the deleted buckets that return. */
+  readonly returned: ReturnedBucket[];
 }
 
 /** The cluster moves a folder. Everything else is done file by file. */
@@ -249,7 +256,7 @@ async function* resultsOf(
 ): AsyncGenerator<Result> {
   const { api, stopped, onPartial } = run;
   const byFile = task.type === "move" ? selection.filter((item) => !isFolder(item)) : selection;
-  yield* executeTask(api, task, expandTargets(byFile, api, stopped, onPartial));
+  yield* executeTask(run, task, expandTargets(byFile, api, stopped, onPartial));
   if (task.type !== "move") return;
   const created = await newTopFolders(api, promotedFolders(task.names));
   for (const { name: from } of selection.filter(isFolder)) {
@@ -324,7 +331,7 @@ interface Result {
 
 /** Sends the changes, and applies each result to the listing immediately. */
 async function* executeTask(
-  api: DepositoClient,
+  { api, returned }: BatchRun,
   task: BatchTask,
   targets: AsyncGenerator<Target>,
 ): AsyncGenerator<Result> {
@@ -339,7 +346,11 @@ async function* executeTask(
     task.type === "remove"
       ? api.removeMany(changes())
       : task.type === "restore"
-        ? mapInOrder(changes(), (file) => restore(api, file))
+        ? mapInOrder(changes(), async (file) => {
+            const { buckets = [], ...record } = await restore(api, file);
+            returned.push(...buckets);
+            return record;
+          })
         : api.editMany(changes());
   // Results arrive in request order.
   let count = 0;
@@ -365,7 +376,7 @@ async function* executeTask(
 async function restore(
   api: DepositoClient,
   { name, version, ifMatch }: Omit<Target, "etag"> & { readonly ifMatch: string },
-): Promise<FileRecordJson> {
+): Promise<FileReverted> {
   try {
     return await api.versions.revert(name, version, { overwrite: false });
   } catch (error) {

@@ -2,6 +2,7 @@
 
 import { computed, effect, signal } from "@preact/signals";
 import { type DepositoClient, DepositoProblem, type FileVersion } from "../../../client/index.ts";
+import type { ReturnedBucket } from "../../../client/wire/versions.ts";
 import { dismissBatch } from "../files/batch.ts";
 import { lockEndMs } from "../files/lock-end.ts";
 import { route } from "../route.ts";
@@ -22,6 +23,8 @@ export interface TrashJob {
   readonly done: number;
   readonly total: number;
   readonly skipped: readonly Skipped[];
+  /** The deleted buckets that returned with their files. */
+  readonly returned: readonly ReturnedBucket[];
   /** The error that stopped the job. */
   readonly error: unknown;
   readonly isFinished: boolean;
@@ -61,20 +64,21 @@ export async function runTrashJob(action: TrashAction, files: readonly FileVersi
   if (api === undefined || trashJob.value?.isFinished === false) return;
   const { signal: stopped } = (controller = new AbortController());
   const skipped: Skipped[] = [];
+  const returned: ReturnedBucket[] = [];
   const hasFiles = fileCount(files) > 0;
   let [done, error] = [0, undefined as unknown];
   // A job on empty folders has only their markers to count.
   const countOf = (entries: readonly FileVersion[]) => (hasFiles ? fileCount(entries) : entries.length);
   const total = countOf(files);
   const report = (isFinished: boolean) => {
-    if (owner.value === initialOwner) trashJob.value = { action, done, total, skipped, error, isFinished };
+    if (owner.value === initialOwner) trashJob.value = { action, done, total, skipped, returned, error, isFinished };
   };
   const queue = files.values();
   const work = async () => {
     for (const file of queue) {
       if (stopped.aborted || error !== undefined) return;
       try {
-        const refusal = await applyTo(api, action, file);
+        const refusal = await applyTo(api, action, file, returned);
         if (refusal === undefined) done += countOf([file]);
         else skipped.push(refusal);
       } catch (thrown) {
@@ -94,15 +98,15 @@ async function applyTo(
   { versions }: DepositoClient,
   action: TrashAction,
   { name, version }: FileVersion,
+  returned: ReturnedBucket[],
 ): Promise<Skipped | undefined> {
   // The name may have been used again since it was listed. Neither that file nor its history may be touched.
   const [newest] = await take(versions.history(name), 1);
   if (newest !== undefined && (newest.ended === null || newest.version > version)) return { name, reason: "taken" };
   if (newest?.version !== version) return { name, reason: "gone" };
   try {
-    await (action === "restore"
-      ? versions.revert(name, version, { overwrite: false })
-      : versions.remove(name, { upTo: version }));
+    if (action === "purge") await versions.remove(name, { upTo: version });
+    else returned.push(...((await versions.revert(name, version, { overwrite: false })).buckets ?? []));
     return undefined;
   } catch (error) {
     const slug = error instanceof DepositoProblem ? error.slug : undefined;

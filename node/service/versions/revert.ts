@@ -20,13 +20,15 @@ import { refuseUndecryptableSource } from "../request/undecryptable-source.ts";
 import type { RequestContext } from "../types.ts";
 import { readVersion, type VersionRef } from "./list-versions.ts";
 import { type RestoreOptions, restoreByCopy, restoreCommand } from "./restore.ts";
-import { returnBucketOf } from "./saved-buckets.ts";
+import { type ReturnedBucket, returnBucketOf } from "./saved-buckets.ts";
 
 export interface RevertRequest extends RequestContext, VersionRef {
   /** The name whose history has the version, if it is not `name`. The version is then copied, and also stays there. */
   readonly from?: FileName | undefined;
   /** With `false`, the revert is refused if the name has a file. */
   readonly overwrite?: boolean | undefined;
+  /** Told if the file's deleted bucket returns with it, and had settings. */
+  readonly onBucket?: ((bucket: ReturnedBucket) => void) | undefined;
 }
 
 /**
@@ -59,7 +61,7 @@ export async function revert(options: RestoreOptions, { confirm, ...request }: R
       checkCarriedTags(grant, source, name);
       const loss = checkRevertLoss(options, grant, name, source);
       if (loss?.type === "refused") throw refusalError(loss);
-      await returnBucketOf(options, { grant, isDryRun: false }, name);
+      for (const bucket of await returnBucketOf(options, { grant, isDryRun: false }, name)) request.onBucket?.(bucket);
       const command = restoreCommand(options, source, { name, seen });
       if (command === undefined) return await restoreByCopy(options, source, { ...changeContext, name });
       const outcome = await proposeChange(replication, command, changeContext, consistency);

@@ -29,6 +29,16 @@ test("undelete: a file that was moved in a bucket with S3 versions does not come
   assert.equal((await run(["undelete", "v/"])).code, 3);
 });
 
+test("undelete: it names, once, the settings that do not return with a deleted bucket", async () => {
+  const { client, run } = await startCliUser();
+  await client.rules.set({ folder: "studio/", keepVersionsDays: 7, deleteAfterDays: 90 });
+  for (const name of ["studio/a", "studio/b"]) await client.put(name, "bytes");
+  for (const name of ["studio/a", "studio/b"]) await client.remove(name);
+  await client.deleteBucket("studio");
+  const { code, stderr } = await run(["undelete", "studio/"]);
+  assert.deepEqual([code, stderr.match(/.*do not return.*/g)], [0, ["settings of studio/ that do not return: expiry"]]);
+});
+
 test("undelete: files return to a public or shared folder only with --force", async () => {
   const { client, run } = await startCliUser();
   await client.rules.set({ folder: "", keepVersionsDays: 7 });

@@ -8,6 +8,7 @@ import { ownEntries } from "../../../../../client/base/follow-moves.ts";
 import {
   type FileVersion,
   type FolderReverted,
+  fileReverted,
   folderReverted,
   folderRevertRequest,
   type HistoryEvent,
@@ -23,7 +24,7 @@ import {
   versionPage,
   versionsQuery,
 } from "../../../../../client/wire/versions.ts";
-import { editQuery, fileRecord } from "../../../../../client/wire.ts";
+import { editQuery } from "../../../../../client/wire.ts";
 import { DepositoError } from "../../../../base/errors.ts";
 import { version } from "../../../../base/ids.ts";
 import { parseFileName } from "../../../../catalog/model/names.ts";
@@ -44,6 +45,7 @@ import {
   versionRefOf,
 } from "../../../../service/versions/list-versions.ts";
 import type { RevertFolderResult as Reverted } from "../../../../service/versions/revert-folder.ts";
+import type { ReturnedBucket } from "../../../../service/versions/saved-buckets.ts";
 import type { Exchange } from "../../../exchange.ts";
 import { isoTime } from "../../../iso-time.ts";
 import type { ApiOptions } from "../../../options.ts";
@@ -125,12 +127,13 @@ function revertRoute({ service, config }: ApiOptions): Route {
     .parameter(fileParameter)
     .body(revertRequest, config.limits)
     .respond(
-      { 200: jsonResponse("The updated record", fileRecord, recordHeaders.pick({ ETag: true })) },
+      { 200: jsonResponse("The updated record", fileReverted, recordHeaders.pick({ ETag: true })) },
       async ({ exchange, grant, confirm, name, body }) => {
         const { version: to, from: oldName, overwrite } = body;
         const from = oldName === undefined ? undefined : parseFileName(oldName);
         const fingerprint = from === undefined ? `revert ${to}` : `revert ${to} of ${from}`;
         const context = requestContextOf(exchange, grant, { name, operation: "edit", fingerprint });
+        const buckets: ReturnedBucket[] = [];
         const record = await service.versions.revert({
           ...context,
           confirm,
@@ -138,8 +141,10 @@ function revertRoute({ service, config }: ApiOptions): Route {
           from,
           overwrite,
           version: version(to),
+          onBucket: (bucket) => buckets.push(bucket),
         });
-        sendJson(exchange, 200, recordJson(service, record), { ETag: recordTag(record.version) });
+        const json = { ...recordJson(service, record), ...bucketsJson(buckets) };
+        sendJson(exchange, 200, json, { ETag: recordTag(record.version) });
       },
     );
 }
@@ -264,12 +269,19 @@ function revertedJson({
     deletedNames: [...removed],
     lostNames: [...lost],
     busyNames: [...busy],
-    ...(buckets.length > 0 && {
-      buckets: buckets.map(({ name, restored, omitted }) => ({ name, restored: [...restored], omitted: [...omitted] })),
-    }),
+    ...bucketsJson(buckets),
     completeSince: isoTime(completeSince),
     next: next ?? null,
   };
+}
+
+function bucketsJson(returned: readonly ReturnedBucket[]): Pick<FolderReverted, "buckets"> {
+  const buckets = returned.map(({ name, restored, omitted }) => ({
+    name,
+    restored: [...restored],
+    omitted: [...omitted],
+  }));
+  return buckets.length > 0 ? { buckets } : {};
 }
 
 function purgeRoute({ service, config }: ApiOptions): Route {
