@@ -62,7 +62,7 @@ export class FolderLinks {
 
   /**
    * Call it after deleting a folder's files. It ends all users' links to the folder and its subfolders, except where a
-   * file remains. Deleting a bucket does that by itself.
+   * file remains, and unpublishes the empty folders inside a bucket. Deleting a bucket does that by itself.
    */
   async endWithFolder(folder: string, { signal }: Abortable = {}): Promise<void> {
     const request = { method: "DELETE", path: path + queryOf({ folder }), signal };

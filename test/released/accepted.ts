@@ -144,6 +144,12 @@ const unsafeDefaults: readonly AcceptedDifference[] = [
   },
   {
     from: upTo10,
+    reason: "The next folder of that name was public.",
+    changelog: "`rm -r` of a published folder",
+    matches: [],
+  },
+  {
+    from: upTo10,
     reason: "Guests' files became public, or were shown to other guests.",
     changelog: "A link that receives files in a public",
     matches: [/^request POST \/v1\/folder-links, [\w -]+: 201 became 409 consent-required$/],

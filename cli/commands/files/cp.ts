@@ -45,7 +45,7 @@ async function copyFolder(session: Session, from: string, to: string, options: C
   const asked = { overwrite: options.new !== true, signal: session.signal };
   // A copy replaces and opens what a move would. Only its source stays as it is.
   const consequences = (await session.client().folders.consequences(from, to, asked)).filter(
-    ({ code }) => code !== "publication-stays" && code !== "links-ended",
+    ({ code }) => !["publication-stays", "links-ended", "deleted-earlier"].includes(code),
   );
   if (consequences.length > 0) await requireConsent(session, await session.describe(consequences));
   const how = { concurrency: new AdaptiveConcurrency(), deletes: false };

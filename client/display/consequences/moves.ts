@@ -15,6 +15,8 @@ const en = {
     `The guests of a shared link will see ${subject}${count > 1 ? ` and ${count - 1} more` : ""}.`,
   "links-ended": ({ subject, count }: Facts) =>
     `${counted(count, "link")} to ${subject} or its subfolders will end for good. Share the new name again.`,
+  "deleted-earlier": ({ subject, to }: Facts & { readonly to: string }) =>
+    `The rule of ${subject} cannot move along, so a rule deletes its files earlier in ${to}. First set the period there.`,
   "publication-stays": ({ subject, count }: Facts) =>
     `${subject}${count > 1 ? ` and ${count - 1} more stay` : " stays"} published, so whatever is stored there later is ` +
     `public. To avoid that, first run: deposito unpublish ${shellQuote(subject)}`,
@@ -30,6 +32,8 @@ const pt: typeof en = {
     `Os convidados de um link compartilhado verão ${subject}${count > 1 ? ` e mais ${count - 1}` : ""}.`,
   "links-ended": ({ subject, count }) =>
     `Isto revoga ${counted(count, "link")} para ${subject} ou suas subpastas. Compartilhe o novo nome outra vez.`,
+  "deleted-earlier": ({ subject, to }) =>
+    `A regra de ${subject} não pode acompanhar os arquivos, então uma regra os exclui mais cedo em ${to}. Defina antes o prazo lá.`,
   "publication-stays": ({ subject, count }) =>
     `A publicação de ${subject}${count > 1 ? ` e de mais ${count - 1}` : ""} continua, então o que for guardado lá depois ` +
     `será público. Para evitar isso, execute antes: deposito unpublish ${shellQuote(subject)}`,

@@ -13,7 +13,10 @@ import type { Grant } from "../request/grant.ts";
 import { reportOf } from "./exposure.ts";
 import { type Rename, renamesOutOfDenials } from "./lasting-denials.ts";
 import type { FolderOptions } from "./options.ts";
+import type { RuleOperations } from "./rules.ts";
 import { recordsUnder } from "./rules-plan.ts";
+
+type MoveOptions = FolderOptions & { readonly rules: Pick<RuleOperations, "move"> };
 
 export interface FolderMoveRequest extends Rename {
   readonly mayReplace: boolean;
@@ -50,13 +53,14 @@ async function linksReached(options: FolderOptions, grant: Grant, renames: reado
 }
 
 export async function folderMoveConsequences(
-  options: FolderOptions,
+  options: MoveOptions,
   grant: Grant,
   request: FolderMoveRequest,
 ): Promise<readonly Consequence[]> {
   return [
     ...(request.mayReplace ? await replacements(options, grant, request) : []),
     ...(await openingsOf(options, grant, [request])),
+    ...(await periodsLeft(options, grant, request)),
     ...publicationsLeft(options, grant, request.from),
     ...(await linksEnded(options, grant, request.from)),
   ];
@@ -98,6 +102,21 @@ function isDestroyedBy(options: FolderOptions, grant: Grant, source: FileRecord,
   // A key that may not read the target must not learn what it contains.
   const mayCompare = grant.mayAlso("get", target.name);
   return !mayCompare || shownSha256(clusterKeys, source.blob) !== shownSha256(clusterKeys, target.blob);
+}
+
+/** For example, `logs/keep/` is exempt from the 30 days of `logs/`, and that rule cannot follow it to `logs/kept/`. */
+async function periodsLeft(options: MoveOptions, grant: Grant, request: FolderMoveRequest): Promise<Consequence[]> {
+  const { catalog } = options.replication;
+  const { clientId } = grant;
+  const { from, to } = request;
+  const shortened = foldersIn(catalog, clientId, bucketOf(from)).filter(({ prefix, rules }) => {
+    if (!prefix.startsWith(from) || rules?.removeAfterMs === undefined || !grant.hasRightIn(prefix)) return false;
+    const { removeAfterMs } = rulesOf(catalog, { clientId, name: (to + prefix.slice(from.length)) as FileName });
+    return (removeAfterMs || Number.POSITIVE_INFINITY) < (rules.removeAfterMs || Number.POSITIVE_INFINITY);
+  });
+  if (shortened[0] === undefined) return [];
+  const { outcome } = await options.rules.move(grant, { ...request, isDryRun: true });
+  return outcome === "stayed" ? [consequence("deleted-earlier", shortened[0].prefix, shortened.length, { to })] : [];
 }
 
 /** A publication belongs to the name, so it would show whatever is stored there next. */

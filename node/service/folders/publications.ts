@@ -3,7 +3,7 @@
  * Publishes and unpublishes folders, and issues the grant for anonymous readers.
  */
 
-import { DepositoError } from "../../base/errors.ts";
+import { DepositoError, hasCode } from "../../base/errors.ts";
 import { OptionalFields } from "../../catalog/codec/optional-fields.ts";
 import { bucketOf, type Folder } from "../../catalog/folders/folder.ts";
 import { aclEpochAt, hasPublicAcl, withSubfolderEpoch } from "../../catalog/folders/public-access.ts";
@@ -56,6 +56,11 @@ export interface PublicationOperations {
    * @throws {DepositoError} `forbidden`, `name-taken`, `limit-reached`, `consent-required`
    */
   set(grant: Grant, folder: string, change: PolicyChange, context?: PublishContext): Promise<Publication | undefined>;
+  /**
+   * After a folder's deletion, unpublishes it and its subfolders where no file remains, as far as the key may. A bucket
+   * exists without files, so its publication lasts until the bucket is deleted.
+   */
+  endWithFolder(grant: Grant, folder: string): Promise<void>;
   /** See `policyChange`. Pass the result to `set`. */
   policyChange(grant: Grant, bucket: string, text: string | undefined): PolicyChange;
   /** Says why anything under a prefix is public. @throws {DepositoError} `forbidden` */
@@ -89,7 +94,7 @@ export function publicationOperations(options: FolderOptions, barrier: SharedBar
       grant,
     );
   };
-  return {
+  const operations: PublicationOperations = {
     async list(grant, query) {
       if (grant.folders.length === 0) throw missingRight(grant, "list", "any folder");
       return await listFolders(catalog, grant, query, (row) => {
@@ -124,6 +129,17 @@ export function publicationOperations(options: FolderOptions, barrier: SharedBar
       }
       return current();
     },
+    async endWithFolder(grant, folder) {
+      const bucket = bucketOf(folder);
+      for (const { prefix, publication } of foldersIn(catalog, grant.clientId, bucket)) {
+        if (publication === undefined || prefix === bucket || !prefix.startsWith(folder)) continue;
+        if ((await catalog.range({ ...fileRange(grant.clientId, prefix, undefined), limit: 1 })).length > 0) continue;
+        await operations.set(grant, prefix, { name: null }).catch((error: unknown) => {
+          // The key may not publish, or the whole bucket is public.
+          if (!hasCode(error, "forbidden") && !hasCode(error, "precondition-failed")) throw error;
+        });
+      }
+    },
     policyChange: ({ clientId }, bucket, text) => policyChange(catalog, clientId, bucket, text),
     access,
     exposures: (grant, prefix, isAborted) => exposuresOf(options, grant, prefix, isAborted),
@@ -134,6 +150,7 @@ export function publicationOperations(options: FolderOptions, barrier: SharedBar
       return Grant.ofAnonymous(catalog, name, options.clock.wallMs());
     },
   };
+  return operations;
 }
 
 async function requireLinkConsent(

@@ -100,10 +100,13 @@ export function folderLinkRoutes({ service, config }: ApiOptions): readonly Rout
       }),
     clientRoute("endLinksOfFolder", "delete", path, ["s3:DeleteObject"])
       .describe(
-        "After deleting a folder: end all users' links to it and to its subfolders. A link stays if its folder still has a file, or if the caller may not delete there",
+        "After deleting a folder: end all users' links to it and to its subfolders. A link stays if its folder still has a file, or if the caller may not delete there. Empty folders inside a bucket are also unpublished, if the caller may do that",
       )
       .query(deletedFolderQuery)
-      .empty("The links have ended", ({ grant, query }) => service.folderLinks.endWithFolder(grant, query.folder)),
+      .empty("The links have ended", async ({ grant, query }) => {
+        await service.folderLinks.endWithFolder(grant, query.folder);
+        await service.publications.endWithFolder(grant, query.folder);
+      }),
     clientRoute("readOwnLink", "get", "/v1/link", [])
       .describe("With the id and the secret of a link to a folder: say what the link is for")
       .problems("key-not-found")

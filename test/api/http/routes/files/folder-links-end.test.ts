@@ -70,3 +70,29 @@ test("Folder links: showing or publishing what guests upload needs consent, whic
   ];
   for (const [request, ...codes] of steps) assert.deepEqual(await consequencesOf(request), codes, request.path);
 });
+
+test("Folder links: a deleted subfolder's publication ends with them, but a bucket's lasts as long as the bucket", async () => {
+  const folders = ["web/gone/", "web/kept/", "emptied/"];
+  for (const [at, folder] of folders.entries()) {
+    await put(`${folder}a`);
+    assert.ok((await statusOf(http("PUT", `public-folders/${folder}`, { name: `public-${at}` }))) < 300);
+  }
+  for (const name of ["web/gone/a", "emptied/a"]) await sendAs(http("DELETE", `files/${name}`), owner);
+  for (const folder of ["web/", "emptied/"]) await sendAs(http("DELETE", `folder-links?folder=${folder}`), owner);
+  const { folders: published } = JSON.parse((await sendAs(http("GET", "public-folders"), owner)).text);
+  const remaining = folders.filter((folder) => published.some((each: { folder: string }) => each.folder === folder));
+  assert.deepEqual(remaining, ["web/kept/", "emptied/"]);
+});
+
+test("Folder moves: leaving behind a rule that keeps the files from deletion needs consent", async () => {
+  for (const name of ["logs/keep/a", "logs/also/a", "logs/taken/b"]) await put(name);
+  for (const [folder, deleteAfterDays] of [
+    ["logs/", 30],
+    ["logs/keep/", 0],
+    ["logs/also/", 0],
+  ] as const)
+    assert.ok((await statusOf(http("PATCH", "rules", { folder, deleteAfterDays, acceptEarlierExpiry: true }))) < 300);
+  const move = (from: string, to: string) => consequencesOf(http("POST", "moves", { from, to }));
+  assert.deepEqual(await move("logs/keep/", "logs/taken/"), ["deleted-earlier"]);
+  assert.deepEqual(await move("logs/also/", "logs/free/"), [], "the rule moves along");
+});
