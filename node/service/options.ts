@@ -10,6 +10,8 @@ import type { UploadStore } from "../storage/uploads/upload-store.ts";
 import type { SealedSecrets } from "./access/sealed-secrets.ts";
 import type { PostEvent } from "./events/post-event.ts";
 import type { ProviderRules } from "./policy/provider-rules.ts";
+import type { AuditLine } from "./request/audit-changes.ts";
+import type { Grant } from "./request/grant.ts";
 
 export interface ServiceOptions extends MaintenanceOptions {
   /** The replica count of a new file whose deposit specifies none. Capped at the number of members. */
@@ -31,6 +33,8 @@ export interface ServiceOptions extends MaintenanceOptions {
   readonly counts?: SavedCounts | undefined;
   readonly uploadFiles: UploadStore;
   readonly postEvent: PostEvent;
+  /** Writes to the audit log what the leader does when it finishes a folder's move with the rights of `grant`. */
+  readonly auditMove?: ((grant: Grant, line: AuditLine) => void) | undefined;
   /** The region that events and ARNs name. */
   readonly region?: string | undefined;
   /** Set if this node has an identity provider. */

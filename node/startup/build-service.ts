@@ -1,5 +1,6 @@
 /** The startup step that builds the service and its jobs, and lets the peers call it. It starts nothing. */
 
+import { requesterOf } from "../api/exchange.ts";
 import { IdentityProvider } from "../api/identity/identity-provider.ts";
 import { createSender } from "../api/notifications/send.ts";
 import { AuditLog } from "../api/observability/audit-log.ts";
@@ -52,7 +53,9 @@ export function buildService(context: NodeContext, parts: Parts) {
     metrics,
   });
   resources.defer(() => remotes.close());
-  const service = createNodeService(context, parts, { encryption, remotes, encryptionKeys });
+  const audit = AuditLog.open({ file: config.auditLog, node: nodeConfig.id, clock, logger, metrics });
+  resources.defer(() => audit?.close());
+  const service = createNodeService(context, parts, { encryption, remotes, encryptionKeys, audit });
   const { snapshots } = replicated;
   const backups = new BackupSource({
     store: () => replicated.catalog,
@@ -60,8 +63,6 @@ export function buildService(context: NodeContext, parts: Parts) {
     clock,
     onSaved: (backedUpAt) => disk.coverage.raise({ backedUpAt }),
   });
-  const audit = AuditLog.open({ file: config.auditLog, node: nodeConfig.id, clock, logger, metrics });
-  resources.defer(() => audit?.close());
   const joining = createJoinServices(context, { ...cluster, service, audit });
   const httpMetrics = new HttpMetrics(metrics);
   late.services = {
@@ -137,15 +138,16 @@ export function buildService(context: NodeContext, parts: Parts) {
 function createNodeService(
   context: NodeContext,
   { directory, peers, disk, cluster, spare }: Parts,
-  keys: {
+  built: {
     readonly encryption: EncryptionSetup;
     readonly remotes: Remotes;
     readonly encryptionKeys: ReturnType<typeof secretKeysOf>;
+    readonly audit: AuditLog | undefined;
   },
 ): RunningService {
   const { nodeConfig, config, logger, metrics, clientTraffic, environment, late, fatal } = context;
   const { clock, random, gcSettings, blobCacheBytes } = environment;
-  const { encryption, remotes, encryptionKeys } = keys;
+  const { encryption, remotes, encryptionKeys, audit } = built;
   const { replicated, gossip } = cluster;
   const { holder } = disk;
   return createService({
@@ -162,6 +164,7 @@ function createNodeService(
     jobs: context.jobs,
     random,
     logger,
+    auditMove: audit && ((grant, line) => audit.append({ ...requesterOf(grant), route: "/v1/moves", ...line })),
     openid: config.openid,
     defaultReplicas: config.defaultReplicas,
     newClientTrashMs: config.keepVersionsDays * 86_400_000,

@@ -41,6 +41,7 @@ import { SealedSecrets } from "../../node/service/access/sealed-secrets.ts";
 import { createService } from "../../node/service/create-service.ts";
 import type { PostEvent } from "../../node/service/events/post-event.ts";
 import type { NotificationOptions } from "../../node/service/notifications/types.ts";
+import type { ServiceOptions } from "../../node/service/options.ts";
 import type { DepositRequest } from "../../node/service/request/file-requests.ts";
 import type { Grant } from "../../node/service/request/grant.ts";
 import type { RunningService } from "../../node/service/service.ts";
@@ -418,6 +419,7 @@ export class InProcessCluster implements TestNetwork {
       jobs,
       random: systemRandom,
       logger,
+      auditMove: this.#options.auditMove,
       defaultReplicas: this.#options.defaultReplicas ?? 2,
       newClientTrashMs: this.#options.newClientTrashMs ?? 0,
       limits: {
@@ -516,6 +518,7 @@ export interface InProcessClusterOptions {
   readonly remoteStore?: (settings: RemoteStoreSettings) => RemoteStore | Promise<RemoteStore>;
   readonly remoteTuning?: Partial<RemoteTuning>;
   readonly postEvent?: PostEvent;
+  readonly auditMove?: ServiceOptions["auditMove"];
   readonly notifications?: NotificationOptions;
   readonly copiedDirectory?: (node: NodeId) => CopiedDirectory | undefined;
   /** The cluster's level. Default: the current one. */

@@ -147,10 +147,22 @@ export class FolderMoves {
     await replication.barrier();
     const key = Grant.forwarded(replication.catalog, keyId, secret, clock.wallMs(), openid);
     const grant = sessionLimits === undefined ? key : key?.within(JSON.parse(sessionLimits));
-    const step = grant && (await this.#step({ grant, isAborted: () => signal.aborted }, move).catch(unlessWithdrawn));
+    const step = grant && (await this.#auditedStep(grant, move, signal).catch(unlessWithdrawn));
     if (step === undefined) await this.#advance(move, undefined);
     if (step === undefined || step.end?.hasFilesLeft)
       logger.warn({ client: clientId, since }, "a folder's move has ended, and left files under the old name");
+  }
+
+  /** No request reports the leader's steps to the audit log. */
+  async #auditedStep(grant: Grant, move: FolderMove, signal: AbortSignal): Promise<MoveStep> {
+    const { auditMove } = this.#options;
+    if (auditMove !== undefined)
+      grant.onChange = (change, isCertain) =>
+        auditMove(grant, { outcome: isCertain ? "done" : "broken-off", ...change });
+    const step = await this.#step({ grant, isAborted: () => signal.aborted }, move);
+    for (const file of step.files)
+      if ("refusal" in file) auditMove?.(grant, { outcome: "refused", errorCode: file.refusal.code, name: file.name });
+    return step;
   }
 
   async #step(context: BatchContext, move: FolderMove): Promise<MoveStep> {

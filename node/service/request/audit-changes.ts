@@ -84,6 +84,11 @@ export interface AuditChange {
  */
 export type ChangeListener = (change: AuditChange, isCertain: boolean) => void;
 
+/** A change, or a file that stayed unchanged, for work that no request reports. */
+export type AuditLine =
+  | ({ readonly outcome: "done" | "broken-off" } & AuditChange)
+  | { readonly outcome: "refused"; readonly errorCode: string; readonly name: string };
+
 /** The changes that the command made or, if its outcome is unknown, may have made. */
 export function changesOf(command: Command, outcome: Outcome | undefined): readonly AuditChange[] {
   if (outcome?.type === "refused" || outcome?.type === "bytes-needed") return [];

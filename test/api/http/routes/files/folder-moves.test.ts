@@ -5,13 +5,19 @@ import { InProcessCluster } from "../../../../support/in-process-cluster.ts";
 import { HttpClient } from "../../../s3/support/http-client.ts";
 
 async function setUp() {
-  const cluster = await InProcessCluster.start({ nodes: 1, clusterSecret: "the secret of the cluster" });
+  const audited: object[] = [];
+  const cluster = await InProcessCluster.start({
+    nodes: 1,
+    clusterSecret: "the secret of the cluster",
+    auditMove: (grant, line) => audited.push({ key: grant.publicId, ...line }),
+  });
   const endpoints = [`http://127.0.0.1:${(await HttpClient.open(cluster, 0)).port}`];
   const login = { endpoints, clientId: cluster.client, secret: cluster.secret };
   const client = new DepositoClient(login);
   await client.rules.set({ folder: "", keepVersionsDays: 0 });
   return {
     endpoints,
+    audited,
     client,
     consenting: new DepositoClient({ ...login, confirm: () => true }),
     put: (...names: string[]) => Array.fromAsync(client.putMany(names.map((name) => ({ name, source: name })))),
@@ -48,6 +54,23 @@ test("Folder moves: the leader finishes a move whose caller has gone, with its r
     ["", "new/"],
   );
   assert.deepEqual(await Array.fromAsync(steps), [{ files: [], end: { hasFilesLeft: false } }]);
+});
+
+test("Folder moves: the audit log gets the files that the leader moves or leaves, under the move's key", async () => {
+  const { client, endpoints, audited, put, look } = await setUp();
+  await put("team/a/free", "team/a/taken", "team/b/taken");
+  const { keyId: key, secret } = await client.addKey({ can: "write", folder: "team/" });
+  await new DepositoClient({ endpoints, clientId: key, secret }).folders.move("team/a/", "team/b/", {
+    overwrite: false,
+  });
+
+  for (const _ of [1, 2]) await look();
+
+  assert.partialDeepStrictEqual(audited, [
+    { key, outcome: "done", change: "move", name: "team/a/free", to: "team/b/free" },
+    { key, outcome: "done", change: "move", name: "team/b/free", from: "team/a/free" },
+    { key, outcome: "refused", errorCode: "precondition-failed", name: "team/a/taken" },
+  ]);
 });
 
 test("Folder moves: consent covers only the files that were there when it was given", async () => {
