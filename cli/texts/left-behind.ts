@@ -9,8 +9,6 @@ export const englishLeftBehind = {
   newerUploads: (count: number) => `uploads that stay, because they began or got a part after the count: ${count}`,
   newerUploadsHint: "Stop the program that is uploading, and repeat the command.",
   purged: (folder: string, count: number) => `earlier versions deleted in ${folder}: ${count}`,
-  followsMoves:
-    "Files that were moved in also lose the versions under their earlier names. Files that were moved out keep theirs.",
   ofMovedFiles: (quotedFolder: string) =>
     `The earlier versions of files that were moved out stay. To delete those too: deposito purge ${quotedFolder} --left-behind`,
   lockedElsewhere: (count: number) => `locked versions that stay under the files' earlier names: ${count}`,
@@ -25,8 +23,6 @@ export const portugueseLeftBehind: typeof englishLeftBehind = {
   newerUploads: (count) => `uploads mantidos, porque começaram ou receberam uma parte após a contagem: ${count}`,
   newerUploadsHint: "Pare o programa que está enviando e repita o comando.",
   purged: (folder, count) => `versões anteriores excluídas em ${folder}: ${count}`,
-  followsMoves:
-    "Os arquivos movidos para cá perdem também as versões sob seus nomes anteriores. Os que foram movidos para fora mantêm as suas.",
   ofMovedFiles: (quotedFolder) =>
     `As versões anteriores dos arquivos movidos para fora ficam. Para excluí-las também: deposito purge ${quotedFolder} --left-behind`,
   lockedElsewhere: (count) => `versões bloqueadas que ficam sob os nomes anteriores dos arquivos: ${count}`,

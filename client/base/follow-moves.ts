@@ -5,6 +5,12 @@
  * A file takes its history along when it is moved. So the history includes what the file left under its earlier names,
  * and omits what another file left under the present name. Version numbers are cluster-wide, so the merge takes the
  * highest number next, and reads each name's history only once and only as far as needed.
+ *
+ * A move takes along only what the file wrote since it got the name: back to a deletion, or to its own arrival by a move.
+ * Older entries stay with the name. `list-versions.ts` finds the trash by the same boundary.
+ *
+ *   report:   moved to tmp,  version 3  |  deleted,  version 1
+ *             the history of tmp        |  the history of report
  */
 
 /** The fields of `FileVersion` and `HistoryEvent` that matter here. */
@@ -18,6 +24,8 @@ interface Entry {
   readonly to?: string | undefined;
   readonly isMove?: boolean | undefined;
   readonly movedFrom?: { readonly name: string; readonly version: number } | undefined;
+  /** Stands in for a `movedFrom` that must not be followed. */
+  readonly isMovedIn?: boolean | undefined;
 }
 
 interface History<E> {
@@ -31,12 +39,14 @@ interface History<E> {
   origins: number[];
   /** Whether the entries being read belong to the file. */
   isFollowed: boolean;
+  /** Whether the last entry read was the delete marker that the move of an S3 version leaves. */
+  isBelowMove?: boolean;
 }
 
 /**
- * Yields the entries of `name`, and those of its earlier names from before each move, newest first. Each name counts
- * back to where another file was moved away from it, because older versions belong to that file. The moves of other
- * files away from `name` are yielded too: they hold no bytes, and show where those files went.
+ * Yields the entries of `name`, and those of its earlier names from before each move, newest first. It omits the
+ * entries that other files took along when they were moved away. The moves of other files away from `name` are yielded
+ * too: they hold no bytes, and show where those files went.
  */
 export async function* followMoves<E extends Entry>(
   name: string,
@@ -53,7 +63,7 @@ export async function* followMoves<E extends Entry>(
     // S3 has undeleted what the move left under an earlier name. That is a file of its own now, with this history.
     if (history !== own && entry.ended === null)
       history.origins = history.origins.filter((version) => version < entry.version);
-    if (!belongs(history, entry)) {
+    if (!belongs(history, entry, history === own)) {
       if (history === own && isMoveAway(entry)) yield entry;
       if (history !== own && history.origins.length === 0) open.delete(history);
       continue;
@@ -93,14 +103,20 @@ async function newestOf<E extends Entry>(open: Set<History<E>>): Promise<History
 }
 
 /** Advances a name's history to `entry`, and returns whether that entry belongs to the file. */
-function belongs(history: History<Entry>, entry: Entry): boolean {
+function belongs(history: History<Entry>, entry: Entry, isPresentName: boolean): boolean {
   const isOrigin = history.origins.includes(entry.version);
   // The origin itself may have expired or been deleted.
   if (history.origins.some((version) => version >= entry.version)) history.isFollowed = true;
   history.origins = history.origins.filter((version) => version < entry.version);
   // A move event has the number of the version that moved. At an origin that was this file, and elsewhere another file.
   if (isMoveAway(entry) && !isOrigin) history.isFollowed = false;
-  return history.isFollowed;
+  // A deletion may have lost its marker. The S3 version below a move's marker counts as deleted too, but it was moved.
+  else if (!isOrigin && (entry.type === "deleted" || (entry.ended === "deleted" && history.isBelowMove !== true)))
+    history.isFollowed = isPresentName;
+  const { isFollowed } = history;
+  if (entry.movedFrom !== undefined || entry.isMovedIn === true) history.isFollowed = isPresentName;
+  history.isBelowMove = entry.isMove === true;
+  return isFollowed;
 }
 
 /** A revert also leaves a move event, whose destination is the same name. */

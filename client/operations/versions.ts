@@ -285,25 +285,33 @@ export class Versions {
 
   /**
    * Does what `remove` does for all names that start with `prefix`. Current files, locked versions and the versions of
-   * files that were moved to other names stay. An empty prefix needs `all`.
+   * files that were moved to other names stay. An empty prefix needs `all`. `dryRun` only counts.
    */
   async purge({
     prefix,
     all,
+    dryRun,
     upTo,
     signal,
-  }: PurgeOptions & { readonly prefix: string; readonly all?: boolean | undefined }): Promise<PurgeSums> {
+  }: PurgeOptions & {
+    readonly prefix: string;
+    readonly all?: boolean | undefined;
+    readonly dryRun?: boolean;
+  }): Promise<PurgeSums> {
     const sums: PurgeSums = { versions: 0, bytes: 0, locked: 0 };
     try {
       const request = { method: "POST", path: "/v1/purges", isChange: true, signal };
       const read = (after?: string) =>
-        this.#connection.requestJson({ ...request, json: { prefix, all: all || undefined, after, upTo } }, purged);
+        this.#connection.requestJson(
+          { ...request, json: { prefix, all: all || undefined, after, upTo, dryRun } },
+          purged,
+        );
       for await (const part of pagesOf(read)) {
         addTo(sums, part);
         Object.assign(sums, markOf(part));
       }
     } catch (error) {
-      if (!isUnknownRoute(error)) throw error;
+      if (dryRun || !isUnknownRoute(error)) throw error;
       sums.locked = 0; // the fallback for older nodes counts them again
       const histories = groupByName(this.list({ prefix, signal }));
       for await (const batch of inBatches(histories, { maxItems: purgeConcurrency, maxBytes: 0, bytesOf: () => 0 }))

@@ -5,6 +5,7 @@ import type { AuthorJson } from "../../client/wire/author.ts";
 import type { BucketPage } from "../../client/wire/bucket.ts";
 import type { FileVersion, PastPage, VersionPage } from "../../client/wire/versions.ts";
 import type { ClientAccount, RecordPage } from "../../client/wire.ts";
+import { lastVersionLeft } from "./file-history.ts";
 import { agesOf } from "./filtered-rules.ts";
 import { Difference } from "./findings.ts";
 import { s3Listing, text, texts, uploadListing } from "./listings.ts";
@@ -242,12 +243,10 @@ export class Comparison {
     if (!isDue) return;
     const shown = (await this.#json<VersionPage>("versions?deleted=true")).versions;
     const trash = names.flatMap((name) => {
-      const last = model.pick("http", name, 0);
-      const [newest] = model.history(name).filter((each) => each.kind !== "marker" || each.move === "copied");
-      if (newest?.kind === "marker") return [];
-      if (last?.kind !== "version" || model.current(name) !== undefined) return [];
+      const { last, isBelowArrival } = lastVersionLeft(model, name);
+      if (last === undefined || model.current(name) !== undefined) return [];
       // The manual does not specify whether a version is in the trash if its successor was permanently deleted.
-      return last.ended === "deleted" || shown.some((each) => each.name === name) ? [last] : [];
+      return last.ended === "deleted" || isBelowArrival || shown.some((each) => each.name === name) ? [last] : [];
     });
     assertSame("trash", "name, number", listed(shown), expected(trash));
   }

@@ -160,6 +160,29 @@ test("Model: a folder's purge follows the files that were moved in, and spares t
   }
 });
 
+test("Model: a file that was deleted or replaced by a move does not leave with the next file of its name", async () => {
+  const put = (name: Name, size: number) => ({ operation: "put", name, size }) as const;
+  const move = (name: Name, to: Name) => ({ operation: "move", name, to }) as const;
+  const versioning = { operation: "versioning", bucket: "alpha", status: "Enabled" } as const;
+  const reuses = [
+    [{ operation: "delete", name: "alpha/a" } as const, put("alpha/a", 2000)],
+    [put("alpha/d/b", 2000), move("alpha/d/b", "alpha/a")],
+  ];
+  for (const setUp of [[], [versioning]])
+    for (const reuse of reuses) {
+      const steps = [
+        { operation: "rule", folder: "", rules: { keepVersionsDays: 3 } },
+        ...setUp,
+        put("alpha/a", 1000),
+        ...reuse,
+        move("alpha/a", "alpha/d/c"),
+        { operation: "purgeFolder", folder: "alpha/d/" },
+        { operation: "purgeFile", name: "alpha/a" },
+      ] as const;
+      assert.equal(await run(startNodes, steps, { outcomes: new Map() }), undefined);
+    }
+});
+
 test("Model: a deleted bucket returns with its settings, unless its name was used again", async () => {
   const [put, remove] = [
     { operation: "put", name: "alpha/a", size: 1000 },

@@ -170,6 +170,8 @@ export class Store {
     encryption: undefined as ServerEncryption | undefined,
     /** Names that have permanently lost a delete marker, so it is unknown when they had no file. */
     forgotten: new Set<Name>(),
+    /** The deletions that only the undo history shows. They have no entries here, but they separate a name's files. */
+    deletions: [] as Pick<Entry, "name" | "serial">[],
     /** The events that have not been compared yet, the oldest first. */
     events: [] as { readonly name: Name; readonly kind: "written" | "deleted" | "marked" }[],
   };
@@ -436,6 +438,7 @@ export class Store {
     else if (this.current(name) !== undefined) this.state.events.push({ name, kind: "deleted" });
     const marker = this.#endCurrent(name, "deleted", preservesBytes);
     if (this.bucket(name).versioned) this.state.entries.unshift({ kind: "marker", ...marker, move, endedAt: this.now });
+    else if (move === undefined && this.keepsUndo(name)) this.state.deletions.push({ name, serial: marker.serial });
   }
 
   /** Takes a version out of its history, which keeps a pointer to the entry `to`. */
@@ -479,6 +482,7 @@ export class Store {
     if (replaced?.kind === "marker") {
       this.destroy(replaced);
       if (!this.keepsUndo(name)) this.state.forgotten.add(name);
+      else if (replaced.move === undefined) this.state.deletions.push({ name, serial: replaced.serial });
     } else if (replaced !== undefined) {
       // A noncurrent version has the period of S3 versions, which the undo history might shorten.
       const staysListed = preservesBytes && versioned && (replaced !== before || !this.keepsUndo(name));

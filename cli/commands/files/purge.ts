@@ -5,6 +5,7 @@
 import { ruleFor } from "../../../client/display/folder-rules.ts";
 import { shellQuote } from "../../../client/display/shell-quote.ts";
 import type { FileVersion } from "../../../client/index.ts";
+import type { PurgeSums } from "../../../client/operations/versions.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import { lockText } from "../../output/lock-text.ts";
 import type { Session } from "../../session.ts";
@@ -22,20 +23,34 @@ interface PurgeScope {
 
 /**
  * Without a trash, a removal destroys the only entry that leads to the file's earlier names. So such a folder is also
- * purged before its files are removed. Returns the names that had versions until then.
+ * purged before its files are removed. Returns the names that had versions until then, or undefined if the key may not
+ * purge the whole folder.
  */
-export async function purgeUnlessTrashed(session: Session, prefix: string, upTo: number): Promise<readonly string[]> {
+export async function purgeUnlessTrashed(
+  session: Session,
+  prefix: string,
+  upTo: number,
+): Promise<readonly string[] | undefined> {
   const { signal } = session;
   const { versions } = session.client();
   const rules = await readRules(session, [prefix]);
   const folders = [prefix, ...rules.map(({ folder }) => folder).filter((folder) => folder.startsWith(prefix))];
   if (folders.every((folder) => ruleFor(rules, folder, "keepVersionsDays")?.value)) return [];
   const names = await Array.fromAsync(versions.list({ prefix, signal }), ({ name }) => name);
-  // The key may still remove some of the files, and hears of the others then.
-  await versions.purge({ prefix, upTo, signal }).catch((error: unknown) => {
+  return (await purgeIfAllowed(session, { prefix, upTo })) && names;
+}
+
+/** Returns undefined if the key may not purge every file of the folder. It may still purge some, one by one. */
+export async function purgeIfAllowed(
+  session: Session,
+  scope: { readonly prefix: string; readonly upTo?: number; readonly dryRun?: boolean },
+): Promise<PurgeSums | undefined> {
+  try {
+    return await session.client().versions.purge({ ...scope, signal: session.signal });
+  } catch (error) {
     if (!isForbidden(error)) throw error;
-  });
-  return names;
+    return undefined;
+  }
 }
 
 /**
@@ -45,7 +60,7 @@ export async function purgeUnlessTrashed(session: Session, prefix: string, upTo:
 export async function purgeFolder(
   session: Session,
   prefix: string,
-  purge: PurgeScope & { readonly isEmptied: boolean; readonly purged: readonly string[] },
+  purge: PurgeScope & { readonly isEmptied: boolean; readonly purged: readonly string[] | undefined },
 ): Promise<void> {
   const { signal } = session;
   const { versions } = session.client();
@@ -56,9 +71,9 @@ export async function purgeFolder(
     names.add(name);
   }
   // Purging the whole prefix would also delete the histories of remaining files, and unconfirmed versions.
-  if (!isAllConfirmed) return await purgeNames(session, versions.list({ prefix, signal }), purge);
-  const { locked } = await versions.purge({ prefix, upTo: purge.confirmedUpTo, signal });
-  const kept = await reportKept(session, prefix, { locked, upTo: purge.confirmedUpTo });
+  const sums = isAllConfirmed ? await purgeIfAllowed(session, { prefix, upTo: purge.confirmedUpTo }) : undefined;
+  if (sums === undefined) return await purgeNames(session, versions.list({ prefix, signal }), purge);
+  const kept = await reportKept(session, prefix, { locked: sums.locked, upTo: purge.confirmedUpTo });
   for (const name of names) if (!kept.has(name) && purge.removed?.has(name) !== true) reportRemoved(session, name);
 }
 
@@ -124,8 +139,17 @@ export async function purgeHistory(session: Session, name: string): Promise<void
   if (await removeVersions(session, name, (await unlessNotFound(newest())) ?? 0)) reportRemoved(session, name);
 }
 
+/**
+ * Whether a file must be purged before it is removed. Without a trash, the removal destroys the only entry that leads to
+ * the file's earlier names. With a trash, one purge is safer: it may delete the entry at which the history ends.
+ */
+export async function losesEarlierNames(session: Session, name: string): Promise<boolean> {
+  if (!(await unlessNotFound(hasEarlierNames(session, name)))) return false;
+  return !ruleFor(await readRules(session, [name]), name, "keepVersionsDays")?.value;
+}
+
 /** Whether versions of the file are kept under names that it had before. */
-export async function hasEarlierNames(session: Session, name: string): Promise<boolean> {
+async function hasEarlierNames(session: Session, name: string): Promise<boolean> {
   for await (const entry of session.client().versions.entries(name, { followMoves: true, signal: session.signal }))
     if (entry.name !== name && !("type" in entry)) return true;
   return false;

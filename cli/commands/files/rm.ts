@@ -6,6 +6,7 @@
 import type { Command } from "commander";
 import { shellQuote, shellQuoteAscii } from "../../../client/display/shell-quote.ts";
 import type { DepositoClient, FileRecordJson, FileVersion } from "../../../client/index.ts";
+import type { PartialMark } from "../../../client/wire.ts";
 import { clusterCommand } from "../../cluster-command.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import { parseEntityTag } from "../../options/common-options.ts";
@@ -24,9 +25,10 @@ import { batchConcurrency } from "../../transfer/adaptive-concurrency.ts";
 import { inParallel } from "../../transfer/in-parallel.ts";
 import {
   concurrentChangeError,
-  hasEarlierNames,
+  losesEarlierNames,
   purgeFolder,
   purgeHistory,
+  purgeIfAllowed,
   purgeNames,
   purgeUnlessTrashed,
   removeVersions,
@@ -74,7 +76,7 @@ async function removeFileOrFolder(session: Session, name: string, options: RmOpt
   try {
     const hasFolder = async () =>
       (await session.client().page({ prefix: `${name}/`, limit: 1, signal })).records.length > 0 ||
-      (await hasAny(versionsToDelete(session, `${name}/`, options)));
+      (shouldPurge(options) && (await hasAny(session.client().versions.list({ prefix: `${name}/`, signal }))));
     if (options.recursive === true && (await hasFolder()))
       return await removeFolder(session, `${name}/`, options, name);
     const record = await unlessNotFound(session.client().stat(name, { signal }));
@@ -102,8 +104,7 @@ async function removeFolder(session: Session, prefix: string, options: RmOptions
   if (options.recursive !== true)
     throw new CommandError("usage", texts.needsRecursive(prefix), texts.needsRecursiveHint(shellQuote(prefix)));
   const file = name === undefined ? undefined : await unlessNotFound(session.client().stat(name, { signal }));
-  const versions = () => versionsToDelete(session, prefix, options, name);
-  const confirmedUpTo = await confirmUpTo(session, prefix, options, versions, file?.name);
+  const confirmedUpTo = await confirmUpTo(session, prefix, options, { name, exists: file !== undefined });
   const client = session.batch();
   if (file !== undefined) await removeIfUnchanged(session, file, options, client);
   else if (name !== undefined && shouldPurge(options))
@@ -111,8 +112,8 @@ async function removeFolder(session: Session, prefix: string, options: RmOptions
   const purged = shouldPurge(options) ? await purgeUnlessTrashed(session, prefix, confirmedUpTo) : [];
   const removed = new Set<string>();
   let isEmptied = true;
-  // `purgeFolder` deletes the versions afterwards, so this loop removes only the current files.
-  const fileOptions = shouldPurge(options) ? { ...options, forever: false } : options;
+  // `purgeFolder` deletes the versions afterwards, so this loop removes only the current files. A key that may not purge the whole folder purges each file instead.
+  const fileOptions = shouldPurge(options) && purged !== undefined ? { ...options, forever: false } : options;
   await inParallel(listPrefix(session, prefix, { deletes: true }), batchConcurrency, async (record) => {
     if (record.version > confirmedUpTo) session.fail(concurrentChangeError(record), record.name);
     const isRemoved =
@@ -143,17 +144,24 @@ async function confirmUpTo(
   session: Session,
   prefix: string,
   options: RmOptions,
-  versions: () => AsyncIterable<FileVersion>,
-  fileName: string | undefined,
+  file: { readonly name: string | undefined; readonly exists: boolean },
 ): Promise<number> {
-  if (options.force === true && !shouldPurge(options)) return Number.POSITIVE_INFINITY;
-  const [files, noncurrent] = [await tally(listPrefix(session, prefix, { deletes: true })), await tally(versions())];
+  const isPurge = shouldPurge(options);
+  if (options.force === true && !isPurge) return Number.POSITIVE_INFINITY;
+  const { signal } = session;
+  const { versions } = session.client();
+  const onPartial = (mark: PartialMark) => session.reportPartial(prefix, mark, { deletes: true });
+  const files = await tally(listPrefix(session, prefix, { deletes: true }));
+  const ofFile = await tally(isPurge && file.name !== undefined ? earlierVersions(session, file.name) : []);
+  const stored = await tally(isPurge ? versions.list({ prefix, signal, onPartial }) : []);
   if (options.force !== true) {
-    if (files.count + noncurrent.count === 0) throw emptyPrefixError(session, prefix);
-    const counts = { files: files.count, versions: noncurrent.count, isPurge: shouldPurge(options) };
-    await confirmRemoval(session, prefix, counts, fileName);
+    if (files.count + ofFile.count + stored.count === 0) throw emptyPrefixError(session, prefix);
+    // A purge follows files through their moves, so it may take other versions than those stored in the folder.
+    const purge = isPurge ? await purgeIfAllowed(session, { prefix, dryRun: true }) : undefined;
+    const counts = { files: files.count, versions: ofFile.count + (purge?.versions ?? stored.count) };
+    await confirmRemoval(session, prefix, counts, file.exists ? file.name : undefined);
   }
-  return Math.max(files.newest, noncurrent.newest);
+  return Math.max(files.newest, ofFile.newest, stored.newest);
 }
 
 /**
@@ -164,23 +172,14 @@ function shouldPurge({ forever, ifMatch }: RmOptions): boolean {
   return forever === true && ifMatch === undefined;
 }
 
-/** The noncurrent versions that `--forever` deletes, by name and newest first. */
-async function* versionsToDelete(
-  session: Session,
-  prefix: string,
-  options: RmOptions,
-  name?: string,
-): AsyncGenerator<FileVersion> {
-  if (!shouldPurge(options)) return;
-  const { signal } = session;
-  const { versions } = session.client();
-  if (name !== undefined)
-    for await (const version of versions.history(name, { signal })) if (version.ended !== null) yield version;
-  yield* versions.list({ prefix, signal, onPartial: (mark) => session.reportPartial(prefix, mark, { deletes: true }) });
+/** The noncurrent versions of a file, also under its earlier names. */
+async function* earlierVersions(session: Session, name: string): AsyncGenerator<FileVersion> {
+  for await (const entry of session.client().versions.entries(name, { followMoves: true, signal: session.signal }))
+    if (!("type" in entry) && entry.ended !== null) yield entry;
 }
 
 async function tally(
-  items: AsyncIterable<{ readonly version: number }>,
+  items: AsyncIterable<{ readonly version: number }> | [],
 ): Promise<{ readonly count: number; readonly newest: number }> {
   let [count, newest] = [0, 0];
   for await (const { version } of items) [count, newest] = [count + 1, Math.max(newest, version)];
@@ -216,9 +215,8 @@ async function removeOne(
   client: Remover = session.client(),
 ): Promise<void> {
   const { output, signal } = session;
-  // Without a trash, the removal destroys the only entry that leads to the file's earlier names.
   const { version, etag } = seen;
-  if (forever && version !== undefined && ifMatch === etag && (await unlessNotFound(hasEarlierNames(session, name))))
+  if (forever && version !== undefined && ifMatch === etag && (await losesEarlierNames(session, name)))
     if ((await unlessNotFound(removeVersions(session, name, version))) === false) return;
   const removal = client.remove(name, { ifMatch, signal });
   // `--forever` deletes the versions up to the one that this command has seen. If it has seen no file, it deletes none.
@@ -237,12 +235,11 @@ async function removeOne(
 async function confirmRemoval(
   session: Session,
   prefix: string,
-  { files, versions, isPurge }: { readonly files: number; readonly versions: number; readonly isPurge: boolean },
+  { files, versions }: { readonly files: number; readonly versions: number },
   file: string | undefined,
 ): Promise<void> {
   const { texts } = session.output;
   const ambiguityHint = file === undefined ? undefined : texts.fileOrFolder(shellQuote(file), shellQuote(prefix));
   const forever = versions === 0 ? [] : [texts.versionsDeletedPermanently(versions)];
-  if (isPurge) forever.push(texts.users.leftBehind.followsMoves);
   await requireConsent(session, [texts.buckets.removalCount(prefix, files, file), ...forever], ambiguityHint);
 }

@@ -94,6 +94,12 @@ export async function runTrashJob(action: TrashAction, files: readonly FileVersi
   finishedJobs.value += 1;
 }
 
+/** Skips the versions that a file has taken along from this name. */
+async function newestVersion(versions: DepositoClient["versions"], name: string): Promise<FileVersion | undefined> {
+  for await (const entry of versions.entries(name, { followMoves: true })) if (!("type" in entry)) return entry;
+  return undefined;
+}
+
 async function applyTo(
   { versions }: DepositoClient,
   action: TrashAction,
@@ -101,7 +107,7 @@ async function applyTo(
   returned: ReturnedBucket[],
 ): Promise<Skipped | undefined> {
   // The name may have been used again since it was listed. Neither that file nor its history may be touched.
-  const [newest] = await take(versions.history(name), 1);
+  const newest = await newestVersion(versions, name);
   if (newest !== undefined && (newest.ended === null || newest.version > version)) return { name, reason: "taken" };
   if (newest?.version !== version) return { name, reason: "gone" };
   try {

@@ -1,7 +1,9 @@
 /** Finds the entries of files' histories for a purge, with the function that also shows them to the user. */
 
 import type { FileName } from "../../catalog/model/names.ts";
-import type { HistoryEntry } from "../../catalog/versions/history-entries.ts";
+import type { CatalogView, HistoryPlace } from "../../catalog/model/types.ts";
+import { type HistoryEntry, readEvent } from "../../catalog/versions/history-entries.ts";
+import { readVersionAt } from "../../catalog/versions/read-history.ts";
 import type { Grant } from "../request/grant.ts";
 import { HistoryReader, type HistoryScope, type HistorySource } from "./history-reader.ts";
 
@@ -14,6 +16,7 @@ interface Entry {
   readonly to?: string;
   readonly isMove?: true | undefined;
   readonly movedFrom?: { readonly name: string; readonly version: number } | undefined;
+  readonly isMovedIn?: boolean;
 }
 
 /** `ownEntries` of the library, which lies above this layer. */
@@ -44,12 +47,14 @@ export async function readFileHistory(
     for (let entry = await reader.next(); entry !== undefined; entry = await reader.next()) {
       // The HTTP API shows the move event in place of this marker.
       if (entry.type === "marker" && entry.movedTo !== undefined) continue;
-      const { movedFrom, ...fields } = toEntry(entry);
+      const { movedFrom, ...fields }: Entry = isMoveToNothing(source.catalog, entry)
+        ? { name: entry.name, version: entry.position, type: "deleted" }
+        : toEntry(entry);
       const follows =
         movedFrom !== undefined &&
         entry.position <= upTo &&
         grant.may("list", movedFrom.name, { action: "s3:ListBucketVersions" });
-      yield follows ? { ...fields, movedFrom } : fields;
+      yield follows ? { ...fields, movedFrom } : { ...fields, isMovedIn: movedFrom !== undefined };
     }
   }
   const history = new Map([[name, new Set<number>()]]);
@@ -58,6 +63,20 @@ export async function readFileHistory(
     history.set(entry.name as FileName, positions.add(entry.version));
   }
   return history;
+}
+
+/**
+ * A file that is deleted without a trash leaves no entry that leads to its earlier names. What it left there is in no
+ * file's history, so a purge of those names treats the move as a deletion.
+ */
+function isMoveToNothing(view: CatalogView, entry: HistoryEntry): boolean {
+  for (let move: HistoryEntry | undefined = entry; move !== undefined; ) {
+    if (move.type !== "moved" || move.to.name === move.name) return false;
+    const { name, position }: HistoryPlace = move.to;
+    if (readVersionAt(view, move.clientId, name, position) !== undefined) return false;
+    move = readEvent(view, move.clientId, name, { type: "moved", position });
+  }
+  return true;
 }
 
 /** One page of a folder's names. */
@@ -93,5 +112,6 @@ function toEntry(entry: HistoryEntry): Entry {
   const from = entry.type === "moved" ? entry.movedFrom : entry.record.movedFrom;
   const movedFrom = from && { name: from.name, version: from.position };
   if (entry.type === "moved") return { ...place, type: "moved", to: entry.to.name, movedFrom };
-  return { ...place, ended: entry.record.ended?.how ?? null, movedFrom };
+  const how = entry.record.ended?.how ?? null;
+  return { ...place, ended: how === "removed" ? "deleted" : how, movedFrom };
 }

@@ -4,7 +4,7 @@
  */
 
 import { DepositoError } from "../../base/errors.ts";
-import { type Version, version } from "../../base/ids.ts";
+import { type ClientId, type Version, version } from "../../base/ids.ts";
 import type { FileName } from "../../catalog/model/names.ts";
 import type { CatalogView, FileRecord, WallMs } from "../../catalog/model/types.ts";
 import { readFile } from "../../catalog/tables/read-rows.ts";
@@ -32,7 +32,7 @@ export interface VersionsRequest {
   readonly grant: Grant;
   /** Either a name prefix, or a single name. Only the list of a single name includes the current version. */
   readonly of: { readonly prefix: string } | { readonly name: FileName };
-  /** Lists the trash: only the newest version of each name whose last entry is a deletion. */
+  /** Lists the trash: for each name without a file, the newest version that no moved file took along. */
   readonly onlyRemoved: boolean;
   /** Lists only the versions of files that have lost their name since: by a move, or by a deletion. */
   readonly onlyLeftBehind?: boolean | undefined;
@@ -103,7 +103,7 @@ export async function listVersions(source: HistorySource, request: VersionsReque
     { ...scope, tables: isSingleName ? undefined : "noncurrent" },
   );
   let last = after;
-  let deleted: FileName | undefined;
+  const trash = new TrashFinder(source.catalog, clientId);
   for (let read = 0; ; read++) {
     if (read % 1000 === 0 && request.isAborted?.() === true)
       throw new DepositoError("upload-aborted", "the client disconnected");
@@ -116,15 +116,11 @@ export async function listVersions(source: HistorySource, request: VersionsReque
     if (mayEnd && (versions.length + events.length >= limit || read >= maxEntries))
       return { versions, events, next: last };
     last = { name, version: isCurrent(entry) ? beforeAll : entry.position };
-    if (entry.type === "marker" && entry.movedTo === undefined) deleted = name;
-    // A deleted file may have no marker, because S3 can delete the marker by id. That makes an S3 version current
-    // again, but any other version stays in the trash. So the version's own record is checked too.
-    if (entry.type === "version" && entry.record.ended?.how === "removed") deleted = name;
-    if (onlyRemoved && !isDeletion(entry)) reader.skipName(name);
-    const isInTrash = () => deleted === name && readFile(source.catalog, clientId, name) === undefined;
+    const finding = onlyRemoved ? trash.read(entry) : undefined;
+    if (finding === "found" || finding === "none") reader.skipName(name);
     if (
       entry.type === "version" &&
-      (!onlyRemoved || isInTrash()) &&
+      (!onlyRemoved || finding === "found") &&
       (request.onlyLeftBehind !== true || isLeftBehind(source.catalog, entry))
     )
       versions.push(toListedVersion(source.catalog, entry));
@@ -132,8 +128,43 @@ export async function listVersions(source: HistorySource, request: VersionsReque
   }
 }
 
-function isDeletion(entry: HistoryEntry): boolean {
-  return entry.type === "marker" && entry.isMove === undefined;
+/**
+ * Finds a name's version in the trash among its noncurrent entries, newest first. A file that was moved away took along
+ * the entries back to a deletion, or to its own arrival by a move (as in `follow-moves.ts`). The version below those is
+ * in the trash, also if that arrival replaced it.
+ */
+class TrashFinder {
+  readonly #catalog: CatalogView;
+  readonly #clientId: ClientId;
+  #name: FileName | undefined;
+  /** What the previous entry of the name says about the next version. `copied` is the S3 version that a move leaves. */
+  #next: "unknown" | "deleted" | "copied" | "moved" = "unknown";
+
+  constructor(catalog: CatalogView, clientId: ClientId) {
+    this.#catalog = catalog;
+    this.#clientId = clientId;
+  }
+
+  read(entry: HistoryEntry): "found" | "none" | "undecided" {
+    if (entry.name !== this.#name) {
+      [this.#name, this.#next] = [entry.name, "unknown"];
+      if (readFile(this.#catalog, this.#clientId, entry.name) !== undefined) return "none";
+    }
+    if (entry.type === "marker") {
+      if (entry.movedTo === undefined) this.#next = entry.isMove ? "copied" : "deleted";
+      return "undecided";
+    }
+    if (entry.type === "version") {
+      // A deleted file may have no marker, because S3 can delete the marker by id. That makes an S3 version current
+      // again, but any other version stays in the trash. So the version's own record is checked too.
+      if (this.#next === "deleted" || (this.#next !== "copied" && entry.record.ended?.how === "removed"))
+        return "found";
+      if (this.#next === "unknown") return "none";
+    }
+    const { movedFrom } = entry.type === "version" ? entry.record : entry;
+    this.#next = movedFrom === undefined ? "moved" : "deleted";
+    return "undecided";
+  }
 }
 
 /** Whether the version is not part of the history of the file that has its name now. */

@@ -7,12 +7,18 @@ import { retrievalOf } from "../read/retrieve.ts";
 import type { Grant } from "../request/grant.ts";
 import type { CleanupScope } from "../space/cleanup.ts";
 import { authorFilter } from "./authors.ts";
-import type { OwnEntries } from "./file-history.ts";
 import { listPast, type PastRequest } from "./list-past.ts";
 import { listVersions, readVersion, type VersionRef, type VersionsRequest } from "./list-versions.ts";
 import { historySourceOf } from "./options.ts";
 import { listPoints } from "./point-reader.ts";
-import { cleanUpVersions, type PurgeFolderRequest, type PurgeNameRequest, purgeFolder, purgeName } from "./purge.ts";
+import {
+  cleanUpVersions,
+  type PurgeFilesRequest,
+  type PurgeFolderRequest,
+  type PurgeNameRequest,
+  purgeFolder,
+  purgeName,
+} from "./purge.ts";
 import type { RestoreOptions } from "./restore.ts";
 import { type RevertRequest, revert } from "./revert.ts";
 import { type RevertFolderRequest, revertFolder } from "./revert-folder.ts";
@@ -38,7 +44,7 @@ export function versionOperations(options: RestoreOptions) {
     revertToPoint: (request: PointRevertRequest) => revertToPoint(options, request),
     /** Permanently removes noncurrent entries of one name. */
     remove: (request: PurgeNameRequest) => purgeName(options, request),
-    purgeFolder: (request: PurgeFolderRequest & { readonly ownEntries: OwnEntries }) => purgeFolder(options, request),
+    purgeFolder: (request: PurgeFilesRequest) => purgeFolder(options, request),
     cleanUp: (request: PurgeFolderRequest & CleanupScope) => cleanUpVersions(options, request),
     /** Operations on the same entries, addressed by S3 version id. */
     s3: s3VersionOperations(options),

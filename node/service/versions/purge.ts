@@ -51,6 +51,11 @@ export interface PurgeFolderRequest extends PurgeRequest {
   readonly after: FileName | undefined;
 }
 
+export interface PurgeFilesRequest extends PurgeFolderRequest {
+  readonly ownEntries: OwnEntries;
+  readonly isDryRun?: boolean;
+}
+
 export interface PurgeFolderResult {
   readonly versions: number;
   readonly bytes: number;
@@ -93,10 +98,7 @@ export async function purgeName(options: VersionOptions, request: PurgeNameReque
  * Purges the history of each file on one page of names, as `purgeName` would.
  * @throws {DepositoError} `forbidden`, `upload-aborted`, `no-quorum`
  */
-export async function purgeFolder(
-  options: VersionOptions,
-  request: PurgeFolderRequest & { readonly ownEntries: OwnEntries },
-): Promise<PurgeFolderResult> {
+export async function purgeFolder(options: VersionOptions, request: PurgeFilesRequest): Promise<PurgeFolderResult> {
   const { grant } = request;
   requireThroughout(grant, ["delete", "list"], request.prefix);
   const scope = scanScope(options.replication.catalog, grant, request.prefix);
@@ -166,7 +168,7 @@ class Purger {
   /** Returns the page's last name if more remain. */
   async purgeFiles(
     { prefix, catalog }: ScanScope,
-    { after, ownEntries }: Pick<PurgeFolderRequest, "after"> & { readonly ownEntries: OwnEntries },
+    { after, ownEntries }: PurgeFilesRequest,
   ): Promise<FileName | undefined> {
     const scope = { of: { prefix }, after: after && { name: after } };
     const { positions, moved, next } = await readFolderHistories(

@@ -122,3 +122,25 @@ test("Purge: it does not follow a move that is newer than its bound", async () =
   await client.versions.remove("a", { upTo });
   assert.deepEqual(await Array.fromAsync(client.versions.list(), ({ name }) => name), ["other"]);
 });
+
+for (const isVersioned of [false, true])
+  for (const way of ["is deleted before an upload", "is deleted before a move", "is replaced by a move"])
+    test(`Trash: a file that ${way} stays with its name when the next file leaves${isVersioned ? ", with S3 versions" : ""}`, async () => {
+      const { client } = await setUp();
+      if (isVersioned) await client.rules.set({ folder: "v/", lock: {} });
+      const contentsOf = async (name: string) =>
+        (await historyOf(client, name)).flatMap((line) => line.split("=").slice(1));
+      for (const text of ["old draft", "old"]) await client.put("v/a", text);
+      if (way.includes("deleted")) await client.remove("v/a");
+      const first = way.includes("move") ? "v/first" : "v/a";
+      for (const text of ["1", "2"]) await client.put(first, text);
+      if (first !== "v/a") await client.move(first, "v/a");
+      await client.move("v/a", "v/b");
+
+      assert.deepEqual([...new Set(await contentsOf("v/b"))], ["2", "1"]);
+      assert.deepEqual(await contentsOf("v/a"), ["old", "old draft"]);
+      const trash = await Array.fromAsync(client.versions.list({ deleted: true }), ({ name, size }) => [name, size]);
+      assert.deepEqual(trash, [["v/a", "old".length]]);
+      await client.versions.remove("v/b");
+      assert.deepEqual(await Array.fromAsync(client.versions.list(), ({ size }) => size), [3, 9]);
+    });

@@ -510,7 +510,12 @@ const settings = [
   route("POST /v1/purges", async (account) => {
     await replaceFile(account);
     const upTo = optional(Number(account.version));
-    return withJson({ prefix: `${account.bucket}/`, after: optional(`${account.bucket}/a`), upTo });
+    return withJson({
+      prefix: `${account.bucket}/`,
+      after: optional(`${account.bucket}/a`),
+      upTo,
+      dryRun: optional(false),
+    });
   }),
   route("GET /v1/public-folders"),
   route("PUT /v1/public-folders/{name}", (account) =>

@@ -191,6 +191,21 @@ for (const isVersioned of [false, true])
     assert.deepEqual(await kept(), ["d/out"], "the file that passed through the folder still has its first name");
   });
 
+test("Purge: a folder loses the versions whose move leads to no file any more", async (t) => {
+  const { put, move, remove, list, service, grant } = await start(t);
+  await service.rules.set(grant, "unkept/", { restorableMs: 0 });
+  for (const name of ["gone", "alive"]) {
+    for (const text of ["draft", "final"]) await put(`d/${name}`, text);
+    await move(`d/${name}`, `unkept/${name}`);
+  }
+  await remove("unkept/gone");
+
+  await service.versions.purgeFolder({ grant, prefix: "d/", after: undefined, ownEntries });
+
+  const kept = (await list({ prefix: "" })).versions.map(({ record }) => versionRefOf(record).name);
+  assert.deepEqual([kept, (await list({ name: parseFileName("d/gone") })).events], [["d/alive"], []]);
+});
+
 test("Purge: a retry keeps the versions that became noncurrent in the meantime", async (t) => {
   const { put, list, service, grant } = await start(t);
   const purge = () =>

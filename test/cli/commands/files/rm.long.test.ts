@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DepositoError } from "../../../../node/base/errors.ts";
+import { environmentOf, runCommand } from "../../../support/run-deposito.ts";
 import { setLegalHold, startCliUser } from "../../support/cli-user.ts";
 
 /** A client that keeps versions. Each of `deleted` was deposited and removed. */
@@ -33,7 +34,7 @@ test("rm: -r --forever of a folder that has only noncurrent versions requires a 
   const { run, versions } = await startWithDeleted("docs/a", "docs/b");
   for (const name of ["docs", "docs/"]) {
     const { code, stderr } = await run(["rm", "-r", "--forever", name]);
-    assert.deepEqual([code, await versions()], [2, ["docs/a", "docs/b"]]);
+    assert.deepEqual([code, await versions()], [2, ["docs/a", "docs/b"]], stderr);
     assert.match(stderr, /2 versions would be deleted permanently/);
   }
   assert.deepEqual([(await run(["rm", "-rf", "--forever", "docs/"])).code, await versions()], [0, []]);
@@ -121,4 +122,44 @@ for (const target of ["unkept/a", "-rf unkept/"])
     for (const text of ["draft", "final"]) await client.put("docs/a", text);
     await client.move("docs/a", "unkept/a");
     assert.deepEqual([(await run(["rm", "--forever", ...target.split(" ")])).code, await versions()], [0, []]);
+  });
+
+test("rm: --forever spares the file that a move replaced, after the moved file has left that name again", async () => {
+  const { client, run, versions } = await startWithDeleted();
+  await client.put("docs/a", "original");
+  await client.put("docs/b", "other");
+  await client.move("docs/b", "docs/a");
+  await client.put("docs/a", "edited");
+  await client.move("docs/a", "docs/b");
+  assert.deepEqual([(await run(["rm", "--forever", "docs/b"])).code, await versions()], [0, ["docs/a"]]);
+});
+
+test("rm: the question of -r --forever counts the versions that the purge takes, under whichever name", async () => {
+  const { client, run, versions } = await startWithDeleted();
+  for (const text of ["1", "2", "3"]) await client.put("m/f", text);
+  await client.move("m/f", "n/f");
+  await client.put("m/other", "1");
+  assert.match((await run(["rm", "-r", "--forever", "n/"])).stderr, /2 versions would be deleted permanently/);
+  assert.doesNotMatch((await run(["rm", "-r", "--forever", "m/"])).stderr, /versions/);
+  assert.deepEqual(await versions(), ["m/f", "m/f"]);
+});
+
+for (const keepVersionsDays of [7, 0])
+  test(`rm: -r --forever purges the rest and names a file whose earlier name the user may not delete, with a trash of ${keepVersionsDays} days`, async () => {
+    const { api, client, versions } = await startWithDeleted();
+    await client.rules.set({ folder: "team/", keepVersionsDays });
+    for (const name of ["drafts/x", "open/y"]) for (const text of ["1", "2"]) await client.put(name, text);
+    await client.move("drafts/x", "team/x");
+    await client.move("open/y", "team/y");
+    const ann = { clientId: "ann", secret: "a long password" };
+    const rights = [
+      { prefix: "team/", actions: ["list", "get", "put", "delete"] },
+      { prefix: "open/", actions: ["list", "get", "put", "delete"] },
+      { prefix: "drafts/", actions: ["list", "get", "put"] },
+    ] as const;
+    await client.addUser({ name: ann.clientId, password: ann.secret, rights });
+    const environment = environmentOf([`http://127.0.0.1:${api.port}`], ann);
+    const { code, stderr } = await runCommand(["rm", "-rf", "--forever", "team/"], environment);
+    assert.deepEqual([code, await versions()], [4, ["drafts/x", ...(keepVersionsDays > 0 ? ["team/x"] : [])]], stderr);
+    assert.match(stderr, /^error: team\/x: .*drafts\/x/);
   });

@@ -294,12 +294,13 @@ function purgeRoute({ service, config }: ApiOptions): Route {
     .body(purgeRequest, config.limits)
     .slowJson("What this batch deleted", purged, ({ exchange, grant, body }) => {
       requireNamedScope(body);
-      const { prefix, after, upTo } = body;
+      const { prefix, after, upTo, dryRun = false } = body;
       const context = batchContextOf(exchange, grant, [prefix, after, upTo]);
       const work = service.versions.purgeFolder({
         ...context,
         prefix,
         ownEntries,
+        isDryRun: dryRun,
         upTo: upTo === undefined ? undefined : version(upTo),
         after: after === undefined ? undefined : parseFileName(after),
       });
