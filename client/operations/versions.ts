@@ -300,12 +300,9 @@ export class Versions {
   }): Promise<PurgeSums> {
     const sums: PurgeSums = { versions: 0, bytes: 0, locked: 0 };
     try {
-      const request = { method: "POST", path: "/v1/purges", isChange: true, signal };
+      const request = { method: "POST", path: `/v1/purges${dryRun ? "?dryRun=true" : ""}`, isChange: !dryRun, signal };
       const read = (after?: string) =>
-        this.#connection.requestJson(
-          { ...request, json: { prefix, all: all || undefined, after, upTo, dryRun } },
-          purged,
-        );
+        this.#connection.requestJson({ ...request, json: { prefix, all: all || undefined, after, upTo } }, purged);
       for await (const part of pagesOf(read)) {
         addTo(sums, part);
         Object.assign(sums, markOf(part));

@@ -263,7 +263,6 @@ export const purgeRequest = z
     all,
     after: z.string().optional().meta({ description: "The `next` value of the previous response" }),
     upTo: version.optional().meta({ description: "Keep the versions that are newer than this" }),
-    dryRun: z.boolean().optional().meta({ description: "Only count what would be deleted" }),
   })
   .meta({ id: "PurgeRequest" });
 

@@ -445,7 +445,7 @@ const settings = [
   route("POST /v1/versions/{name}", async (account) => {
     await replaceFile(account);
     return withJson(
-      { version: Number(account.version), from: optional(fileParams(account).params.name) },
+      { version: Number(account.version), from: optional(fileParams(account).params.name), overwrite: optional(true) },
       fileParams(account),
     );
   }),
@@ -472,6 +472,7 @@ const settings = [
     await replaceFile(account);
     return withJson({
       prefix: `${account.bucket}/`,
+      all: optional(false),
       exact: optional(false),
       to,
       after: optional(`${account.bucket}/a`),
@@ -489,6 +490,7 @@ const settings = [
       withJson({
         point: noPoint,
         prefix: `${bucket}/`,
+        all: optional(false),
         exact: optional(false),
         into: optional("back/"),
         step: optional("restore"),
@@ -502,7 +504,13 @@ const settings = [
   ...(["versions", "uploads"] as const).map((kind) =>
     route(`POST /v1/cleanups/${kind}`, ({ bucket }) =>
       withJson(
-        { prefix: `${bucket}/`, skipSubfolders: optional(true), asOf: optional("1-1"), after: optional(`${bucket}/a`) },
+        {
+          prefix: `${bucket}/`,
+          all: optional(false),
+          skipSubfolders: optional(true),
+          asOf: optional("1-1"),
+          after: optional(`${bucket}/a`),
+        },
         { query: { dryRun: optional("false") } },
       ),
     ),
@@ -510,12 +518,15 @@ const settings = [
   route("POST /v1/purges", async (account) => {
     await replaceFile(account);
     const upTo = optional(Number(account.version));
-    return withJson({
-      prefix: `${account.bucket}/`,
-      after: optional(`${account.bucket}/a`),
-      upTo,
-      dryRun: optional(false),
-    });
+    return withJson(
+      {
+        prefix: `${account.bucket}/`,
+        after: optional(`${account.bucket}/a`),
+        upTo,
+        all: optional(false),
+      },
+      { query: { dryRun: optional("false") } },
+    );
   }),
   route("GET /v1/public-folders"),
   route("PUT /v1/public-folders/{name}", (account) =>
@@ -610,7 +621,7 @@ const clients = [
     withJson({ expiresInSeconds: 60, contentType: "application/pdf", throughProxy: true }, fileParams(account)),
   ),
   route("POST /v1/folder-links", ({ bucket }) =>
-    withJson({ folder: `${bucket}/`, kind: "upload", expiresInSeconds: 60, limitBytes: 5000 }),
+    withJson({ folder: `${bucket}-inbox/`, kind: "upload", expiresInSeconds: 60, limitBytes: 5000 }),
   ),
   route("GET /v1/folder-links"),
   route("DELETE /v1/folder-links/{id}", async (account) => {

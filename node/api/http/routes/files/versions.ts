@@ -291,16 +291,17 @@ function purgeRoute({ service, config }: ApiOptions): Route {
     )
     .problems("invalid-name", "invalid-header")
     .headers(idempotencyHeader)
+    .query(editQuery)
     .body(purgeRequest, config.limits)
-    .slowJson("What this batch deleted", purged, ({ exchange, grant, body }) => {
+    .slowJson("What this batch deleted or, with `dryRun`, would delete", purged, ({ exchange, grant, query, body }) => {
       requireNamedScope(body);
-      const { prefix, after, upTo, dryRun = false } = body;
+      const { prefix, after, upTo } = body;
       const context = batchContextOf(exchange, grant, [prefix, after, upTo]);
       const work = service.versions.purgeFolder({
         ...context,
         prefix,
         ownEntries,
-        isDryRun: dryRun,
+        isDryRun: query.dryRun,
         upTo: upTo === undefined ? undefined : version(upTo),
         after: after === undefined ? undefined : parseFileName(after),
       });
