@@ -59,7 +59,7 @@ const unsafeDefaults: readonly AcceptedDifference[] = [
     from: upTo10,
     reason: "A purge destroyed the history of another file, and left the named file's own.",
     changelog: "A purge of one file",
-    matches: [],
+    matches: [/^manual: deposito rm -rf --forever docs\/taxes\/: no longer prints \$/],
   },
   {
     from: upTo10,

@@ -10,6 +10,7 @@ import { findMissingClient, runInNewHome } from "../../manual/run-script.ts";
 import { scriptOf } from "../../manual/script.ts";
 import { buildCandidate, buildRelease, type Release } from "../builds.ts";
 import { assertAllAccepted, type Difference } from "../differences.ts";
+import { upgraded } from "./upgrade-steps.ts";
 
 /** Fails unless each line succeeds with both builds, and the candidate prints every JSON field that the release does. */
 export async function compareCommands(
@@ -28,7 +29,7 @@ export async function compareCommands(
   const [released, candidate] = [buildRelease(release), buildCandidate()];
   const [old, now] = await Promise.all([
     runInNewHome(t, script, released.command),
-    runInNewHome(t, script, candidate.command),
+    runInNewHome(t, upgraded(script), candidate.command),
   ]);
   // A line that fails with its own release lacks some setup, and would compare nothing.
   const failed = lines.filter((_, index) => readStep(old.home, index)?.code !== 0);
