@@ -21,8 +21,8 @@ export interface SessionLimits extends CarriedClaims {
   readonly policyNames?: readonly string[] | undefined;
   /** Set if a person asked for `policyNames` as a role. A user's names are always a role. */
   readonly isRole?: true | undefined;
-  /** Allows only reading this file, whose name includes its bucket. */
-  readonly link?: { readonly name: string } | undefined;
+  /** Allows only reading this file, whose name includes its bucket. `namedAt` tells it from a later file of that name. */
+  readonly link?: { readonly name: string; readonly namedAt?: number } | undefined;
 }
 
 interface Cached {

@@ -8,6 +8,7 @@ import type { FileName } from "../../catalog/model/names.ts";
 import type { Action } from "../../catalog/model/rights.ts";
 import type { CatalogView, FileRecord } from "../../catalog/model/types.ts";
 import { readFile } from "../../catalog/tables/read-rows.ts";
+import { namedAtOf } from "../../catalog/versions/history-entries.ts";
 import type { Details } from "../policy/access.ts";
 import type { Grant } from "./grant.ts";
 import { lackOf } from "./missing-right.ts";
@@ -32,6 +33,8 @@ export function readRecord(catalog: CatalogView, grant: Grant, name: FileName, p
   requireLookup(grant, name, purpose);
   const record = readFile(catalog, grant.clientId, name);
   if (record === undefined) throw fileNotFound();
+  // A link to a file that was deleted or moved must not open the next file of its name.
+  if (namedAtOf(record) > (grant.sessionLimits?.link?.namedAt ?? Number.POSITIVE_INFINITY)) throw fileNotFound();
   return record;
 }
 

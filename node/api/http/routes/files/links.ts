@@ -7,6 +7,8 @@ import { type SharedFile, shareLink } from "../../../../../client/operations/sha
 import { link, linkRequest } from "../../../../../client/wire/session.ts";
 import { DepositoError, hasCode } from "../../../../base/errors.ts";
 import { parseFileName } from "../../../../catalog/model/names.ts";
+import type { FileRecord } from "../../../../catalog/model/types.ts";
+import { namedAtOf } from "../../../../catalog/versions/history-entries.ts";
 import { unauthenticated } from "../../../../service/access/authentication.ts";
 import type { Grant } from "../../../../service/request/grant.ts";
 import { GuestRefusal } from "../../../../service/request/link-deposits.ts";
@@ -23,9 +25,9 @@ type Signer = Pick<SharedFile, "clientId" | "secret" | "token">;
 
 export function linkRoute(options: RouteOptions): Route {
   const { service, config, clock, sessions } = options;
-  const signerOf = async (grant: Grant, name: string, expiresAtMs: number): Promise<Signer> => {
+  const signerOf = async (grant: Grant, file: FileRecord, expiresAtMs: number): Promise<Signer> => {
     if (!service.users.canEndLinks()) return { clientId: grant.publicId, secret: await secretOf(service, grant) };
-    const limits = { ...grant.sessionLimits, link: { name } };
+    const limits = { ...grant.sessionLimits, link: { name: file.name, namedAt: namedAtOf(file) } };
     const fingerprint = grant.fingerprintFor(limits);
     const { accessKeyId, ...key } = await sessions.issueKey({ id: grant.publicId, fingerprint, expiresAtMs, limits });
     return { clientId: accessKeyId, ...key };
@@ -38,7 +40,7 @@ export function linkRoute(options: RouteOptions): Route {
     .json(201, "The link", link, async ({ exchange, grant, name, body }) => {
       const { request } = exchange;
       const { expiresInSeconds, contentType, throughProxy } = body;
-      await service.record(grant, name);
+      const file = await service.record(grant, name);
       // A guest may be able to reach only the console's port.
       const offered = grant.isGuest ? addressOnApiPort(options, request, true) : linkAddress(options, request);
       const address = offered?.isConfigured || throughProxy ? offered : undefined;
@@ -50,7 +52,7 @@ export function linkRoute(options: RouteOptions): Route {
       const keySeconds = Math.floor(((grant.key?.endsAt ?? Number.POSITIVE_INFINITY) - nowMs) / 1000);
       const seconds = Math.max(1, Math.min(expiresInSeconds, keySeconds));
       const expiresAtMs = nowMs + 1000 * seconds;
-      const signer = await signerOf(grant, name, expiresAtMs);
+      const signer = await signerOf(grant, file, expiresAtMs);
       const url = shareLink({ s3, base: address?.url, ...signer, name, seconds, contentType, now: new Date(nowMs) });
       return { url, expiresAt: isoTime(expiresAtMs) };
     });

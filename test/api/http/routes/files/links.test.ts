@@ -113,7 +113,10 @@ test("Links: one of a person from a provider keeps the limits of its session, an
   const { port, service } = await startApi({ sessions, s3: { url: "https://s3.example.org" } });
   await service.ensureRootKey(root);
   const endpoints = [`http://127.0.0.1:${port}`];
-  await new DepositoClient({ endpoints, clientId: root.id, secret: root.secret }).put("docs/a", "shared");
+  const { createdAt } = await new DepositoClient({ endpoints, clientId: root.id, secret: root.secret }).put(
+    "docs/a",
+    "shared",
+  );
   const policyNames = ["readonly"];
   // The row outlasts the last session by a week, so this one lapses within three days.
   const signIn = { issuer: "https://id.example.org", subject: "ana", claims: {}, policyNames };
@@ -132,7 +135,7 @@ test("Links: one of a person from a provider keeps the limits of its session, an
   const query = new URL(link).searchParams;
   const [accessKeyId = ""] = String(query.get("X-Amz-Credential")).split("/");
   const key = await sessions.openKey(accessKeyId, String(query.get("X-Amz-Security-Token")));
-  assert.deepEqual(key?.limits, { policyNames, link: { name: "docs/a" } });
+  assert.deepEqual(key?.limits, { policyNames, link: { name: "docs/a", namedAt: Date.parse(createdAt) } });
   assert.deepEqual([key.expiresAtMs, linkExpiryMs(link)], [grant.key?.endsAt, grant.key?.endsAt]);
 });
 
@@ -201,3 +204,21 @@ test("Links: they work if the API's host is under an S3 domain, where it would n
   // This is also the presigned URL of the key all-files/docs/a in the bucket console, so it must not open docs/a.
   assert.match(await send(server.apiUrl, signedFor(url)), /SignatureDoesNotMatch/);
 });
+
+for (const isVersioned of [false, true])
+  test(`Links: one shows its file's new content, but not the next file of that name${isVersioned ? ", with S3 versions" : ""}`, async (t) => {
+    const server = await InProcessServer.create(t);
+    await server.start();
+    const owner = server.client();
+    if (isVersioned) await owner.rules.set({ folder: "docs/", lock: {} });
+    await owner.put("docs/offer", "first");
+    const link = await owner.share("docs/offer", { seconds: 60 });
+    await owner.put("docs/offer", "corrected");
+    assert.equal(await (await fetch(link)).text(), "corrected");
+
+    await owner.remove("docs/offer");
+    await owner.put("docs/offer", "for somebody else");
+
+    assert.equal(await server.statusOf(link), 404);
+    assert.equal(await server.statusOf(await owner.share("docs/offer", { seconds: 60 })), 200);
+  });
