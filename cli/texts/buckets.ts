@@ -4,8 +4,8 @@ import { spaceLabels } from "../../client/display/space.ts";
 
 export const englishBuckets = {
   space: spaceLabels.en,
-  removalCount: (folder: string, count: number, file?: string) =>
-    `this removes ${file === undefined ? "" : `the file ${file} and `}${count} ${count === 1 ? "file" : "files"} under ${folder}`,
+  removalCount: (folder: string, count: number, file?: string, isForever = false) =>
+    `this ${isForever ? "permanently deletes" : "removes"} ${file === undefined ? "" : `the file ${file} and `}${count} ${count === 1 ? "file" : "files"} under ${folder}`,
   sizes: (current: string, earlier: string, uploads: string | undefined) =>
     `${current} in current files, ${earlier} in earlier versions${uploads ? `, ${uploads} in unfinished uploads` : ""}`,
   allNeedsBucket: "--all has figures only for a whole bucket, or for all files",
@@ -35,8 +35,8 @@ export const englishBuckets = {
 
 export const portugueseBuckets: typeof englishBuckets = {
   space: spaceLabels.pt,
-  removalCount: (folder, count, file) =>
-    `isto remove ${file === undefined ? "" : `o arquivo ${file} e `}${count} ${count === 1 ? "arquivo" : "arquivos"} em ${folder}`,
+  removalCount: (folder, count, file, isForever) =>
+    `isto ${isForever ? "exclui permanentemente" : "remove"} ${file === undefined ? "" : `o arquivo ${file} e `}${count} ${count === 1 ? "arquivo" : "arquivos"} em ${folder}`,
   sizes: (current, earlier, uploads) =>
     `${current} em arquivos atuais, ${earlier} em versões anteriores${uploads ? `, ${uploads} em envios inacabados` : ""}`,
   allNeedsBucket: "--all só tem números para um bucket inteiro, ou para todos os arquivos",

@@ -248,7 +248,7 @@ export const english = {
   lockStays: "a folder's lock, and the S3 versioning that comes with it, can never be turned off",
   complianceBindsAll: "until a compliance lock ends, nobody can erase the file: neither you nor an operator",
   versionsDeletedPermanently: (count: number) =>
-    `${count === 1 ? "1 version" : `${count} versions`} would be deleted permanently.`,
+    `${count === 1 ? "1 earlier version" : `${count} earlier versions`} would be deleted permanently.`,
   wouldRevert: (name: string, version: string, replaced?: string) =>
     `would revert ${name} to version ${version}${replaced === undefined ? "" : `, replacing version ${replaced}`}`,
   plannedReverts: {

@@ -250,7 +250,7 @@ export const portuguese: Texts = {
   lockStays: "o bloqueio de uma pasta, e o versionamento S3 que o acompanha, nunca podem ser desativados",
   complianceBindsAll: "até o fim de um bloqueio compliance, ninguém pode apagar o arquivo: nem você, nem um operador",
   versionsDeletedPermanently: (count) =>
-    `${count === 1 ? "1 versão seria excluída" : `${count} versões seriam excluídas`} permanentemente.`,
+    `${count === 1 ? "1 versão anterior seria excluída" : `${count} versões anteriores seriam excluídas`} permanentemente.`,
   wouldRevert: (name, version, replaced) =>
     `restauraria ${name} para a versão ${version}${replaced === undefined ? "" : `, substituindo a versão ${replaced}`}`,
   plannedReverts: {

@@ -158,7 +158,11 @@ async function confirmUpTo(
     if (files.count + ofFile.count + stored.count === 0) throw emptyPrefixError(session, prefix);
     // A purge follows files through their moves, so it may take other versions than those stored in the folder.
     const purge = isPurge ? await purgeIfAllowed(session, { prefix, dryRun: true }) : undefined;
-    const counts = { files: files.count, versions: ofFile.count + (purge?.versions ?? stored.count) };
+    const counts = {
+      files: files.count,
+      versions: ofFile.count + (purge?.versions ?? stored.count),
+      isForever: options.forever === true,
+    };
     await confirmRemoval(session, prefix, counts, file.exists ? file.name : undefined);
   }
   return Math.max(files.newest, ofFile.newest, stored.newest);
@@ -235,11 +239,15 @@ async function removeOne(
 async function confirmRemoval(
   session: Session,
   prefix: string,
-  { files, versions }: { readonly files: number; readonly versions: number },
+  { files, versions, isForever }: { readonly files: number; readonly versions: number; readonly isForever: boolean },
   file: string | undefined,
 ): Promise<void> {
   const { texts } = session.output;
   const ambiguityHint = file === undefined ? undefined : texts.fileOrFolder(shellQuote(file), shellQuote(prefix));
   const forever = versions === 0 ? [] : [texts.versionsDeletedPermanently(versions)];
-  await requireConsent(session, [texts.buckets.removalCount(prefix, files, file), ...forever], ambiguityHint);
+  await requireConsent(
+    session,
+    [texts.buckets.removalCount(prefix, files, file, isForever), ...forever],
+    ambiguityHint,
+  );
 }

@@ -35,7 +35,7 @@ test("rm: -r --forever of a folder that has only noncurrent versions requires a 
   for (const name of ["docs", "docs/"]) {
     const { code, stderr } = await run(["rm", "-r", "--forever", name]);
     assert.deepEqual([code, await versions()], [2, ["docs/a", "docs/b"]], stderr);
-    assert.match(stderr, /2 versions would be deleted permanently/);
+    assert.match(stderr, /2 earlier versions would be deleted permanently/);
   }
   assert.deepEqual([(await run(["rm", "-rf", "--forever", "docs/"])).code, await versions()], [0, []]);
   assert.equal((await run(["rm", "-r", "--forever", "docs/"])).code, 3);
@@ -139,7 +139,10 @@ test("rm: the question of -r --forever counts the versions that the purge takes,
   for (const text of ["1", "2", "3"]) await client.put("m/f", text);
   await client.move("m/f", "n/f");
   await client.put("m/other", "1");
-  assert.match((await run(["rm", "-r", "--forever", "n/"])).stderr, /2 versions would be deleted permanently/);
+  assert.match(
+    (await run(["rm", "-r", "--forever", "n/"])).stderr,
+    /permanently deletes 1 file under n\/\s.*2 earlier versions would be deleted permanently/,
+  );
   assert.doesNotMatch((await run(["rm", "-r", "--forever", "m/"])).stderr, /versions/);
   assert.deepEqual(await versions(), ["m/f", "m/f"]);
 });
