@@ -59,7 +59,10 @@ const unsafeDefaults: readonly AcceptedDifference[] = [
     from: upTo10,
     reason: "A purge destroyed the history of another file, and left the named file's own.",
     changelog: "A purge of one file",
-    matches: [/^manual: deposito rm -rf --forever docs\/taxes\/: no longer prints \$/],
+    matches: [
+      /^sequences on [\w ]+: after purge(?:File|Folder) by [\w ()]+, reading versions(?: of \w+)?: changed (?:versions|ListVersionsResult\.(?:Version|DeleteMarker))$/,
+      /^manual: deposito rm -rf --forever docs\/taxes\/: no longer prints \$/,
+    ],
   },
   {
     from: upTo10,
@@ -83,13 +86,22 @@ const unsafeDefaults: readonly AcceptedDifference[] = [
     from: upTo10,
     reason: "Readers could download files that were deleted before.",
     changelog: "do not reach the trash",
-    matches: [/^library .*\.sampleLeftBehind is gone$/],
+    matches: [
+      /^sequences on [\w ]+: (?:getVersion|\w+OfVersion) by a user with the policy readonly \(open\): 200 became 403\b/,
+      /^sequences on [\w ]+: (?:versions|trash|history|past|pastChanges) by a key with random rights \(refused\): 200 became 403 forbidden$/,
+
+      /^library .*\.sampleLeftBehind is gone$/,
+      /^request (?:GET \/v1\/(?:versions|past)\S*|s3 GET \/\{bucket\}\?versions(?: \(next page\))?), as (?:read|add): 200 became 403 /,
+    ],
   },
   {
     from: upTo10,
     reason: "A partial listing made sync programs delete their copies.",
     changelog: "an S3 listing of a folder above",
-    matches: [],
+    matches: [
+      /^sequences on [\w ]+: list(?:V1|V2|Delimited|Versions) by [\w ]+ \(refused\): 200 became 403 AccessDenied$/,
+      /^request s3 GET \/\{bucket\}(?:\?versions| \(anonymous\))?, as folder: 200 became 403 AccessDenied$/,
+    ],
   },
   {
     from: upTo10,
@@ -128,7 +140,10 @@ const unsafeDefaults: readonly AcceptedDifference[] = [
     from: upTo10,
     reason: "An application that kept its files private on MinIO published them.",
     changelog: "has no public ACLs yet",
-    matches: [],
+    matches: [
+      /^sequences on [\w ]+: (?:acl|makePublic(?:OfVersion)?|grantToEveryone|publicBucketAcl) by [\w ()]+: 200 became 400 AccessControlListNotSupported$/,
+      /^sequences on [\w ]+: after (?:putPublic|copyPublic|createPublicUpload) by [\w ()]+, reading public-folders: changed folders$/,
+    ],
   },
   {
     from: upTo10,

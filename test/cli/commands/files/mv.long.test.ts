@@ -181,7 +181,8 @@ test("Command line: mv and revert warn when files lose the rule that kept them f
   const before = new Date(Date.parse((move as { at: string }).at) - 1).toISOString();
   assert.match((await run(["revert", "/", "--as-of", before, "--dry-run"])).stderr, /rules of new\/ do not follow/);
   await client.put("full/c", "c");
-  const { stderr } = await run(["mv", "new/", "full/"]);
+  assert.equal((await run(["mv", "new/", "full/"])).code, 2);
+  const { stderr } = await run(["mv", "new/", "full/", "--force"]);
   assert.equal(stderr.match(/the rule of \/ deletes files after 30 d/g)?.length, 1);
 });
 

@@ -198,8 +198,8 @@ test("revert: it does not fall back to an older version if the last one was move
 
 test("history: shows moves and deletions between the versions, and with --json only the versions", async () => {
   const { client, run } = await startWithVersions();
-  await client.put("a", "1");
-  await client.remove("a");
+  await client.put("b", "1");
+  await client.remove("b");
   await client.put("a", "22");
   await client.move("a", "b");
   await client.put("b", "333");
