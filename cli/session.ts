@@ -61,6 +61,8 @@ export class Session {
   readonly #partialPrefixes = new Set<string>();
   /** Once this has failed, every later question of the command fails too. */
   #lastQuestion: Promise<void> = Promise.resolve();
+  /** Ends the whole command, because each further item could get the same question. */
+  #missingConsent: unknown;
   #hasUnreachableNode = false;
   #profile: Profile | undefined;
   /** Set if the command may use a server on this machine. */
@@ -211,7 +213,8 @@ export class Session {
       const { exitReason, slug } = toFailure(error, this.output.texts);
       // No other item succeeded while this one was retried, so each remaining item would wait out the timeout too.
       const isStuck = slug === "no-quorum" && this.#succeeded === succeededBefore;
-      const isForAll = isAboutOption(error) || error instanceof NodesUnreachable || isStuck;
+      const isForAll =
+        isAboutOption(error) || error instanceof NodesUnreachable || isStuck || error === this.#missingConsent;
       if (exitReason === "interrupted" || exitReason === "refused" || isForAll) throw error;
       this.fail(error, subject);
     }
@@ -333,7 +336,7 @@ export class Session {
       endpoints: this.#unreachableNodes.reachableFirst(endpoints),
       fetch: this.#fetch,
       retry: { timeoutMs, onRetry: (retry) => this.#reportRetry(retry) },
-      confirm: (consequences) => this.#confirm(consequences),
+      confirm: (consequences) => this.confirm(consequences),
     };
   }
 
@@ -344,10 +347,13 @@ export class Session {
   }
 
   /** Asks one question at a time, because a command may have several requests under way. */
-  #confirm(consequences: readonly Consequence[]): Promise<true | "all"> {
+  confirm(consequences: readonly Consequence[]): Promise<true | "all"> {
     this.#lastQuestion = this.#lastQuestion.then(async () => {
       const lines = await this.describe(consequences);
-      await requireConsent(this, lines);
+      await requireConsent(this, lines).catch((error: unknown) => {
+        this.#missingConsent = error;
+        throw error;
+      });
       if (this.isForced) for (const line of lines) this.output.note(line);
     });
     return this.#lastQuestion.then(() => (this.isForced ? "all" : true));

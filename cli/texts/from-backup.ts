@@ -47,8 +47,6 @@ export const englishFromBackup = {
   laterFilesKept: "Files created later will be deleted, but kept in the history.",
   folderHint: (folder: string) =>
     `deposito undelete ${folder} brings back its deleted files, and deposito revert ${folder} --as-of 2h its state at a time`,
-  undeletesInOpen: (name: string) =>
-    `${name} is public or shared by a link, so others will see every file that returns. --dry-run lists them.`,
   nothingDeleted: (name: string) => `the trash has no file of ${name}`,
   nothingDeletedHint: (name: string) => `deposito history ${name} lists the earlier versions, and what the backup has`,
   undeleted: "undeleted",
@@ -138,8 +136,6 @@ export const portugueseFromBackup: typeof englishFromBackup = {
   laterFilesKept: "Os arquivos criados depois serão excluídos, mas ficam no histórico.",
   folderHint: (folder) =>
     `deposito undelete ${folder} traz de volta os arquivos excluídos, e deposito revert ${folder} --as-of 2h o estado de um momento`,
-  undeletesInOpen: (name) =>
-    `${name} é público ou compartilhado por um link, então outros verão cada arquivo que voltar. --dry-run os lista.`,
   nothingDeleted: (name) => `a lixeira não tem nenhum arquivo de ${name}`,
   nothingDeletedHint: (name) => `deposito history ${name} lista as versões anteriores e o que o backup tem`,
   undeleted: "recuperado",

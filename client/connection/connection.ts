@@ -38,10 +38,11 @@ export interface ConnectionOptions {
    * function is asked again if the list has grown meanwhile. `"all"` accepts that too. Otherwise, and without this
    * option, the call throws `ConsentRequired`.
    */
-  readonly confirm?: ((consequences: readonly Consequence[]) => Answer | Promise<Answer>) | undefined;
+  readonly confirm?: Confirm | undefined;
 }
 
 type Answer = boolean | "all";
+export type Confirm = (consequences: readonly Consequence[]) => Answer | Promise<Answer>;
 
 /** Options of a call that can be aborted. An aborted call throws the signal's reason. */
 export interface Abortable {
@@ -68,6 +69,8 @@ export interface RequestOptions {
   /** How long the node may wait for missing replicas before it responds. */
   readonly waitSeconds?: number | undefined;
   readonly signal?: AbortSignal | undefined;
+  /** Replaces the option `confirm` for this request. */
+  readonly confirm?: Confirm | undefined;
   /** Shortens the retry timeout for this request. */
   readonly limitMs?: number;
   /** Decides whether to retry, given whether a failed attempt may have taken effect. Default: always retry. */
@@ -112,7 +115,8 @@ export class Connection {
         return await this.#requestWithRetries(next, read);
       } catch (error) {
         if (!(error instanceof ConsentRequired) || questions === maxQuestions) throw error;
-        const answer = await orAborted(Promise.resolve(this.#confirm?.(error.consequences)), request.signal);
+        const confirm = request.confirm ?? this.#confirm;
+        const answer = await orAborted(Promise.resolve(confirm?.(error.consequences)), request.signal);
         if (answer !== true && answer !== "all") throw error;
         const consent = answer === "all" ? "*" : error.consent;
         next = { ...request, headers: { ...request.headers, "deposito-consent": consent } };

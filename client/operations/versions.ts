@@ -4,7 +4,7 @@ import { followMoves } from "../base/follow-moves.ts";
 import { encodeName } from "../base/names.ts";
 import { inBatches } from "../batch/in-batches.ts";
 import { isUnknownRoute } from "../batch/results.ts";
-import type { Abortable, Connection } from "../connection/connection.ts";
+import type { Abortable, Confirm, Connection } from "../connection/connection.ts";
 import { markOf, type PartialListener, pagesOf, type Query, queryOf } from "../connection/paging.ts";
 import {
   folderReverted,
@@ -181,7 +181,8 @@ export class Versions {
   /**
    * Restores an earlier version of a file. The current content becomes a noncurrent version. `from` is the name whose
    * history has the version, if the file has been moved since. With `overwrite: false`, it fails as
-   * `precondition-failed` if the name has a file. `buckets` is set if the file's deleted bucket returned with it.
+   * `precondition-failed` if the name has a file, and needs consent in a public or shared folder. `confirm` replaces the
+   * client's option of that name. `buckets` is set if the file's deleted bucket returned with it.
    */
   async revert(
     name: string,
@@ -189,11 +190,16 @@ export class Versions {
     {
       from,
       overwrite,
+      confirm,
       signal,
-    }: Abortable & { readonly from?: string | undefined; readonly overwrite?: boolean | undefined } = {},
+    }: Abortable & {
+      readonly from?: string | undefined;
+      readonly overwrite?: boolean | undefined;
+      readonly confirm?: Confirm | undefined;
+    } = {},
   ): Promise<FileReverted> {
     const json = { version, from: from === name ? undefined : from, overwrite };
-    const request = { method: "POST", path: pathOf(name), json, isChange: true, signal };
+    const request = { method: "POST", path: pathOf(name), json, isChange: true, confirm, signal };
     return withHealth(await this.#connection.requestJson(request, record));
   }
 

@@ -138,13 +138,12 @@ test("Console: trash, earlier versions and time travel", async (t) => {
     await page.locator(".details pre").getByText(name).waitFor();
   });
 
-  await t.test("a renamed file's earlier versions are found under its old name", async () => {
+  await t.test("a renamed file's old name says where it went, and has none of its earlier versions", async () => {
     for (const text of ["first", "second"]) await put("draft.txt", text);
     await client.edit("draft.txt", { name: "final.txt" });
     await open("files/draft.txt");
     await page.getByText("Moved to final.txt").waitFor();
-    await page.getByRole("button", { name: "Restore" }).last().click();
-    await page.locator(".details pre").getByText("first").waitFor();
+    assert.equal(await page.locator(".history li").count(), 1);
     for (const error of user.errors.splice(0)) assert.match(error, /status of 404/);
   });
 
@@ -281,6 +280,23 @@ test("Console: trash, earlier versions and time travel", async (t) => {
     await page.locator(".history li").last().getByRole("button", { name: "Restore" }).click();
     await dialog.getByText("anyone will be able to read it").waitFor();
     assert.deepEqual(await contents("news/"), ["news/today.txt=redacted"]);
+  });
+
+  await t.test("restoring deleted files into a public folder asks once", async () => {
+    await page.keyboard.press("Escape");
+    await client.rules.set({ folder: "news/", keepVersionsDays: 7 });
+    for (let count = 0; count < 6; count++) {
+      await put(`news/old/${count}`);
+      await client.remove(`news/old/${count}`);
+    }
+    await open("trash/news/old/");
+    await page.getByLabel("Select all").check();
+    await button("Restore").click();
+    await dialog.getByText("others will see them").waitFor();
+    assert.deepEqual(await contents("news/old/"), []);
+    await button("Go ahead").click();
+    await page.getByText("No deleted files here.").waitFor();
+    assert.equal((await contents("news/old/")).length, 6);
   });
 
   user.assertNoErrors();

@@ -1,6 +1,7 @@
 /** `deposito undelete`: brings files back from the trash. It never replaces, moves or deletes a file. */
 
 import type { Command } from "commander";
+import { askOnce } from "../../../client/connection/ask-once.ts";
 import { shellQuote } from "../../../client/display/shell-quote.ts";
 import { sizeText } from "../../../client/display/sizes.ts";
 import type { FileVersion } from "../../../client/index.ts";
@@ -8,9 +9,7 @@ import { clusterCommand } from "../../cluster-command.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import { toFolderPrefix } from "../../options/common-options.ts";
 import { isFolderName } from "../../options/option-rules.ts";
-import { requireConsent } from "../../output/confirm.ts";
 import type { CommonOptions, Session } from "../../session.ts";
-import { readPublications, unlessHidden } from "../../stored-files/move-effects.ts";
 import { AdaptiveConcurrency } from "../../transfer/adaptive-concurrency.ts";
 import { inParallel } from "../../transfer/in-parallel.ts";
 import { bucketLines } from "./revert-from-backup.ts";
@@ -38,7 +37,7 @@ async function undelete(session: Session, name: string, { dryRun = false }: Unde
   const { output, signal } = session;
   const { fromBackup: texts, locale } = output.texts;
   const { versions } = session.client();
-  if (!dryRun && (await isOpenToOthers(session, name))) await requireConsent(session, [texts.undeletesInOpen(name)]);
+  const confirm = askOnce((consequences) => session.confirm(consequences));
   let count = 0;
   // Requests that run side by side may each report the same bucket.
   const notes = new Set<string>();
@@ -47,7 +46,7 @@ async function undelete(session: Session, name: string, { dryRun = false }: Unde
       count += 1;
       const line = (outcome: string) => `${outcome}  ${file.name}  ${sizeText(file.size, locale)}`;
       if (dryRun) return output.result({ ...file, dryRun }, line(texts.wouldUndelete));
-      const record = await versions.revert(file.name, file.version, { overwrite: false, signal });
+      const record = await versions.revert(file.name, file.version, { overwrite: false, confirm, signal });
       output.result({ ...record, outcome: "undeleted" }, line(texts.undeleted));
       for (const note of bucketLines(output.texts, record)) {
         if (!notes.has(note)) output.note(note);
@@ -57,14 +56,6 @@ async function undelete(session: Session, name: string, { dryRun = false }: Unde
   );
   if (count === 0)
     throw new CommandError("notFound", texts.nothingDeleted(name), texts.nothingDeletedHint(shellQuote(name)));
-}
-
-/** The trash can hold files that were deleted long before the folder was published or shared. */
-async function isOpenToOthers(session: Session, name: string): Promise<boolean> {
-  const prefix = name === "." ? "" : toFolderPrefix(name);
-  const links = await unlessHidden(session.client().folderLinks.list({ signal: session.signal }));
-  const open = [...(await readPublications(session, [prefix])), ...links.filter(({ kind }) => kind === "view")];
-  return open.some(({ folder }) => folder.startsWith(prefix) || prefix.startsWith(folder));
 }
 
 /** A name without a final `/` selects both the file and the folder of that name. */

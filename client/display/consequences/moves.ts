@@ -1,4 +1,4 @@
-/** The texts of consequences for moves and copies. */
+/** The texts of consequences for moves, copies and files that return from the trash. */
 
 import { counted } from "../counted.ts";
 import { shellQuote } from "../shell-quote.ts";
@@ -13,6 +13,8 @@ const en = {
     "To keep those people out, first give the new name the same Deny.",
   "moved-under-link": ({ subject, count }: Facts) =>
     `The guests of a shared link will see ${subject}${count > 1 ? ` and ${count - 1} more` : ""}.`,
+  "undeleted-in-open": ({ example }: Facts & { readonly example: string }) =>
+    `Deleted files such as ${example} return to a folder that is public or shared by a link, so others will see them.`,
   "links-ended": ({ subject, count }: Facts) =>
     `${counted(count, "link")} to ${subject} or its subfolders will end for good. Share the new name again.`,
   "deleted-earlier": ({ subject, to }: Facts & { readonly to: string }) =>
@@ -30,6 +32,8 @@ const pt: typeof en = {
     "Para manter essas pessoas de fora, dê antes o mesmo Deny ao novo nome.",
   "moved-under-link": ({ subject, count }) =>
     `Os convidados de um link compartilhado verão ${subject}${count > 1 ? ` e mais ${count - 1}` : ""}.`,
+  "undeleted-in-open": ({ example }) =>
+    `Arquivos excluídos, como ${example}, voltam a uma pasta pública ou compartilhada por um link, então outros os verão.`,
   "links-ended": ({ subject, count }) =>
     `Isto revoga ${counted(count, "link")} para ${subject} ou suas subpastas. Compartilhe o novo nome outra vez.`,
   "deleted-earlier": ({ subject, to }) =>

@@ -377,13 +377,15 @@ async function restore(
   api: DepositoClient,
   { name, version, ifMatch }: Omit<Target, "etag"> & { readonly ifMatch: string },
 ): Promise<FileReverted> {
+  // Whoever will see the file has seen it until a moment ago.
+  const options = { overwrite: false, confirm: () => true };
   try {
-    return await api.versions.revert(name, version, { overwrite: false });
+    return await api.versions.revert(name, version, options);
   } catch (error) {
     if (!(error instanceof DepositoProblem) || error.slug !== "file-not-found") throw error;
     for await (const item of api.versions.history(name))
       if (item.version < version && `"${item.sha256}"` === ifMatch)
-        return await api.versions.revert(name, item.version, { overwrite: false });
+        return await api.versions.revert(name, item.version, options);
     throw error;
   }
 }

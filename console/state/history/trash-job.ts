@@ -1,8 +1,11 @@
 /** Restores files from the trash, or deletes them permanently, and tracks the progress. */
 
 import { computed, effect, signal } from "@preact/signals";
+import { askOnce } from "../../../client/connection/ask-once.ts";
+import type { Confirm } from "../../../client/connection/connection.ts";
 import { type DepositoClient, DepositoProblem, type FileVersion } from "../../../client/index.ts";
 import type { ReturnedBucket } from "../../../client/wire/versions.ts";
+import { confirm } from "../consent.ts";
 import { dismissBatch } from "../files/batch.ts";
 import { lockEndMs } from "../files/lock-end.ts";
 import { route } from "../route.ts";
@@ -65,6 +68,7 @@ export async function runTrashJob(action: TrashAction, files: readonly FileVersi
   const { signal: stopped } = (controller = new AbortController());
   const skipped: Skipped[] = [];
   const returned: ReturnedBucket[] = [];
+  const job = { returned, confirm: askOnce(confirm) };
   const hasFiles = fileCount(files) > 0;
   let [done, error] = [0, undefined as unknown];
   // A job on empty folders has only their markers to count.
@@ -78,7 +82,7 @@ export async function runTrashJob(action: TrashAction, files: readonly FileVersi
     for (const file of queue) {
       if (stopped.aborted || error !== undefined) return;
       try {
-        const refusal = await applyTo(api, action, file, returned);
+        const refusal = await applyTo(api, action, file, job);
         if (refusal === undefined) done += countOf([file]);
         else skipped.push(refusal);
       } catch (thrown) {
@@ -104,7 +108,7 @@ async function applyTo(
   { versions }: DepositoClient,
   action: TrashAction,
   { name, version }: FileVersion,
-  returned: ReturnedBucket[],
+  job: { readonly returned: ReturnedBucket[]; readonly confirm: Confirm },
 ): Promise<Skipped | undefined> {
   // The name may have been used again since it was listed. Neither that file nor its history may be touched.
   const newest = await newestVersion(versions, name);
@@ -112,7 +116,10 @@ async function applyTo(
   if (newest?.version !== version) return { name, reason: "gone" };
   try {
     if (action === "purge") await versions.remove(name, { upTo: version });
-    else returned.push(...((await versions.revert(name, version, { overwrite: false })).buckets ?? []));
+    else {
+      const { buckets = [] } = await versions.revert(name, version, { overwrite: false, confirm: job.confirm });
+      job.returned.push(...buckets);
+    }
     return undefined;
   } catch (error) {
     const slug = error instanceof DepositoProblem ? error.slug : undefined;

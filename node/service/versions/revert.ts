@@ -12,6 +12,8 @@ import { hasFeature, hasFolderAndVersionRows } from "../../catalog/model/level.t
 import type { FileName } from "../../catalog/model/names.ts";
 import type { FileRecord, Outcome } from "../../catalog/model/types.ts";
 import { readFile, readLevel } from "../../catalog/tables/read-rows.ts";
+import { consequencesOfUndelete } from "../access/links/link-exposure.ts";
+import { type Consent, requireConsent } from "../request/consent.ts";
 import type { Grant } from "../request/grant.ts";
 import { checkCarriedTags, checkNewBucket } from "../request/implied-actions.ts";
 import { redactQuotaError, requireAction, requireStorable } from "../request/permissions.ts";
@@ -27,6 +29,7 @@ export interface RevertRequest extends RequestContext, VersionRef {
   readonly from?: FileName | undefined;
   /** With `false`, the revert is refused if the name has a file. */
   readonly overwrite?: boolean | undefined;
+  readonly consent?: Consent | undefined;
   /** Told if the file's deleted bucket returns with it, and had settings. */
   readonly onBucket?: ((bucket: ReturnedBucket) => void) | undefined;
 }
@@ -61,6 +64,7 @@ export async function revert(options: RestoreOptions, { confirm, ...request }: R
       checkCarriedTags(grant, source, name);
       const loss = checkRevertLoss(options, grant, name, source);
       if (loss?.type === "refused") throw refusalError(loss);
+      if (needsFreeName) requireConsent(request.consent, await consequencesOfUndelete(options, grant, name));
       for (const bucket of await returnBucketOf(options, { grant, isDryRun: false }, name)) request.onBucket?.(bucket);
       const command = restoreCommand(options, source, { name, seen });
       if (command === undefined) return await restoreByCopy(options, source, { ...changeContext, name });

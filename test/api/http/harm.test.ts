@@ -20,13 +20,13 @@ const sourcesOf = (pattern: string) =>
 
 /** These can destroy, open or give up more than they name. */
 const asking = words(`
-  moveFolder editRecord changeFiles createFolderLink publishFolder setBucketPolicy editUser removeUser
+  moveFolder revertFile editRecord changeFiles createFolderLink publishFolder setBucketPolicy editUser removeUser
   addRemote editRemote removeRemote promoteMirror addMirror editMirror setEncryptionJob`);
 
 /** These destroy or open only what the request names, or what a period or limit in it selects. */
 const naming = words(`
   depositFile depositArchive copyFile beginUpload sendPart sendPartByPost deleteUpload deleteFile
-  revertFile revertFolder revertToPoint deleteVersions purgeFolder cleanUpVersions cleanUpUploads
+  revertFolder revertToPoint deleteVersions purgeFolder cleanUpVersions cleanUpUploads
   setBucketVersioning setBucketLifecycle setBucketSubscriptions
   changeRules moveRules editBucket deleteBucket confirmOptOut editSettings
   createLink makeKey addUser addGroup editGroup removeGroup setPolicy removePolicy removeBucketPolicy

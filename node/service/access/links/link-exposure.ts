@@ -1,4 +1,4 @@
-/** The consequences of combining a link that receives files with a publication or a link that shows those files. */
+/** The consequences when files arrive where a publication or a link shows them: from guests, or from the trash. */
 
 import type { ClientId } from "../../../base/ids.ts";
 import { bucketOf, type Folder } from "../../../catalog/folders/folder.ts";
@@ -50,9 +50,29 @@ export async function consequencesOfPublication(
   return length === 0 ? [] : [consequence("publishes-uploads", after.prefix, length)];
 }
 
+/** The trash can hold files that were deleted long before their folder was published or shared. */
+export async function consequencesOfUndelete(
+  options: LinkOptions,
+  { clientId }: Grant,
+  name: string,
+): Promise<readonly Consequence[]> {
+  const { catalog } = options.replication;
+  const isOpen =
+    foldersIn(catalog, clientId, bucketOf(name)).some((row) => publishesAny(catalog, clientId, row, [name])) ||
+    (await linksAround(options, clientId, name)).some(
+      ({ link }) => link.kind === "view" && name.startsWith(link.folder),
+    );
+  // The bucket stands in for the folder, which the caller may not learn. One consent then covers a whole job.
+  return isOpen ? [consequence("undeleted-in-open", bucketOf(name), 1, { example: name })] : [];
+}
+
 /** Guests write only to subfolders whose names begin with a date, and cannot set an ACL. */
 function publishesUploads(catalog: CatalogView, clientId: ClientId, row: Folder, folder: string): boolean {
-  const report = folder.startsWith(row.prefix) ? reportOf(catalog, clientId, row) : undefined;
   const visits = Array.from({ length: 10 }, (_, digit) => `${folder}${digit}`);
-  return report !== undefined && (accessWithin(report, visits)?.reads.length ?? 0) > 0;
+  return folder.startsWith(row.prefix) && publishesAny(catalog, clientId, row, visits);
+}
+
+function publishesAny(catalog: CatalogView, clientId: ClientId, row: Folder, prefixes: readonly string[]): boolean {
+  const report = reportOf(catalog, clientId, row);
+  return report !== undefined && (accessWithin(report, prefixes)?.reads.length ?? 0) > 0;
 }

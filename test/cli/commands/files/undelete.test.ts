@@ -49,5 +49,15 @@ test("undelete: files return to a public or shared folder only with --force", as
   await client.publish("site/");
   await client.folderLinks.create({ folder: "shown/", kind: "view" });
   for (const name of ["site/", "shown/salaries", "."]) assert.equal((await run(["undelete", name])).code, 2, name);
-  assert.equal((await run(["undelete", "site/", "--force"])).code, 0);
+  for (let count = 0; count < 3; count++) {
+    await client.put(`site/${count}`, "bytes");
+    await client.remove(`site/${count}`);
+  }
+  for (const [flags, code] of [
+    [[], 2],
+    [["--force"], 0],
+  ] as const) {
+    const { stderr, ...result } = await run(["undelete", "site/", ...flags]);
+    assert.deepEqual([result.code, stderr.match(/public or shared/g)?.length], [code, 1], stderr);
+  }
 });

@@ -124,11 +124,12 @@ function revertRoute({ service, config }: ApiOptions): Route {
       "not-enough-space",
     )
     .headers(idempotencyHeader)
+    .consent()
     .parameter(fileParameter)
     .body(revertRequest, config.limits)
     .respond(
       { 200: jsonResponse("The updated record", fileReverted, recordHeaders.pick({ ETag: true })) },
-      async ({ exchange, grant, confirm, name, body }) => {
+      async ({ exchange, grant, confirm, consent, name, body }) => {
         const { version: to, from: oldName, overwrite } = body;
         const from = oldName === undefined ? undefined : parseFileName(oldName);
         const fingerprint = from === undefined ? `revert ${to}` : `revert ${to} of ${from}`;
@@ -137,6 +138,7 @@ function revertRoute({ service, config }: ApiOptions): Route {
         const record = await service.versions.revert({
           ...context,
           confirm,
+          consent,
           name,
           from,
           overwrite,
