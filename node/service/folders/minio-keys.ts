@@ -41,7 +41,8 @@ async function describeHidden(options: FolderOptions, grant: Grant, bucket: stri
   if (await hasVersions(options, grant, prefix))
     return (
       `the earlier versions in ${prefix}, whose keys begin with /. ` +
-      `Delete them: \`deposito rm --recursive --forever ${prefix}\``
+      // The first command leaves the delete markers, and the second one the versions of files that were moved out.
+      `Delete them: \`deposito purge ${prefix} && deposito rm -rf --forever ${prefix}\``
     );
   for await (const upload of uploadsTo(options.replication.catalog, grant.clientId, prefix))
     if (uploadOutcomeOf(upload) === undefined)

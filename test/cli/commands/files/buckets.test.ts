@@ -86,10 +86,12 @@ test("bucket: MinIO's keys are refused while they would hide something, with the
     const command = /`deposito (.*?)`/s.exec(stderr)?.[1] ?? assert.fail(stderr);
     assert.ok(!commands.includes(command) && !(await client.bucket("app")).minioKeys, stderr);
     commands.push(command);
-    const fixed = await run([...command.split(" "), ...(command.startsWith("rm") ? ["--force"] : [])]);
-    assert.equal(fixed.code, 0, fixed.stderr);
+    for (const each of command.split(" && deposito ")) {
+      const fixed = await run([...each.split(" "), ...(each.startsWith("purge") ? ["--force"] : [])]);
+      assert.equal(fixed.code, 0, fixed.stderr);
+    }
   }
-  assert.deepEqual(commands, ["mv app/// app/", "mv app// app/", "rm --recursive --forever app//"]);
+  assert.deepEqual(commands, ["mv app/// app/", "mv app// app/", "purge app// && deposito rm -rf --forever app//"]);
   const names = await Array.fromAsync(client.list({ prefix: "app/" }), ({ name }) => name);
   assert.deepEqual(names, ["app/a", "app/b/c", "app/d"]);
 });

@@ -26,7 +26,9 @@ for (const [bucket, Action, removal] of [
     await owner(`PUT /${bucket}?policy`, { body: { Version: "2012-10-17", Statement } });
     const { text } = await user(`DELETE /${bucket}`);
     const advice = /: deposito ([^<]+)/.exec(text)?.[1] ?? assert.fail(text);
-    const { code, stderr } = await runCommand([...advice.split(" "), "--force"], environment);
-    assert.equal(code, 0, stderr);
+    for (const command of advice.split(" &amp;&amp; deposito ")) {
+      const { code, stderr } = await runCommand([...command.split(" "), "--force"], environment);
+      assert.equal(code, 0, stderr);
+    }
     await owner(`DELETE /${bucket}`);
   });
