@@ -137,7 +137,7 @@ test("Console: folders and search", async (t) => {
   await t.test("a published folder is deleted with its publication", async () => {
     await keyboard.press("Escape");
     await page.getByRole("link", { name: "bills" }).press("Delete");
-    await dialog.getByText("and its public links").waitFor();
+    await dialog.getByText("with its settings and its links").waitFor();
     await dialog.getByRole("button", { name: "Delete" }).press("Enter");
     await page.getByRole("link", { name: "bills" }).waitFor({ state: "detached" });
     await page.getByRole("button", { name: "Dismiss" }).waitFor();

@@ -297,6 +297,7 @@ test("Console: trash, earlier versions and time travel", async (t) => {
     await button("Go ahead").click();
     await page.getByText("No deleted files here.").waitFor();
     assert.equal((await contents("news/old/")).length, 6);
+    for (const error of user.errors.splice(0)) assert.match(error, /status of 409/);
   });
 
   user.assertNoErrors();

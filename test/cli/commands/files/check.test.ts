@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { readFileSync, writeFileSync } from "node:fs";
+import { readFileSync, utimesSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { someBytes } from "../../../support/in-process-cluster.ts";
@@ -27,6 +27,8 @@ for (const [kind, key, exitCode] of [
     assert.deepEqual(await check(bytes), [exitCode, "not-compared"]);
     assert.doesNotMatch((await run(["stat", name])).stdout, /sha256/);
 
+    // With the size and, by chance, the time of the deposit, the file would count as a copy.
+    utimesSync(path, 1, 1);
     const synced = await run(["sync", `${kind}/`, folder, "--delete", "--force", "--retry-timeout", "0"]);
     assert.notEqual(synced.code, 0);
     assert.match(synced.stderr, /lacks the key|customer's key/);
