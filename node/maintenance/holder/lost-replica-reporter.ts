@@ -103,6 +103,8 @@ export class LostReplicaReporter {
     blobIds: readonly BlobId[],
     check: (blob: BlobInfo) => Promise<ReplicaCondition>,
   ): Promise<void> {
+    // A restored disk has no tally until its first comparison with the catalog ends, which may be during this check.
+    const isRestored = this.#options.setAside.tally === undefined;
     const copies = blobIds.flatMap((blobId) => this.#localCopyOf(blobId) ?? []);
     const conditions = await inParallel(copies, checkConcurrency, ({ blob }) => check(blob));
     const lost = copies.flatMap(({ blob: { blobId }, writeSequence }, index): LostReplica[] => {
@@ -114,8 +116,7 @@ export class LostReplicaReporter {
     for (const [how, replicas] of Map.groupBy(lost, (replica) => replica.how)) {
       this.#metrics.lost(how, replicas.length);
       const fields = { how, replicas: replicas.length, blob: replicas[0]?.blobId };
-      // A restored disk has no tally until its first comparison with the catalog has ended.
-      const isRefill = how === "gone" && this.#options.setAside.tally === undefined;
+      const isRefill = how === "gone" && isRestored;
       if (!isRefill) this.#options.incidents.add("damagedReplicas", replicas.length);
       this.#options.logger.warn(
         fields,
