@@ -29,10 +29,10 @@ async function start(t: TestContext, variables: NodeJS.ProcessEnv = {}) {
     server,
     operator,
     run,
-    async addBackup() {
+    async addBackup(protect?: false) {
       const credentials = { accessKeyId: root.id, secretAccessKey: root.secret };
       const request = { name: "offsite", address, credentials, backup: true, keepBackups: 20 } as const;
-      return (await operator.remotes.add(request)).recoveryKey;
+      return (await operator.remotes.add({ ...request, protect })).recoveryKey;
     },
     /** Returns the time of the new point. */
     async backUp() {
@@ -106,7 +106,7 @@ test("Backup guards: after every key has changed, a point restores with the key 
   await server.client().put("files/plain", "plain");
   await server.client().rules.set({ folder: "files/", encryption: "sse-s3" });
   await server.client().put("files/sealed", "sealed");
-  await addBackup();
+  await addBackup(false);
   await until("the backup is complete", async () => (await operator.cluster()).backup?.state === "complete");
   const at = await backUp();
   const before = await operator.encryptionKeys();
