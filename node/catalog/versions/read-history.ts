@@ -53,7 +53,7 @@ export function readNullEntry(view: CatalogView, clientId: ClientId, name: FileN
 }
 
 /** The maximum number of moves and reverts through which a version is followed. */
-const maxMoves = 1000;
+export const maxMoves = 1000;
 
 /**
  * Finds the version that a name had at a position, following it to its present name. Returns undefined if the version

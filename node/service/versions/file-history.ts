@@ -1,11 +1,10 @@
 /** Finds the entries of files' histories for a purge, with the function that also shows them to the user. */
 
 import type { FileName } from "../../catalog/model/names.ts";
-import type { CatalogView, HistoryPlace } from "../../catalog/model/types.ts";
-import { type HistoryEntry, readEvent } from "../../catalog/versions/history-entries.ts";
-import { readVersionAt } from "../../catalog/versions/read-history.ts";
+import type { HistoryEntry } from "../../catalog/versions/history-entries.ts";
 import type { Grant } from "../request/grant.ts";
 import { HistoryReader, type HistoryScope, type HistorySource } from "./history-reader.ts";
+import type { MoveChains } from "./move-chains.ts";
 
 /** An entry as the HTTP API shows it. */
 interface Entry {
@@ -35,7 +34,11 @@ export type FileHistory = ReadonlyMap<FileName, ReadonlySet<number>>;
 export async function readFileHistory(
   source: HistorySource,
   grant: Grant,
-  { name, ownEntries }: { readonly name: FileName; readonly ownEntries: OwnEntries },
+  {
+    name,
+    ownEntries,
+    chains,
+  }: { readonly name: FileName; readonly ownEntries: OwnEntries; readonly chains: MoveChains },
   upTo: number,
 ): Promise<FileHistory> {
   async function* entriesOf(each: string): AsyncGenerator<Entry, void> {
@@ -47,9 +50,11 @@ export async function readFileHistory(
     for (let entry = await reader.next(); entry !== undefined; entry = await reader.next()) {
       // The HTTP API shows the move event in place of this marker.
       if (entry.type === "marker" && entry.movedTo !== undefined) continue;
-      const { movedFrom, ...fields }: Entry = isMoveToNothing(source.catalog, entry)
-        ? { name: entry.name, version: entry.position, type: "deleted" }
-        : toEntry(entry);
+      // A file that was deleted without a trash left no entry that leads back here, so its move counts as a deletion.
+      const { movedFrom, ...fields }: Entry =
+        chains.endOf(entry) === "nothing"
+          ? { name: entry.name, version: entry.position, type: "deleted" }
+          : toEntry(entry);
       const follows =
         movedFrom !== undefined &&
         entry.position <= upTo &&
@@ -63,20 +68,6 @@ export async function readFileHistory(
     history.set(entry.name as FileName, positions.add(entry.version));
   }
   return history;
-}
-
-/**
- * A file that is deleted without a trash leaves no entry that leads to its earlier names. What it left there is in no
- * file's history, so a purge of those names treats the move as a deletion.
- */
-function isMoveToNothing(view: CatalogView, entry: HistoryEntry): boolean {
-  for (let move: HistoryEntry | undefined = entry; move !== undefined; ) {
-    if (move.type !== "moved" || move.to.name === move.name) return false;
-    const { name, position }: HistoryPlace = move.to;
-    if (readVersionAt(view, move.clientId, name, position) !== undefined) return false;
-    move = readEvent(view, move.clientId, name, { type: "moved", position });
-  }
-  return true;
 }
 
 /** One page of a folder's names. */

@@ -15,7 +15,7 @@ import { sizeOf } from "../../catalog/model/seal.ts";
 import type { CatalogReader } from "../../catalog/model/types.ts";
 import { readFile, readLevel } from "../../catalog/tables/read-rows.ts";
 import { type HistoryEntry, isS3Version } from "../../catalog/versions/history-entries.ts";
-import { followMoves, readVersionAt } from "../../catalog/versions/read-history.ts";
+import { readVersionAt } from "../../catalog/versions/read-history.ts";
 import type { BatchIdempotency } from "../request/batch-idempotency.ts";
 import { BatchProposer } from "../request/batch-proposer.ts";
 import { requireAction, requireThroughout } from "../request/permissions.ts";
@@ -28,6 +28,7 @@ import { type FileHistory, type OwnEntries, readFileHistory, readFolderHistories
 import { HistoryReader, type HistoryScope, refOf } from "./history-reader.ts";
 import { migrateName } from "./legacy-versions.ts";
 import { LockedFiles } from "./locked-files.ts";
+import { MoveChains } from "./move-chains.ts";
 import { historySourceOf, type VersionOptions } from "./options.ts";
 
 interface PurgeRequest extends Pick<RequestContext, "grant" | "isAborted"> {
@@ -139,6 +140,7 @@ class Purger {
   readonly #proposer: BatchProposer;
   /** On a retry, the log index of the first attempt. Entries that became noncurrent after it are kept. */
   readonly #since: number | undefined;
+  #chains: MoveChains;
   #pending: HistoryEntry[] = [];
   /** Names for which the present `run` keeps at least one version. */
   readonly #kept = new Set<FileName>();
@@ -146,6 +148,7 @@ class Purger {
   constructor(options: VersionOptions, request: PurgeRequest & Partial<CleanupScope>) {
     this.#options = options;
     this.#request = request;
+    this.#chains = new MoveChains(options.replication.catalog);
     this.locked = new LockedFiles(Math.min(options.clock.wallMs(), request.asOf?.at ?? Number.POSITIVE_INFINITY));
     this.#proposer = new BatchProposer(options.replication, request.idempotency);
     this.#since = request.idempotency?.previousAttempt(options.replication.catalog)?.since;
@@ -184,6 +187,7 @@ class Purger {
     }
     for (const history of histories) for (const name of earlierNamesOf(history)) await this.#purgeUnder(name, history);
     await this.run({ ...scope, through: next, own }, Number.POSITIVE_INFINITY, catalog);
+    this.#chains = new MoveChains(this.#options.replication.catalog);
     await this.#removeTraces({ ...scope, through: next }, catalog);
     // The page of an earlier name may have passed while that name still had versions.
     for (const name of new Set(histories.flatMap(earlierNamesOf)))
@@ -194,7 +198,12 @@ class Purger {
   async #historyOf(name: FileName, ownEntries: OwnEntries): Promise<FileHistory> {
     const { grant, upTo = Number.POSITIVE_INFINITY } = this.#request;
     const source = historySourceOf(this.#options);
-    const history = await readFileHistory(source, grant, { name, ownEntries }, Math.min(upTo, this.#since ?? upTo));
+    const history = await readFileHistory(
+      source,
+      grant,
+      { name, ownEntries, chains: this.#chains },
+      Math.min(upTo, this.#since ?? upTo),
+    );
     for (const each of history.keys()) requireAction(grant, "delete", each);
     return history;
   }
@@ -220,7 +229,7 @@ class Purger {
     if (entry.type === "version" || this.#isUnseen(entry, entry.type === "moved" ? entry.to.position : 0)) return true;
     // A file that only passed through this name finds its earlier names by this move.
     if (entry.type === "marker" || entry.movedFrom === undefined) return false;
-    return followMoves(this.#options.replication.catalog, entry.clientId, entry.to, () => true) !== undefined;
+    return this.#chains.endOf(entry) === "version";
   }
 
   #readerOf(scope: Names, catalog: CatalogReader = this.#options.replication.catalog): HistoryReader {

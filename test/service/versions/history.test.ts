@@ -283,3 +283,16 @@ test("Folder revert: extending the retention does not report history as complete
   await keep("removed/", null);
   assert.equal(await isComplete("removed/", to), false);
 });
+
+test("Purge: the rows that it reads grow no faster than a file's moves", async (t) => {
+  const readsFor = async (moves: number) => {
+    const { put, move, service, grant, cluster } = await start(t);
+    await put("d/0", "text");
+    for (let at = 0; at < moves; at++) await move(`d/${at}`, `d/${at + 1}`);
+    const get = t.mock.method(cluster.node(0).replication.catalog, "get");
+    await service.versions.purgeFolder({ grant, prefix: "d/", after: undefined, ownEntries, isDryRun: true });
+    return get.mock.callCount();
+  };
+  const [few, many] = [await readsFor(20), await readsFor(80)];
+  assert.ok(few > 0 && many < 5 * few, `${few} and ${many} reads`);
+});
