@@ -44,7 +44,7 @@ import { createLink, endLinks, type LinkOptions } from "./operations/share-link.
 import { Space } from "./operations/space.ts";
 import { sumUsagePages, type Usage } from "./operations/usage.ts";
 import { Versions } from "./operations/versions.ts";
-import { depositInOneRequest, type PutOptions, recordPath, resumeOptionsOf } from "./upload/deposit.ts";
+import { depositInOneRequest, type PutOptions, recordPath } from "./upload/deposit.ts";
 import { ResumableUpload } from "./upload/resumable-upload.ts";
 import { UploadSource } from "./upload/upload-source.ts";
 import type { AccessAnswer, AccessQuestion } from "./wire/access-check.ts";
@@ -391,7 +391,7 @@ export class DepositoClient extends ClusterView {
    */
   async put(name: string, source: Source, options: PutOptions = {}): Promise<DepositAnswerJson> {
     const sent = new UploadSource(name, source, options);
-    const { resumable } = resumeOptionsOf(options);
+    const { resumable } = options;
     const sizeBytes = sent.isRepeatable ? sent.sizeBytes : undefined;
     if (!(resumable ?? (sizeBytes ?? 0) >= resumableThresholdBytes))
       return withHealth(await depositInOneRequest(this.connection, name, sent, options));
@@ -547,11 +547,6 @@ export class DepositoClient extends ClusterView {
    */
   batch({ signal }: Abortable = {}): BatchingClient {
     return new BatchingClient(this.connection, this, signal);
-  }
-
-  /** @deprecated Use {@link DepositoClient.batch}. */
-  together(options: Abortable = {}): BatchingClient {
-    return this.batch(options);
   }
 
   /** Copies a file and its metadata inside the cluster, without uploading any bytes. */

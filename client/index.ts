@@ -1,11 +1,6 @@
 // The public API of the `deposito-client` package: typed clients that store files and operate a cluster, in Node and in
 // browsers.
 
-import type { BatchingClient } from "./batch/batching-client.ts";
-import type { FailedAttempt } from "./errors.ts";
-import type { Publishing as PublishOptions } from "./wire/publish.ts";
-import type { GroupLevel as ClusterLevel, MadeKey as CreatedKey, DepositAnswerJson as DepositResult } from "./wire.ts";
-
 export { isBucketName, suggestBucketName } from "./base/bucket-names.ts";
 export { type LinkKind, visitFolder } from "./base/folder-links.ts";
 export type { RequestFilter } from "./base/request-filter.ts";
@@ -23,6 +18,7 @@ export type {
 } from "./batch/batch-changes.ts";
 export type { FileToGet, GetResult } from "./batch/batch-gets.ts";
 export type { PutManyOptions, PutResult } from "./batch/batch-puts.ts";
+export type { BatchingClient } from "./batch/batching-client.ts";
 export type { Many } from "./batch/in-batches.ts";
 export type { FailedFile } from "./batch/results.ts";
 export type { FileToPut } from "./batch/upload-archive.ts";
@@ -37,7 +33,7 @@ export {
 } from "./deposito-client.ts";
 export type { ArchiveOptions } from "./download/archive.ts";
 export type { ByteRange, GetOptions, Retrieval } from "./download/retrieval.ts";
-export { ConsentRequired, DepositoProblem, DigestMismatch, NodesUnreachable } from "./errors.ts";
+export { ConsentRequired, DepositoProblem, DigestMismatch, type FailedAttempt, NodesUnreachable } from "./errors.ts";
 export type { ClusterEvent, WatchEvent } from "./operations/cluster-events.ts";
 export type { CopyOptions } from "./operations/copy.ts";
 export type { FolderLinks } from "./operations/folder-links.ts";
@@ -139,7 +135,7 @@ export type {
   PolicyList,
   PolicyPreview,
 } from "./wire/policy.ts";
-export type { PublicFolderJson, PublicFolders } from "./wire/publish.ts";
+export type { PublicFolderJson, PublicFolders, Publishing as PublishOptions } from "./wire/publish.ts";
 export type { BackupStatusJson, MirrorStatusJson, RemoteStatusJson } from "./wire/remote-status.ts";
 export type {
   AddedRemote,
@@ -196,15 +192,18 @@ export type {
   ClusterNodeJson,
   ClusterStatusJson,
   ClusterTrafficJson,
+  DepositAnswerJson as DepositResult,
   EditPlanJson,
   EditRequest,
   EmptyingJson,
   FileProgress,
   FileRecordJson,
   FolderUsage,
+  GroupLevel as ClusterLevel,
   KeyRequest,
   Leadership,
   MachineRemovalJson,
+  MadeKey as CreatedKey,
   NewKey,
   NodeEdit,
   NodeMembershipJson,
@@ -217,17 +216,3 @@ export type {
   RotatedSecret,
   UnsafeFileJson,
 } from "./wire.ts";
-export type { BatchingClient, ClusterLevel, CreatedKey, DepositResult, FailedAttempt, PublishOptions };
-
-/** @deprecated Use {@link BatchingClient}. */
-export type Together = BatchingClient;
-/** @deprecated Use {@link ClusterLevel}. */
-export type GroupLevel = ClusterLevel;
-/** @deprecated Use {@link CreatedKey}. */
-export type MadeKey = CreatedKey;
-/** @deprecated Use {@link DepositResult}. */
-export type DepositAnswerJson = DepositResult;
-/** @deprecated Use {@link FailedAttempt}. */
-export type BrokenAttempt = FailedAttempt;
-/** @deprecated Use {@link PublishOptions}. */
-export type Publishing = PublishOptions;

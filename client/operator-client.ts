@@ -152,11 +152,6 @@ export class OperatorClient extends ClusterView {
     return paginateFiles(this.connection, nodePath(id, "/drain"), options);
   }
 
-  /** @deprecated Use {@link OperatorClient.drainBlockers}. */
-  heldFiles(id: string, options: Abortable = {}): AsyncGenerator<UnsafeFileJson> {
-    return this.drainBlockers(id, options);
-  }
-
   /**
    * Deletes the blobs that a restore has set aside on a node, and returns their number and size. The space is freed in
    * the background. They may be the only copies of files that are newer than the backup.

@@ -3,7 +3,7 @@
  * that one branch of a command does not read would be silently ignored. Every option therefore has a rule, checked
  * before the command runs; test/cli/options/option-rules.test.ts fails for an option without one.
  */
-import { type Command, Option } from "commander";
+import type { Command, Option } from "commander";
 import { exitCodes } from "../../node/process/exit-codes.ts";
 
 /** The long form of an option, such as `--dry-run`. */
@@ -42,10 +42,8 @@ const declared = new WeakMap<Command, OptionRules>();
 
 /**
  * Adds rules for the options of `command`. A command line that breaks a rule exits with code 2 before the command runs.
- * Options that have a hidden alias get it here, and their rules cover both spellings.
  */
 export function withOptionRules(command: Command, rules: OptionRules): Command {
-  addAliases(command);
   if (!declared.has(command)) command.hook("preAction", () => enforce(command));
   declared.set(command, { ...declared.get(command), ...rules });
   return command;
@@ -54,7 +52,7 @@ export function withOptionRules(command: Command, rules: OptionRules): Command {
 /** Lists the mistakes in a command's rules: options without a rule, and rules for options that do not exist. */
 export function findRuleErrors(command: Command): readonly string[] {
   const rules = declared.get(command) ?? {};
-  const flags = command.options.filter((option) => !isAlias(option)).map(flagOf);
+  const flags = command.options.map(flagOf);
   const named = Object.entries(rules).flatMap(([flag, rule]) =>
     rule === "always" ? [flag] : [flag, ...(rule.conflicts ?? []), ...(rule.needs ?? [])],
   );
@@ -65,7 +63,6 @@ export function findRuleErrors(command: Command): readonly string[] {
 }
 
 function enforce(command: Command): void {
-  resolveAliases(command);
   const isGiven = (option: Option) =>
     ["cli", "implied"].includes(command.getOptionValueSource(option.attributeName()) ?? "");
   const given = new Set(command.options.filter(isGiven).map(flagOf));
@@ -81,50 +78,4 @@ function enforce(command: Command): void {
 
 function flagOf({ long, flags }: Option): string {
   return long ?? flags;
-}
-
-// Keeps the old spellings of renamed flags working as hidden aliases. Help, hints, completion, option rules and the
-// commands themselves see only the documented spelling. `withOptionRules` applies this to every command.
-
-/** The hidden alias of each renamed flag. All of these flags take one value, which is compared with `===`. */
-const aliases: Readonly<Record<string, string>> = {
-  "--file-version": "--former",
-  "--retry-timeout": "--patience",
-};
-
-/** Maps each hidden option to the documented option that it stands for. */
-const targets = new WeakMap<Option, Option>();
-
-/** Adds a hidden alias for each renamed option of `command` that does not have one yet. */
-function addAliases(command: Command): void {
-  for (const option of command.options) {
-    const flag = aliases[option.long ?? ""];
-    if (flag === undefined || command.options.some(({ long }) => long === flag)) continue;
-    const alias = new Option(`${flag} <value>`).hideHelp();
-    if (option.parseArg !== undefined) alias.argParser(option.parseArg);
-    targets.set(alias, option);
-    command.addOption(alias);
-  }
-}
-
-function isAlias(option: Option): boolean {
-  return targets.has(option);
-}
-
-/** Copies each alias's value to its documented option. Exits with code 2 if the two were given different values. */
-function resolveAliases(command: Command): void {
-  for (const alias of command.options) {
-    const target = targets.get(alias);
-    const value: unknown = command.getOptionValue(alias.attributeName());
-    if (target === undefined || value === undefined) continue;
-    const name = target.attributeName();
-    if (command.getOptionValueSource(name) === "cli" && command.getOptionValue(name) !== value)
-      command.error(
-        `error: ${target.long} and its alias ${alias.long} have different values; use only ${target.long}`,
-        {
-          exitCode: exitCodes.usage.code,
-        },
-      );
-    command.setOptionValueWithSource(name, value, "cli");
-  }
 }

@@ -4,7 +4,6 @@
  */
 
 import { type FileMetadata, metadataHeaders, pickMetadata } from "../base/file-metadata.ts";
-import { renamedOption } from "../base/renamed-option.ts";
 import type { Connection } from "../connection/connection.ts";
 import { DigestMismatch, unexpectedResponse } from "../errors.ts";
 import type { PutOptions } from "../upload/deposit.ts";
@@ -22,8 +21,6 @@ export interface PutManyOptions extends FileMetadata, Pick<PutOptions, "ifNoneMa
    * batch with no match. Default: true.
    */
   readonly checkExisting?: boolean | undefined;
-  /** @deprecated Use `checkExisting`. */
-  readonly isAskedFirst?: boolean | undefined;
 }
 
 /** The result of one file's deposit, or the error. */
@@ -54,7 +51,7 @@ export class BatchPuts {
   ) {
     this.#connection = connection;
     this.#options = options;
-    this.#checksExisting = renamedOption(options, "checkExisting", "isAskedFirst") ?? true;
+    this.#checksExisting = options.checkExisting ?? true;
     this.#putOne = putOne;
   }
 

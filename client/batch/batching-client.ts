@@ -6,7 +6,7 @@
 import { type FileMetadata, pickMetadata } from "../base/file-metadata.ts";
 import type { Source } from "../base/source.ts";
 import type { Connection } from "../connection/connection.ts";
-import { type PutOptions, resumeOptionsOf } from "../upload/deposit.ts";
+import type { PutOptions } from "../upload/deposit.ts";
 import type { ChangeResult } from "../wire/batch.ts";
 import type { DepositAnswerJson, EditRequest, FileRecordJson } from "../wire.ts";
 import {
@@ -88,8 +88,7 @@ export class BatchingClient implements SingleFileClient {
   }
 
   async put(name: string, source: Source, options: PutOptions = {}): Promise<DepositAnswerJson> {
-    const { size, onProgress, waitSeconds, paused } = options;
-    const { resumable } = resumeOptionsOf(options);
+    const { size, onProgress, waitSeconds, paused, resumable } = options;
     const isPlain = waitSeconds === undefined && resumable !== true && paused === undefined;
     const small = isPlain ? await readSmall({ ...options, name, source, size }) : undefined;
     if (small === undefined) return await this.#fallback.put(name, source, options);

@@ -101,7 +101,6 @@ export class Connection {
     this.#transport = options.fetch === undefined ? platformTransport() : fetchTransport(options.fetch);
     this.#retry = options.retry ?? {};
     this.#confirm = options.confirm;
-    retrySettingsOf(this.#retry); // refuses conflicting names at once; each call reads the options again
   }
 
   /**

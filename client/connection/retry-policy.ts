@@ -3,7 +3,6 @@
  * off, or give up.
  */
 
-import { renamedOption } from "../base/renamed-option.ts";
 import { DepositoProblem, type FailedAttempt, isUnexpected, NodesUnreachable } from "../errors.ts";
 import { isTlsError, isTransient } from "./classify-error.ts";
 
@@ -15,15 +14,11 @@ export interface RetryOptions {
    * timeout does not count.
    */
   readonly timeoutMs?: number | undefined;
-  /** @deprecated Use `timeoutMs`. */
-  readonly limitMs?: number | undefined;
   /**
    * How long a connection may be idle before it is dropped, in milliseconds. Default: 30,000. If another node is
    * available, an idle node that also fails a probe is dropped within three seconds.
    */
   readonly idleTimeoutMs?: number | undefined;
-  /** @deprecated Use `idleTimeoutMs`. */
-  readonly silenceMs?: number | undefined;
   /** Called before each retry. */
   readonly onRetry?: ((retry: Retry) => void) | undefined;
 }
@@ -42,17 +37,16 @@ const defaultIdleTimeoutMs = 30_000;
 const initialBackoffMs = 100;
 const maxBackoffMs = 2000;
 
-/** `RetryOptions` with deprecated names resolved and defaults applied. */
+/** `RetryOptions` with defaults applied. */
 export interface RetrySettings extends Pick<RetryOptions, "onRetry"> {
   readonly timeoutMs: number;
   readonly idleTimeoutMs: number;
 }
 
-/** @throws {TypeError} if two names of an option conflict. */
 export function retrySettingsOf(options: RetryOptions): RetrySettings {
   return {
-    timeoutMs: renamedOption(options, "timeoutMs", "limitMs") ?? defaultTimeoutMs,
-    idleTimeoutMs: renamedOption(options, "idleTimeoutMs", "silenceMs") ?? defaultIdleTimeoutMs,
+    timeoutMs: options.timeoutMs ?? defaultTimeoutMs,
+    idleTimeoutMs: options.idleTimeoutMs ?? defaultIdleTimeoutMs,
     onRetry: options.onRetry,
   };
 }

@@ -5,7 +5,6 @@
 
 import { type FileMetadata, metadataHeaders } from "../base/file-metadata.ts";
 import { encodeName } from "../base/names.ts";
-import { renamedOption } from "../base/renamed-option.ts";
 import { digestHeader } from "../base/sha256.ts";
 import type { Connection, RequestOptions } from "../connection/connection.ts";
 import { deposited } from "../connection/response-checks.ts";
@@ -33,8 +32,6 @@ export interface PutOptions extends FileMetadata {
    * its size is known.
    */
   readonly resumable?: boolean | undefined;
-  /** @deprecated Use `resumable`. */
-  readonly inParts?: boolean | undefined;
   /**
    * Called when a resumable upload is interrupted by `signal` or because no node responds. The node keeps the received
    * bytes for a while. Pass the argument to the next call as `paused` to send only the remainder. It can be stored as
@@ -47,8 +44,6 @@ export interface PutOptions extends FileMetadata {
    * the source is unchanged.
    */
   readonly onStarted?: ((upload: PausedUpload) => void) | undefined;
-  /** @deprecated Use `onStarted`. */
-  readonly onBegun?: ((upload: PausedUpload) => void) | undefined;
   /**
    * The value from `onPaused` or `onStarted`. The upload restarts if the start of the source, the name or the file's
    * options differ.
@@ -58,14 +53,6 @@ export interface PutOptions extends FileMetadata {
   readonly waitSeconds?: number | undefined;
   readonly signal?: AbortSignal | undefined;
   readonly onProgress?: ((progress: Progress) => void) | undefined;
-}
-
-/** Reads the options that also have a deprecated name. @throws {TypeError} if two names of an option conflict. */
-export function resumeOptionsOf(options: PutOptions): Pick<PutOptions, "resumable" | "onStarted"> {
-  return {
-    resumable: renamedOption(options, "resumable", "inParts"),
-    onStarted: renamedOption(options, "onStarted", "onBegun"),
-  };
 }
 
 /** The state needed to resume an interrupted upload. */

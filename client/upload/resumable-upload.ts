@@ -17,7 +17,7 @@ import { readUploadPath, readUploadStatus, record, type UploadStatus } from "../
 import type { AttemptFailure } from "../connection/retry-policy.ts";
 import { DepositoProblem, isUnexpected, NodesUnreachable } from "../errors.ts";
 import type { DepositAnswerJson, FileRecordJson } from "../wire.ts";
-import { type PutOptions, recordPath, resumeOptionsOf } from "./deposit.ts";
+import { type PutOptions, recordPath } from "./deposit.ts";
 import type { UploadSource } from "./upload-source.ts";
 
 /** After the last byte, the node replicates the file. The request times out if replication is slower than this. */
@@ -120,7 +120,7 @@ export class ResumableUpload {
   }
 
   async #upload(): Promise<UploadStatus> {
-    const { onStarted } = resumeOptionsOf(this.#options);
+    const { onStarted } = this.#options;
     let paused = await this.#findResumable();
     for (let starts = 1; ; starts++) {
       const path = paused?.path ?? (await this.#create());

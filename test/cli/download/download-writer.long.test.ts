@@ -203,7 +203,7 @@ describe("Command line: no local file is lost or truncated, and no deposit mixes
     const sizeBytes = 4 * 1024 * 1024;
     const { folder } = inFolder(t);
     const path = join(folder, "changing");
-    for (const inParts of [false, true]) {
+    for (const resumable of [false, true]) {
       writeFileSync(path, Buffer.alloc(sizeBytes, "old"));
       const { source } = await readStableFile(path, t.signal);
       let isFirst = true;
@@ -219,9 +219,9 @@ describe("Command line: no local file is lost or truncated, and no deposit mixes
       };
       const own = new DepositoClient({ endpoints: [broken], ...api.client, retry: { onRetry } });
       await assert.rejects(
-        own.put("changing", source, { inParts, size: sizeBytes }),
+        own.put("changing", source, { resumable, size: sizeBytes }),
         { exitReason: "conflict", message: /changed while it was being read/ },
-        `inParts: ${inParts}`,
+        `resumable: ${resumable}`,
       );
       await assert.rejects(client.stat("changing"), { slug: "file-not-found" });
     }

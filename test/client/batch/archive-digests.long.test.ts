@@ -179,10 +179,10 @@ describe("Large library uploads with one byte changed in transit", () => {
   } as const;
 
   for (const [what, [source, options]] of Object.entries(sources))
-    for (const inParts of [false, true])
-      test(`${what} replaces no file, ${inParts ? "in a resumable upload" : "in one request"}`, async () => {
+    for (const resumable of [false, true])
+      test(`${what} replaces no file, ${resumable ? "in a resumable upload" : "in one request"}`, async () => {
         await client.put(`${folder}file`, "good");
-        await assert.rejects(clientBy(damaging).put(`${folder}file`, source, { ...options, inParts }), {
+        await assert.rejects(clientBy(damaging).put(`${folder}file`, source, { ...options, resumable }), {
           slug: "digest-mismatch",
         });
         assert.equal(String(await stored("file")), "good");

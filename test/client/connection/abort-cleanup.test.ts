@@ -41,7 +41,7 @@ test("Library: an abort from onRetry skips the backoff", async () => {
   const stop = new AbortController();
   const reason = new Error("enough");
   const busy = () => new Response(null, { status: 503, headers: { "retry-after": "3600" } });
-  const client = clientOf(busy, { limitMs: 2 * hourMs, onRetry: () => stop.abort(reason) });
+  const client = clientOf(busy, { timeoutMs: 2 * hourMs, onRetry: () => stop.abort(reason) });
   const ended = client.account({ signal: stop.signal }).catch((error: unknown) => error);
   assert.equal(await Promise.race([ended, tooLate()]), reason);
 });
@@ -86,10 +86,10 @@ test("Library: an aborted resumable upload does not wait for an unresponsive nod
       if (method === "PATCH") setImmediate(() => stop.abort(reason));
       return new Promise((_, reject) => signal.addEventListener("abort", () => reject(signal.reason)));
     },
-    { silenceMs: hourMs },
+    { idleTimeoutMs: hourMs },
   );
   const ended = client
-    .put("file", new Blob(["bytes"]), { inParts: true, signal: stop.signal })
+    .put("file", new Blob(["bytes"]), { resumable: true, signal: stop.signal })
     .catch((error: unknown) => error);
   assert.equal(await Promise.race([ended, tooLate()]), reason);
 });
@@ -114,7 +114,7 @@ test("Library: a resumable upload that is lost with its node succeeds if the fil
     }
     return problem(404, "upload-not-found");
   });
-  const put = (bytes: string) => client.put("file", new Blob([bytes]), { inParts: true, ifNoneMatch: "*" });
+  const put = (bytes: string) => client.put("file", new Blob([bytes]), { resumable: true, ifNoneMatch: "*" });
   assert.equal((await put("bytes")).outcome, "created");
   creations = 0;
   await assert.rejects(put("others"), { slug: "precondition-failed" });

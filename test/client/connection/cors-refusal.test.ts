@@ -25,7 +25,7 @@ function mockBrowserPage(t: TestContext, isBroken: () => boolean = () => false):
 describe("Library: in a page of another origin", async () => {
   const [closed, open] = [await startApi(), await startApi({ corsOrigins: [origin] })];
   const clientOf = ({ port, client }: typeof open) =>
-    new DepositoClient({ endpoints: [`http://127.0.0.1:${port}`], ...client, retry: { limitMs: 0 } });
+    new DepositoClient({ endpoints: [`http://127.0.0.1:${port}`], ...client, retry: { timeoutMs: 0 } });
 
   test("the error says that the nodes do not allow the origin, and names the setting", async (t) => {
     mockBrowserPage(t);

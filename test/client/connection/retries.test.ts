@@ -22,7 +22,7 @@ function scripted(script: Script) {
     if (response instanceof Error) throw new TypeError("fetch failed", { cause: response });
     return response;
   };
-  const retry = { onRetry: (retry: Retry) => retries.push(retry), limitMs: 5000 };
+  const retry = { onRetry: (retry: Retry) => retries.push(retry), timeoutMs: 5000 };
   const endpoints = ["http://one", "http://two"];
   const client = new DepositoClient({ endpoints, clientId: "id", secret: "secret", fetch, retry });
   return { client, hosts, keys, retries };

@@ -73,7 +73,7 @@ describe("Library: hung nodes and slow sources", async () => {
       yield* pseudoBytes(sizeBytes);
     };
     const through = new DepositoClient({ endpoints: [proxy], ...api.client });
-    assert.equal((await through.put("again", source, { inParts: true, size: sizeBytes })).outcome, "created");
+    assert.equal((await through.put("again", source, { resumable: true, size: sizeBytes })).outcome, "created");
     assert.equal(readings, 2);
   });
 
@@ -127,14 +127,14 @@ describe("Library: the result and cleanup of a resumable upload", async () => {
 
   test("the result has the upload's own entity tag, not that of a file that has replaced it since", async () => {
     const client = overtakenBy(() => other.put("own", "another's, never seen here"));
-    const mine = await client.put("own", new Blob(["mine"]), { inParts: true });
+    const mine = await client.put("own", new Blob(["mine"]), { resumable: true });
     assert.deepEqual([mine.outcome, mine.size], ["created", 4]);
     await assert.rejects(client.put("own", "more", { ifMatch: mine.etag }), { slug: "precondition-failed" });
   });
 
   test("the upload succeeds even if the file has been removed since", async () => {
     const client = overtakenBy(() => other.remove("gone"));
-    assert.equal((await client.put("gone", new Blob(["mine"]), { inParts: true })).outcome, "created");
+    assert.equal((await client.put("gone", new Blob(["mine"]), { resumable: true })).outcome, "created");
   });
 
   test("a refused upload leaves nothing on the node", async () => {
@@ -148,7 +148,7 @@ describe("Library: the result and cleanup of a resumable upload", async () => {
     api.cluster.onCall = () => {
       throw new DepositoError("not-enough-space", "no node has room");
     };
-    const refused = client.put("refused", new Blob([Buffer.alloc(1_000_000)]), { inParts: true });
+    const refused = client.put("refused", new Blob([Buffer.alloc(1_000_000)]), { resumable: true });
     await assert.rejects(refused, { slug: "not-enough-space" });
     const [path] = locations.filter((location) => location !== "");
     const headers = { authorization: api.client.basic, "tus-resumable": "1.0.0" };

@@ -24,7 +24,7 @@ async function run({ args, port, fault, ...credentials }: Job): Promise<CommandR
   try {
     if (first !== "parts") return await runCommand(args, environmentOf([url], credentials));
     const client = new DepositoClient({ endpoints: [url], ...credentials });
-    await client.put(name, new Blob([readFileSync(name)]), { inParts: true });
+    await client.put(name, new Blob([readFileSync(name)]), { resumable: true });
     return { code: 0, stdout: "", stderr: "" };
   } catch (error) {
     const isUnavailable =

@@ -16,7 +16,7 @@ import { pseudoBytes } from "../support/pseudo-bytes.ts";
 
 const sizeBytes = 2 * 1024 * 1024;
 const open = () => pseudoBytes(sizeBytes);
-const inParts = { inParts: true, size: sizeBytes };
+const resumable = { resumable: true, size: sizeBytes };
 
 describe("Library: resumable uploads", async () => {
   const api = await startApi({ maxFileBytes: 4 * sizeBytes });
@@ -40,7 +40,7 @@ describe("Library: resumable uploads", async () => {
     });
     const seen: number[] = [];
     const record = await clientOf(breaking).put("broken", open, {
-      ...inParts,
+      ...resumable,
       replicas: 2,
       contentType: "text/plain",
       onProgress: ({ bytes }) => seen.push(bytes),
@@ -72,8 +72,8 @@ describe("Library: resumable uploads", async () => {
       // The backoff grows until a request times out, and starts again with the next. The network is back for that one.
       if (++count > 1 && pauseMs <= 100) isAway = false;
     };
-    const away = new DepositoClient({ endpoints: [breaking], ...api.client, retry: { limitMs: 1000, onRetry } });
-    assert.equal((await away.put("away", open, inParts)).outcome, "created");
+    const away = new DepositoClient({ endpoints: [breaking], ...api.client, retry: { timeoutMs: 1000, onRetry } });
+    assert.equal((await away.put("away", open, resumable)).outcome, "created");
     assert.equal(createdUploads, 1);
   });
 
@@ -90,7 +90,7 @@ describe("Library: resumable uploads", async () => {
       });
       const paused = Promise.withResolvers<PausedUpload>();
       const ended = clientOf(half).put(name, open, {
-        ...inParts,
+        ...resumable,
         signal: interruption.signal,
         onPaused: paused.resolve,
       });
@@ -101,7 +101,7 @@ describe("Library: resumable uploads", async () => {
     const counting = await startFaultyProxy(direct, { toNode: () => (bytes) => ((sent += bytes.length), bytes) });
     const put = async (name: string, source: Source, options: PutOptions) => {
       sent = 0;
-      const { outcome } = await clientOf(counting).put(name, source, { ...inParts, ...options });
+      const { outcome } = await clientOf(counting).put(name, source, { ...resumable, ...options });
       return { outcome, isRest: sent < 0.7 * sizeBytes };
     };
     const other = async function* () {
@@ -154,7 +154,7 @@ describe("Library: resumable uploads", async () => {
       for await (const piece of pseudoBytes(size)) yield isOther ? piece.map((byte) => ~byte) : piece;
     };
     await assert.rejects(
-      clientOf(breaking).put("changing", changing, { ...inParts, size }),
+      clientOf(breaking).put("changing", changing, { ...resumable, size }),
       /different bytes when it was read again/,
     );
     assert.ok(readings > 2, `${readings} readings`);
@@ -164,18 +164,20 @@ describe("Library: resumable uploads", async () => {
   test("refusals and outcomes are the same as for a deposit in one request", async () => {
     const { etag } = await client.put("standing", "x");
     retries.splice(0);
-    await assert.rejects(client.put("standing", open, { ...inParts, ifNoneMatch: "*" }), {
+    await assert.rejects(client.put("standing", open, { ...resumable, ifNoneMatch: "*" }), {
       slug: "precondition-failed",
     });
-    await assert.rejects(client.put("standing", open, { ...inParts, replicas: 99 }), { slug: "replicas-out-of-range" });
-    const tooLarge = { inParts: true, size: 5 * sizeBytes };
+    await assert.rejects(client.put("standing", open, { ...resumable, replicas: 99 }), {
+      slug: "replicas-out-of-range",
+    });
+    const tooLarge = { resumable: true, size: 5 * sizeBytes };
     await assert.rejects(
       client.put("standing", () => pseudoBytes(5 * sizeBytes), tooLarge),
       DepositoProblem,
     );
     assert.equal(retries.length, 0);
-    assert.equal((await client.put("standing", open, { ...inParts, ifMatch: etag })).outcome, "replaced");
-    assert.equal((await client.put("standing", open, { ...inParts, waitSeconds: 5 })).outcome, "unchanged");
+    assert.equal((await client.put("standing", open, { ...resumable, ifMatch: etag })).outcome, "replaced");
+    assert.equal((await client.put("standing", open, { ...resumable, waitSeconds: 5 })).outcome, "unchanged");
   });
 
   test("a source that fails or has the wrong size is not treated as a node failure", async () => {
@@ -183,12 +185,12 @@ describe("Library: resumable uploads", async () => {
       yield new Uint8Array(1000);
       throw new Error("the disk broke");
     };
-    await assert.rejects(client.put("failing", failing, inParts), /the disk broke/);
+    await assert.rejects(client.put("failing", failing, resumable), /the disk broke/);
     await assert.rejects(
-      client.put("short", () => pseudoBytes(sizeBytes - 1), inParts),
+      client.put("short", () => pseudoBytes(sizeBytes - 1), resumable),
       RangeError,
     );
-    await assert.rejects(client.put("once", open(), inParts), TypeError);
+    await assert.rejects(client.put("once", open(), resumable), TypeError);
   });
 });
 
@@ -198,7 +200,7 @@ test("Library: a large file is sent in one request if the node has no space for 
   api.service.uploads.create = () => Promise.reject(new DepositoError("not-enough-space", "no room for its parts"));
   // Reaching the deposit is enough, and costs less than storing 64 MiB.
   api.service.failure = new DepositoError("precondition-failed", "the request has arrived");
-  const put = (options: { readonly inParts?: boolean }) =>
+  const put = (options: { readonly resumable?: boolean }) =>
     new DepositoClient({ endpoints: [`http://127.0.0.1:${api.port}`], ...api.client }).put(
       "large",
       () => pseudoBytes(size),
@@ -206,7 +208,7 @@ test("Library: a large file is sent in one request if the node has no space for 
     );
   await assert.rejects(put({}), { detail: "the request has arrived" });
   await assert.rejects(
-    put({ inParts: true }),
+    put({ resumable: true }),
     { slug: "not-enough-space" },
     "an explicitly resumable upload does not fall back",
   );

@@ -124,7 +124,7 @@ test("Command line: mv gives the new name a folder's rules before its files, and
   const { moves } = api.service;
   api.service.moves = Object.create(moves, { start: { value: moves.start.bind(moves) } });
   api.service.moves.step = () => Promise.reject(new DepositoError("no-quorum", "no majority"));
-  assert.equal((await run(["mv", "old/", "new/", "--patience", "0"])).code, 6);
+  assert.equal((await run(["mv", "old/", "new/", "--retry-timeout", "0"])).code, 6);
   assert.deepEqual(await ruled(), ["new/", "old/"]);
   api.service.moves = moves;
   assert.partialDeepStrictEqual(await run(["mv", "old/", "new/"]), {
