@@ -1,7 +1,6 @@
 /** Implements `client.folderLinks`: links with which guests see a folder, or send files to it. */
 
 import { encodeName } from "../base/names.ts";
-import { isUnknownRoute } from "../batch/results.ts";
 import { type Abortable, type Connection, readJson } from "../connection/connection.ts";
 import { collect, pagePath, pagesOf, queryOf } from "../connection/paging.ts";
 import { DepositoProblem } from "../errors.ts";
@@ -14,10 +13,8 @@ import type {
   OwnLinkJson,
 } from "../wire/folder-links.ts";
 import type { LinkJson } from "../wire/session.ts";
-import { onNewerNode } from "./newer-routes.ts";
 import { atEndpoint, type LinkOptions } from "./share-link.ts";
 
-const ability = "share folders by link";
 const path = "/v1/folder-links";
 
 /** A user manages its own links, and a key with full access manages all. */
@@ -32,14 +29,13 @@ export class FolderLinks {
   /** Creates a link. Its `url` ends in `<id>.<secret>`, which are a guest's credentials, and is not shown again. */
   create(json: FolderLinkRequest, { signal }: Abortable = {}): Promise<CreatedFolderLink> {
     const request = { method: "POST", path, json, isChange: true, signal };
-    const call = this.#connection.request(request, async (open) => {
+    return this.#connection.request(request, async (open) => {
       const link = await readJson<CreatedFolderLink>(open, { url: "string" });
       // Only the caller knows a proxy's scheme and path.
       return link.isAddressConfigured
         ? link
         : { ...link, url: open.endpoint + link.url.slice(link.url.indexOf("/console#")) };
     });
-    return onNewerNode(ability, call);
   }
 
   /** Lists the links that have not expired, oldest first. */
@@ -51,13 +47,13 @@ export class FolderLinks {
   /** One page of `list`. */
   page({ signal, ...page }: FolderLinksQuery & Abortable = {}): Promise<FolderLinkList> {
     const request = { method: "GET", path: pagePath(path, page), signal };
-    return onNewerNode(ability, this.#connection.requestJson<FolderLinkList>(request, { links: "list" }));
+    return this.#connection.requestJson<FolderLinkList>(request, { links: "list" });
   }
 
   /** Ends a link, and its running transfers. @throws {DepositoProblem} `key-not-found` */
   async end(id: string, { signal }: Abortable = {}): Promise<void> {
     const request = { method: "DELETE", path: `${path}/${encodeURIComponent(id)}`, isChange: true, signal };
-    await onNewerNode(ability, this.#connection.requestNoContent(request));
+    await this.#connection.requestNoContent(request);
   }
 
   /**
@@ -67,15 +63,15 @@ export class FolderLinks {
   async endWithFolder(folder: string, { signal }: Abortable = {}): Promise<void> {
     const request = { method: "DELETE", path: path + queryOf({ folder }), signal };
     await this.#connection.requestNoContent(request).catch((error: unknown) => {
-      // The files are gone, so an older node must not make their deletion look failed.
-      if (!isUnknownRoute(error)) throw error;
+      // The files are gone, so a node of 0.10.0, which has no DELETE here, must not make their deletion look failed.
+      if (!(error instanceof DepositoProblem && error.slug === "method-not-allowed")) throw error;
     });
   }
 
   /** For a client with a link's credentials: what the link is for. */
   own({ signal }: Abortable = {}): Promise<OwnLinkJson> {
     const request = { method: "GET", path: "/v1/link", signal };
-    return onNewerNode(ability, this.#connection.requestJson<OwnLinkJson>(request, { folder: "string" }));
+    return this.#connection.requestJson<OwnLinkJson>(request, { folder: "string" });
   }
 
   /**

@@ -60,10 +60,14 @@ test("Folder links: a file over the limit neither keeps its link busy nor counts
   assert.deepEqual(refusals, []);
 });
 
-test("Folder links: a cluster below level 10 says what it lacks", async () => {
-  const older = clientOf(await startApi({ cluster: { nodes: 1, level: 9 } }));
-  await assert.rejects(older.folderLinks.create({ folder: "trip/", kind: "view" }), /until all its nodes are upgraded/);
-  assert.deepEqual(await older.folderLinks.list(), []);
+test("Folder links: ending them with a folder succeeds on a node of 0.10.0, which refuses the method", async () => {
+  const refusing = (status: number, slug: string) => {
+    const headers = { "content-type": "application/problem+json" };
+    const fetch = async () => Response.json({ type: `/problems/${slug}`, title: slug, status }, { status, headers });
+    return new DepositoClient({ endpoints: ["http://one"], clientId: "id", secret: "secret", fetch }).folderLinks;
+  };
+  await refusing(405, "method-not-allowed").endWithFolder("trip/");
+  await assert.rejects(refusing(403, "forbidden").endWithFolder("trip/"), { slug: "forbidden" });
 });
 
 test("Folder links: a visit's folder is one segment, whatever name the guest types", () => {
