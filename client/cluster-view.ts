@@ -8,7 +8,6 @@ import type { Abortable, Connection } from "./connection/connection.ts";
 import { queryOf } from "./connection/paging.ts";
 import { clusterStatus, traffic, unsafeFilePage, whatIf } from "./connection/response-checks.ts";
 import { type ClusterEvent, type FollowOptions, followCluster } from "./operations/cluster-events.ts";
-import { abilities, onNewerNode } from "./operations/newer-routes.ts";
 import type { LiveRequestsJson, RecentFailuresJson, RequestActivityJson } from "./wire/requests.ts";
 import type { SessionJson, SessionRequest } from "./wire/session.ts";
 import type { WhatIfJson } from "./wire/what-if.ts";
@@ -50,10 +49,7 @@ export class ClusterView {
   /** Recent failed requests with their reasons, newest first. A client gets its own, and needs full access. */
   recentFailures(filter: RequestFilter = {}, options: Abortable = {}): Promise<RecentFailuresJson> {
     const request = { method: "GET", path: `/v1/requests/failures${queryOf({ ...filter })}`, ...options };
-    return onNewerNode(
-      abilities.requests,
-      this.connection.requestJson<RecentFailuresJson>(request, { failures: "list", silentNodes: "list" }),
-    );
+    return this.connection.requestJson<RecentFailuresJson>(request, { failures: "list", silentNodes: "list" });
   }
 
   /**
@@ -65,24 +61,18 @@ export class ClusterView {
     options: Abortable = {},
   ): Promise<LiveRequestsJson> {
     const request = { method: "GET", path: `/v1/requests/live${queryOf({ ...query })}`, ...options };
-    return onNewerNode(
-      abilities.requests,
-      this.connection.requestJson<LiveRequestsJson>(request, {
-        requests: "list",
-        missed: "number",
-        cursor: "string",
-        silentNodes: "list",
-      }),
-    );
+    return this.connection.requestJson<LiveRequestsJson>(request, {
+      requests: "list",
+      missed: "number",
+      cursor: "string",
+      silentNodes: "list",
+    });
   }
 
   /** The requests, errors and bytes of each of the last 60 minutes. */
   requestActivity(options: Abortable = {}): Promise<RequestActivityJson> {
     const request = { method: "GET", path: "/v1/requests/activity", ...options };
-    return onNewerNode(
-      abilities.requests,
-      this.connection.requestJson<RequestActivityJson>(request, { minutes: "list", silentNodes: "list" }),
-    );
+    return this.connection.requestJson<RequestActivityJson>(request, { minutes: "list", silentNodes: "list" });
   }
 
   /**

@@ -34,9 +34,7 @@ import { type CopyOptions, copyFile } from "./operations/copy.ts";
 import { changePassword, endSessions } from "./operations/credentials.ts";
 import { FolderLinks } from "./operations/folder-links.ts";
 import { Folders } from "./operations/folder-moves.ts";
-import { withHealth } from "./operations/legacy-records.ts";
 import { type CommonPrefix, sortedEntries } from "./operations/listing.ts";
-import { abilities, onNewerNode } from "./operations/newer-routes.ts";
 import { Policies } from "./operations/policies.ts";
 import { registerClient } from "./operations/register-client.ts";
 import { Rules } from "./operations/rules.ts";
@@ -99,8 +97,7 @@ export interface PageOptions {
    */
   readonly search?: string | undefined;
   /**
-   * Like `search`, but with up to 16 words, separated by spaces. A name must contain them all, in any order. Older nodes
-   * refuse this with `invalid-query`.
+   * Like `search`, but with up to 16 words, separated by spaces. A name must contain them all, in any order.
    */
   readonly words?: string | undefined;
   /** The `next` cursor of the previous page. */
@@ -175,7 +172,7 @@ export class DepositoClient extends ClusterView {
     return (await this.connection.requestJson({ method: "GET", path: "/v1/keys", ...options }, checks.clientKeys)).keys;
   }
 
-  /** One page of `keys`, or of the service accounts of `user`. An older node refuses it with `invalid-query`. */
+  /** One page of `keys`, or of the service accounts of `user`. */
   keysPage({ signal, ...page }: AccessPageOptions<"user"> = {}): Promise<ClientKeys> {
     return this.connection.requestJson({ method: "GET", path: pagePath("/v1/keys", page), signal }, checks.clientKeys);
   }
@@ -194,40 +191,37 @@ export class DepositoClient extends ClusterView {
   /** Lists this client's users in name order. A user sees only itself. */
   async users({ signal }: Abortable = {}): Promise<readonly User[]> {
     const pages = this.connection.pages({ method: "GET", path: "/v1/users", signal }, {}, checks.userList);
-    return (await onNewerNode(abilities.users, collect(pages))).flatMap(({ users }) => users);
+    return (await collect(pages)).flatMap(({ users }) => users);
   }
 
-  /**
-   * One page of `users`, of the members of `group`, or of those who have `policy`. An older node refuses it with
-   * `invalid-query`.
-   */
+  /** One page of `users`, of the members of `group`, or of those who have `policy`. */
   async usersPage({ signal, ...page }: AccessPageOptions<"group" | "policy"> = {}): Promise<UserList> {
     const request = { method: "GET", path: pagePath("/v1/users", page), signal };
-    return await onNewerNode(abilities.users, this.connection.requestJson(request, checks.userList));
+    return await this.connection.requestJson(request, checks.userList);
   }
 
   /** One user. A user may ask only for itself. @throws {DepositoProblem} `key-not-found` */
   async user(name: string, { signal }: Abortable = {}): Promise<User> {
     const request = { method: "GET", path: userPath(name), signal };
-    return await onNewerNode(abilities.users, this.connection.requestJson(request, checks.user));
+    return await this.connection.requestJson(request, checks.user);
   }
 
   /** Whether a user or a key may do something, and which statement decides. Each may ask for itself. */
   async userCan(name: string, question: AccessQuestion, { signal }: Abortable = {}): Promise<AccessAnswer> {
     const request = { method: "POST", path: `${userPath(name)}/can`, json: question, signal };
-    return await onNewerNode("tell what a user can do", this.connection.requestJson(request, checks.accessAnswer));
+    return await this.connection.requestJson(request, checks.accessAnswer);
   }
 
   /** Adds a user, who signs in with the name as `clientId` and the password as `secret`. */
   async addUser(user: NewUser, { signal }: Abortable = {}): Promise<User> {
     const request = { method: "POST", path: "/v1/users", json: user, isChange: true, signal };
-    return await onNewerNode(abilities.users, this.connection.requestJson(request, checks.user));
+    return await this.connection.requestJson(request, checks.user);
   }
 
   /** Changes a user. A list replaces the previous one. Disabling and a new password end the user's sessions. */
   async setUser(name: string, edit: UserEdit, { signal }: Abortable = {}): Promise<User> {
     const request = { method: "PATCH", path: userPath(name), json: edit, isChange: true, signal };
-    return await onNewerNode(abilities.users, this.connection.requestJson(request, checks.user));
+    return await this.connection.requestJson(request, checks.user);
   }
 
   /**
@@ -239,43 +233,43 @@ export class DepositoClient extends ClusterView {
     if (removeKeys) await this.setUser(name, { disabled: true, removeKeys }, { signal });
     const headers = removeKeys === false ? { "deposito-consent": "*" } : {};
     const request = { method: "DELETE", path: userPath(name), headers, isChange: true, signal };
-    await onNewerNode(abilities.users, this.connection.requestNoContent(request));
+    await this.connection.requestNoContent(request);
   }
 
   /** Lists this client's groups in name order, with their members and policies. */
   async groups({ signal }: Abortable = {}): Promise<readonly Group[]> {
     const request = { method: "GET", path: "/v1/groups", signal };
-    return (await onNewerNode(abilities.groups, this.connection.requestJson(request, checks.groupList))).groups;
+    return (await this.connection.requestJson(request, checks.groupList)).groups;
   }
 
-  /** One page of `groups`, each with its first 100 members. An older node refuses it with `invalid-query`. */
+  /** One page of `groups`, each with its first 100 members. */
   async groupsPage({ signal, ...page }: AccessPageOptions = {}): Promise<GroupList> {
     const request = { method: "GET", path: pagePath("/v1/groups", page), signal };
-    return await onNewerNode(abilities.groups, this.connection.requestJson(request, checks.groupList));
+    return await this.connection.requestJson(request, checks.groupList);
   }
 
   /** One group, with all its members. @throws {DepositoProblem} `key-not-found` */
   async group(name: string, { signal }: Abortable = {}): Promise<Group> {
     const request = { method: "GET", path: groupPath(name), signal };
-    return await onNewerNode("read one group", this.connection.requestJson(request, checks.group));
+    return await this.connection.requestJson(request, checks.group);
   }
 
   /** Adds a group, whose members get its policies. */
   async addGroup(group: NewGroup, { signal }: Abortable = {}): Promise<Group> {
     const request = { method: "POST", path: "/v1/groups", json: group, isChange: true, signal };
-    return await onNewerNode(abilities.groups, this.connection.requestJson(request, checks.group));
+    return await this.connection.requestJson(request, checks.group);
   }
 
   /** Changes a group's members or policies, or disables it, which takes all rights from its members. */
   async setGroup(name: string, edit: GroupEdit, { signal }: Abortable = {}): Promise<Group> {
     const request = { method: "PATCH", path: groupPath(name), json: edit, isChange: true, signal };
-    return await onNewerNode(abilities.groups, this.connection.requestJson(request, checks.group));
+    return await this.connection.requestJson(request, checks.group);
   }
 
   /** Removes a group. @throws {DepositoProblem} `precondition-failed` if it has members */
   async removeGroup(name: string, { signal }: Abortable = {}): Promise<void> {
     const request = { method: "DELETE", path: groupPath(name), isChange: true, signal };
-    await onNewerNode(abilities.groups, this.connection.requestNoContent(request));
+    await this.connection.requestNoContent(request);
   }
 
   /**
@@ -295,13 +289,13 @@ export class DepositoClient extends ClusterView {
   async buckets({ signal }: Abortable = {}): Promise<readonly Bucket[]> {
     const request = { method: "GET", path: "/v1/buckets", signal };
     const pages = this.connection.pages(request, { limit: 1000 }, checks.bucketPage);
-    return (await onNewerNode(abilities.buckets, collect(pages))).flatMap(({ buckets }) => buckets);
+    return (await collect(pages)).flatMap(({ buckets }) => buckets);
   }
 
-  /** One page of `buckets`. An older node refuses `search` with `invalid-query`. */
+  /** One page of `buckets`. */
   bucketsPage({ signal, ...page }: PageRequest & Abortable = {}): Promise<BucketPage> {
     const request = { method: "GET", path: pagePath("/v1/buckets", page), signal };
-    return onNewerNode(abilities.buckets, this.connection.requestJson(request, checks.bucketPage));
+    return this.connection.requestJson(request, checks.bucketPage);
   }
 
   /**
@@ -310,16 +304,13 @@ export class DepositoClient extends ClusterView {
    */
   async createBucket(name: string, { signal, ...json }: NewBucket & Abortable = {}): Promise<Bucket> {
     const request = { method: "PUT", path: bucketPath(name), json, isChange: true, signal };
-    return await onNewerNode(abilities.buckets, this.connection.requestJson(request, checks.bucket));
+    return await this.connection.requestJson(request, checks.bucket);
   }
 
   /** Reads a bucket's settings. @throws {DepositoProblem} `bucket-not-found` */
   async bucket(name: string, { signal }: Abortable = {}): Promise<BucketDetails> {
     const request = { method: "GET", path: bucketPath(name), signal };
-    return await onNewerNode(
-      abilities.bucketSettings,
-      this.connection.requestJson<BucketDetails>(request, checks.bucket),
-    );
+    return await this.connection.requestJson<BucketDetails>(request, checks.bucket);
   }
 
   /**
@@ -328,25 +319,19 @@ export class DepositoClient extends ClusterView {
    */
   async editBucket(name: string, { signal, ...json }: BucketEdit & Abortable): Promise<BucketDetails> {
     const request = { method: "PATCH", path: bucketPath(name), json, isChange: true, signal };
-    return await onNewerNode(
-      abilities.bucketSettings,
-      this.connection.requestJson<BucketDetails>(request, checks.bucket),
-    );
+    return await this.connection.requestJson<BucketDetails>(request, checks.bucket);
   }
 
   /** A dry run of `editBucket`: counts the uploads that would be aborted now. */
   planBucketEdit(name: string, { signal, ...json }: BucketEdit & Abortable): Promise<BucketEditPlan> {
     const request = { method: "POST", path: `/v1/bucket-plans/${encodeName(name)}`, json, signal };
-    return onNewerNode(
-      abilities.bucketSettings,
-      this.connection.requestJson<BucketEditPlan>(request, { uploads: "number" }),
-    );
+    return this.connection.requestJson<BucketEditPlan>(request, { uploads: "number" });
   }
 
   /** Deletes an empty bucket. @throws {DepositoProblem} `bucket-not-found`, `bucket-not-empty` */
   async deleteBucket(name: string, { signal }: Abortable = {}): Promise<void> {
     const request = { method: "DELETE", path: bucketPath(name), isChange: true, signal };
-    await onNewerNode(abilities.buckets, this.connection.requestNoContent(request));
+    await this.connection.requestNoContent(request);
   }
 
   /** Lists the published folders in name order. */
@@ -394,19 +379,19 @@ export class DepositoClient extends ClusterView {
     const { resumable } = options;
     const sizeBytes = sent.isRepeatable ? sent.sizeBytes : undefined;
     if (!(resumable ?? (sizeBytes ?? 0) >= resumableThresholdBytes))
-      return withHealth(await depositInOneRequest(this.connection, name, sent, options));
+      return await depositInOneRequest(this.connection, name, sent, options);
     if (sizeBytes === undefined)
       throw new TypeError(
         "resumable: requires a source of known size that can be reopened; pass a Blob, or a function and size",
       );
     try {
-      return withHealth(await new ResumableUpload(this.connection, name, sent, sizeBytes, options).run());
+      return await new ResumableUpload(this.connection, name, sent, sizeBytes, options).run();
     } catch (error) {
       const isOutOfSpace = error instanceof DepositoProblem && error.slug === "not-enough-space";
       if (!isOutOfSpace || resumable !== undefined || !supportsExpectContinue) throw error;
       // A resumable upload needs space for both the upload and the file. The node may still have space for the file
       // alone.
-      return withHealth(await depositInOneRequest(this.connection, name, sent, options));
+      return await depositInOneRequest(this.connection, name, sent, options);
     }
   }
 
@@ -423,24 +408,17 @@ export class DepositoClient extends ClusterView {
     const first = await this.connection.open({ method: "GET", path, headers, signal }, checks.requireFile);
     const { status, headers: responseHeaders, body } = first.response;
     if (status === 304) return undefined;
-    const retrieval = () => new Retrieval(this.connection, name, first, options);
     if (range !== undefined || (responseHeaders.has("content-length") && !responseHeaders.has("content-encoding")))
-      return retrieval();
+      return new Retrieval(this.connection, name, first, options);
     // A proxy removed `Content-Length` or compressed the body. Ask for a range instead: proxies leave ranges unchanged,
     // and `Content-Range` includes the size.
     await body?.cancel();
-    return await this.get(name, { ...options, range: { start: 0 } }).catch((error: unknown) => {
-      // Nodes of 0.1.0 refuse any range of an empty file.
-      if (error instanceof DepositoProblem && error.slug === "range-not-satisfiable") return retrieval();
-      throw error;
-    });
+    return await this.get(name, { ...options, range: { start: 0 } });
   }
 
   /** The record of a file, with its replicas. */
   async stat(name: string, options: Abortable = {}): Promise<FileRecordJson> {
-    return withHealth(
-      await this.connection.requestJson({ method: "GET", path: recordPath(name), ...options }, checks.record),
-    );
+    return await this.connection.requestJson({ method: "GET", path: recordPath(name), ...options }, checks.record);
   }
 
   /** Like `stat`, but each holder first reads its whole replica to detect damage. This is slow for large files. */
@@ -454,27 +432,14 @@ export class DepositoClient extends ClusterView {
    * earlier after `endLinks`, or if this client's key expires or its secret is replaced. Requires a node with S3 enabled.
    * @throws {DepositoProblem} if the file does not exist; {@link TypeError} if the node does not have S3 enabled.
    */
-  async share(name: string, { seconds, contentType, signal }: LinkOptions): Promise<string> {
-    await this.stat(name, { signal });
-    const { clientId, secret } = this.#options;
-    const keyExpiry = () => this.#keyExpiry(signal);
-    return await createLink(this.connection, { clientId, secret, name, seconds, contentType, signal, keyExpiry });
+  async share(name: string, options: LinkOptions): Promise<string> {
+    await this.stat(name, { signal: options.signal });
+    return await createLink(this.connection, name, options);
   }
 
   /** Ends all links that `share` has made for the calling user or key. The password or secret keeps working. */
   endLinks(options: Abortable = {}): Promise<void> {
     return endLinks(this.connection, options);
-  }
-
-  /** Returns when this client's key expires, or null if it never does. */
-  async #keyExpiry(signal: AbortSignal | undefined): Promise<string | null> {
-    try {
-      const keys = await this.keys({ signal });
-      return keys.find(({ keyId }) => keyId === this.#options.clientId)?.endsAt ?? null;
-    } catch (error) {
-      if (error instanceof DepositoProblem && error.status === 404) return null; // an older node that has no keys
-      throw error;
-    }
   }
 
   /** Removes a file. With `ifMatch`, removes it only if it has that entity tag. */
@@ -495,7 +460,7 @@ export class DepositoClient extends ClusterView {
     const { ifMatch, ...others } = options;
     const headers = { "if-match": ifMatch };
     const request = { method: "PATCH", path: recordPath(name), headers, json: change, isChange: true, ...others };
-    return withHealth(await this.connection.requestJson(request, checks.record));
+    return await this.connection.requestJson(request, checks.record);
   }
 
   /**
@@ -528,12 +493,12 @@ export class DepositoClient extends ClusterView {
 
   /** Removes many files. */
   removeMany(files: Many<FileToRemove>, { signal }: Abortable = {}): AsyncGenerator<RemovalResult, void, undefined> {
-    return BatchChanges.removals(this.connection, this, signal).run(files);
+    return BatchChanges.removals(this.connection, signal).run(files);
   }
 
   /** Edits or renames many files. Each `change` is the same as the argument of `edit`. */
   editMany(files: Many<FileToEdit>, { signal }: Abortable = {}): AsyncGenerator<EditResult, void, undefined> {
-    return BatchChanges.edits(this.connection, this, signal).run(files);
+    return BatchChanges.edits(this.connection, signal).run(files);
   }
 
   /** Downloads many files as one tar or zip archive. The stream fails if the connection breaks. */
@@ -551,7 +516,7 @@ export class DepositoClient extends ClusterView {
 
   /** Copies a file and its metadata inside the cluster, without uploading any bytes. */
   async copy(name: string, newName: string, options: CopyOptions = {}): Promise<DepositAnswerJson> {
-    return withHealth(await copyFile(this.connection, name, newName, options));
+    return await copyFile(this.connection, name, newName, options);
   }
 
   /** A dry run of `edit`: reports which nodes would gain or free a replica if the replica count changed. */
@@ -564,8 +529,7 @@ export class DepositoClient extends ClusterView {
   async page(options: PageOptions & Abortable = {}): Promise<RecordPage> {
     const { signal, ...query } = options;
     const request = { method: "GET", path: `/v1/records${queryOf(query)}`, signal };
-    const page = await this.connection.requestJson(request, checks.recordPage);
-    return { ...page, records: page.records.map(withHealth) };
+    return await this.connection.requestJson(request, checks.recordPage);
   }
 
   /** The number and total size of the files under a prefix. With a delimiter, also the totals of each folder. */

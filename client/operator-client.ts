@@ -274,8 +274,12 @@ export class OperatorClient extends ClusterView {
     return this.#encryptionKeys("POST", `/start-over${query}`, options);
   }
 
-  #encryptionKeys(method: "GET" | "POST", suffix: string, options: Abortable): Promise<EncryptionKeysJson> {
-    return this.connection.requestJson<EncryptionKeysJson>(
+  #encryptionKeys<Json extends EncryptionKeysJson>(
+    method: "GET" | "POST",
+    suffix: string,
+    options: Abortable,
+  ): Promise<Json> {
+    return this.connection.requestJson<Json>(
       { method, path: `/v1/cluster/encryption-keys${suffix}`, ...options },
       { keys: "list", nodes: "list" },
     );

@@ -77,7 +77,7 @@ export type RegisteredClient = z.infer<typeof registeredClient>;
 
 const formerVersions = z.object({ count: nonNegativeInt, bytes: nonNegativeInt }).optional().meta({
   description:
-    "Earlier versions: replaced or deleted files that can still be restored. They are not counted as files. Omitted by older nodes",
+    "Earlier versions: replaced or deleted files that can still be restored. They are not counted as files. Omitted for a key limited to a folder",
 });
 
 /** The response to `GET /v1/clients/me`. */
@@ -91,7 +91,7 @@ export const clientAccount = z
     formerVersions,
     versionBytes: nonNegativeInt.optional().meta({
       description:
-        "The bytes in `formerVersions` that belong to S3 versions. They count towards the quota in addition to `bytes`. Omitted if there are none, for a key limited to a folder, and by older nodes",
+        "The bytes in `formerVersions` that belong to S3 versions. They count towards the quota in addition to `bytes`. Omitted if there are none, and for a key limited to a folder",
     }),
     quotaBytes: nonNegativeInt.nullable().meta({
       description:
@@ -101,15 +101,18 @@ export const clientAccount = z
     root: rootFlag,
     operator: z.literal(true).optional().meta({
       type: "boolean",
-      description: "Set if the caller may use the operator routes. Older nodes set only `root`",
+      description: "Set if the caller may use the operator routes",
     }),
-    keyId: z.string().optional().meta({ description: "The id that the caller signed in with. Omitted by older nodes" }),
+    keyId: z
+      .string()
+      .optional()
+      .meta({ description: "The id that the caller signed in with. Only in its own account" }),
     user: z.string().optional().meta({ description: "The caller's name, if the caller is a user" }),
     displayName: z.string().optional().meta({ description: "For a person from the OpenID provider: their name there" }),
-    rights: rights.optional().meta({ description: "What the caller may do. Omitted by older nodes" }),
+    rights: rights.optional().meta({ description: "What the caller may do. Only in its own account" }),
     exceptions: rightExceptions,
     fullAccess: z.boolean().optional().meta({
-      description: "Whether the caller may also manage keys and users. Omitted by older nodes",
+      description: "Whether the caller may also manage keys and users. Only in its own account",
     }),
   })
   .meta({ id: "ClientAccount" });
@@ -327,7 +330,7 @@ export const pageLimit = pageSize.default(100).meta({ type: "integer", minimum: 
 
 export const lastUsedAt = time.nullable().meta({
   description:
-    "The time of the last use, rounded down to the minute (by 0.9.0 and earlier, to the hour); null if never used. Up to an hour of uses is missing if the node that served them has crashed or does not answer",
+    "The time of the last use, rounded down to the minute; null if never used. Up to an hour of uses is missing if the node that served them has crashed or does not answer",
 });
 
 /** A client as operators see it. */
@@ -390,7 +393,7 @@ const keySettings = {
 
 const maxFolders = 100;
 
-/** Fields of `POST /v1/keys`. Nodes of older releases refuse them. */
+/** Fields of `POST /v1/keys`. */
 const chosenKeyFields = {
   folders: z
     .array(z.string().regex(/\/$/, "must end with /"))
@@ -459,8 +462,8 @@ export const clientKey = z
         "Who made the key, if that was recorded. A key that another key made has that key's maker. Shown only to callers with full access",
     }),
     disabled: z.boolean().optional().meta({ description: "Set for a service account that is disabled" }),
-    admin: z.boolean().optional().meta({
-      description: "Whether the key manages users and keys, sets rules and publishes. Older releases omit it",
+    admin: z.boolean().meta({
+      description: "Whether the key manages users and keys, sets rules and publishes",
     }),
     rights: rights.optional().meta({
       description:
@@ -704,13 +707,12 @@ const clusterNode = z.object({
       "The current membership. A `learner` follows the log and stores replicas but does not vote, either permanently or until it has nearly caught up",
   }),
   zone: z.string(),
-  machine: z.string().optional().meta({
-    description:
-      "The machine that runs the node. A client may see a number in place of its name. Omitted by older nodes",
+  machine: z.string().meta({
+    description: "The machine that runs the node. A client may see a number in place of its name",
   }),
   api: z.object({ host: z.string(), port: z.int() }),
-  url: z.url().optional().meta({
-    description: "The URL at which clients reach the node, as last reported by the node. Omitted by older nodes",
+  url: z.url().meta({
+    description: "The URL at which clients reach the node, as last reported by the node",
     example: "https://n1.example.org:4001",
   }),
   certificateEnds: time
@@ -792,9 +794,9 @@ export const clusterStatus = z
       .optional()
       .meta({
         description:
-          "Unfinished S3 multipart uploads, and the number and size of their parts. Each upload and each part has replicas. Omitted by older nodes, and until this node has counted the files; `files.total` then includes each upload and each part",
+          "Unfinished S3 multipart uploads, and the number and size of their parts. Each upload and each part has replicas. Omitted until this node has counted the files; `files.total` then includes each upload and each part",
       }),
-    settings: storeSettings.optional(),
+    settings: storeSettings,
     files: z.object({
       total: nonNegativeInt.meta({
         description:
@@ -820,11 +822,11 @@ export const clusterStatus = z
           "False while these counts need this node's first count of the files, or the leader applies a changed remote rule to them",
       }),
     }),
-    writes: writes.optional(),
-    failureCost: failureCost.optional(),
-    sizesRounded: z.boolean().optional().meta({
+    writes,
+    failureCost,
+    sizesRounded: z.boolean().meta({
       description:
-        "True for a client: sizes are rounded down to whole megabytes and two significant digits, so 0 can mean a small size. Omitted by older nodes",
+        "True for a client: sizes are rounded down to whole megabytes and two significant digits, so 0 can mean a small size",
     }),
     backup: backupStatus.optional().meta({
       description:
@@ -833,10 +835,7 @@ export const clusterStatus = z
     mirrors: z.array(mirrorStatus).optional().meta({ description: "The copies of the backup. Omitted if it has none" }),
     remotes: z.array(remoteStatus).optional().meta({ description: "Omitted if the cluster has none" }),
     webhooks: z.array(webhookEntry).optional().meta({ description: "Only for operators, and if there are any" }),
-    problems: z
-      .array(healthProblem)
-      .optional()
-      .meta({ description: "Everything that is wrong or worth knowing, worst first. Omitted by older nodes" }),
+    problems: z.array(healthProblem).meta({ description: "Everything that is wrong or worth knowing, worst first" }),
     trouble: z.string().nullable().meta({
       description: "A cluster problem that only an operator can fix, and what to do about it; null if there is none",
     }),
@@ -858,9 +857,8 @@ export const clusterStatus = z
 export type ClusterStatusJson = z.infer<typeof clusterStatus>;
 
 const requestRate = z.object({
-  count: nonNegativeInt.optional().meta({
-    description:
-      "The requests since the previous sample. Each file of an archive counts as one. Omitted by older nodes",
+  count: nonNegativeInt.meta({
+    description: "The requests since the previous sample. Each file of an archive counts as one",
   }),
   perSecond: z.number().min(0),
   medianMs: z.number().min(0).nullable().meta({ description: "The median latency; null if no request completed" }),

@@ -73,8 +73,8 @@ export const adminCommands: McCommands = {
       if (policyInfo.TranslatedRights === undefined) return;
       const given = policyInfo.TranslatedRights.map(describeRight).join(", ") || "none";
       call.warn(
-        `the policy ${name} is built in or was stored before feature level 6, so it gives the rights that it was translated to, which can exceed its document: ${given}. ` +
-          `To apply it as written, reach level 6 (deposito node raise-level), and store it with any change, such as a new Sid: mc admin policy create ${shellQuote(alias)} ${shellQuote(name)} FILE`,
+        `the policy ${name} is built in or was stored by release 0.5, so it gives the rights that it was translated to, which can exceed its document: ${given}. ` +
+          `To apply it as written, store it with any change, such as a new Sid: mc admin policy create ${shellQuote(alias)} ${shellQuote(name)} FILE`,
       );
     },
   },

@@ -7,7 +7,7 @@ import { backupHistory, backupText } from "../../client/display/backup-status.ts
 import { areOneServer, failureCostText, forOneServer } from "../../client/display/failure-cost.ts";
 import { shownFileCount } from "../../client/display/file-count.ts";
 import { ageText, timeText, timeWithSeconds } from "../../client/display/format.ts";
-import { problemsOf, remoteNeedsAttention } from "../../client/display/problem-list.ts";
+import { remoteNeedsAttention } from "../../client/display/problem-list.ts";
 import { remoteStateText } from "../../client/display/remote-status.ts";
 import { statusSizeText, usedText } from "../../client/display/sizes.ts";
 import type { ClusterNodeJson, ClusterStatusJson, StoreSettingsJson } from "../../client/index.ts";
@@ -27,15 +27,13 @@ export async function describeCluster(status: ClusterStatusJson, output: Output)
     ...(server === undefined ? clusterLines(status, output) : serverLines(server, status, output)),
     ...uploadsLines(status, output),
   ];
-  if (failureCost !== undefined) {
-    const labels = output.isTerminal && areOneServer(nodes) ? forOneServer(texts.failureCost) : texts.failureCost;
-    const text = failureCostText(failureCost, status, labels, texts.locale);
-    lines.push(failureCost.costsNothing ? text : output.styled("yellow", text));
-  }
+  const labels = output.isTerminal && areOneServer(nodes) ? forOneServer(texts.failureCost) : texts.failureCost;
+  const text = failureCostText(failureCost, status, labels, texts.locale);
+  lines.push(failureCost.costsNothing ? text : output.styled("yellow", text));
   const certificateLine = certificateText(nodes, output);
   if (certificateLine !== undefined) lines.push(certificateLine);
   lines.push(...backupLines(status, output));
-  lines.push(...problemsOf(status).flatMap((problem) => ["", ...problemLines(problem, output)]));
+  lines.push(...status.problems.flatMap((problem) => ["", ...problemLines(problem, output)]));
   const { remotes = [], webhooks = [] } = status;
   const nodeLines = server === undefined ? ["", ...(await nodeTable(status, output))] : [];
   const remoteLines = remotes.length === 0 ? [] : ["", ...(await remoteTable(status, output))];
@@ -116,7 +114,7 @@ function quorumText({ leader, nodes, failureCost }: ClusterStatusJson, output: O
   const up = voters.filter(({ state }) => state === "up").length;
   const machines = new Set(voters.map(({ machine }) => machine)).size;
   const head = cluster.votersUp(up, voters.length);
-  if (leader === null || failureCost === undefined) return head;
+  if (leader === null) return head;
   const spare = cluster.spareMachines(failureCost.spareMachines);
   return machines < voters.length ? `${head}, ${cluster.onMachines(machines)}; ${spare}` : `${head}; ${spare}`;
 }
@@ -135,7 +133,7 @@ function replicasText(status: ClusterStatusJson, output: Output): string {
 
 function uploadsLines(status: ClusterStatusJson, { texts }: Output): readonly string[] {
   const { unfinishedUploads: uploads, settings } = status;
-  if (uploads === undefined || uploads.count === 0 || settings === undefined) return [];
+  if (uploads === undefined || uploads.count === 0) return [];
   const size = statusSizeText(uploads.bytes, status, texts.locale);
   return [`${texts.cluster.unfinishedUploads(uploads.count, size)}; ${idleUploadsText(settings, texts)}`];
 }
@@ -155,7 +153,7 @@ function certificateText(nodes: readonly ClusterNodeJson[], output: Output): str
 function nodeRow(node: ClusterNodeJson, status: ClusterStatusJson, output: Output): (string | number)[] {
   const { leader } = status;
   const { conditions, roles, locale } = output.texts;
-  const { id, role, membership, zone, machine = "-", condition, progress, replicas, bytes, freeBytes, api } = node;
+  const { id, role, membership, zone, machine, condition, progress, replicas, bytes, freeBytes, api } = node;
   const roleText =
     id === leader
       ? roles.leader

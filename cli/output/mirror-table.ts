@@ -1,7 +1,7 @@
 /** Formats the backup's mirrors for `deposito status` and `deposito remote ls`. */
 
 import { ageText, timeText, timeWithSeconds } from "../../client/display/format.ts";
-import { needsAttention, problemsOf } from "../../client/display/problem-list.ts";
+import { needsAttention } from "../../client/display/problem-list.ts";
 import { stateLabel } from "../../client/display/remote-status.ts";
 import { sizeText } from "../../client/display/sizes.ts";
 import type { ClusterStatusJson, MirrorJson, MirrorStatusJson } from "../../client/index.ts";
@@ -50,7 +50,7 @@ function stateText(mirror: MirrorStatusJson, cluster: ClusterStatusJson, output:
     promotion && texts.promoting,
     emptying && texts.emptying,
   ];
-  const hasProblem = problemsOf(cluster).some(
+  const hasProblem = cluster.problems.some(
     (each) => each.code.startsWith("mirror-") && each.subject === name && needsAttention(each),
   );
   return output.styled(hasProblem ? "red" : state === "up" ? "green" : "yellow", parts.filter(Boolean).join(", "));

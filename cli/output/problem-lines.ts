@@ -1,15 +1,15 @@
 /** Formats one of the cluster's problems, with its steps indented below it. */
 
 import { timeText } from "../../client/display/format.ts";
-import type { ShownProblem } from "../../client/display/problem-list.ts";
 import { problemText, stepText } from "../../client/display/problems/texts.ts";
+import type { HealthProblemJson } from "../../client/wire/health.ts";
 import type { Output } from "./output.ts";
 
 const colours = { critical: "red", warning: "yellow", info: "dim" } as const;
 
 /** Each command has a line of its own, so that it can be pasted. */
 export function problemLines(
-  problem: ShownProblem,
+  problem: HealthProblemJson,
   output: Output,
   stream: NodeJS.WriteStream = process.stdout,
 ): readonly string[] {

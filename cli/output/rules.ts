@@ -82,8 +82,6 @@ export function describeEffect(effect: RuleEffect, { texts }: Output): string {
       return texts.wouldShortenVersions(effect.count);
     case "abort-uploads":
       return texts.wouldAbortUploads(effect.count);
-    case "uncounted":
-      return texts.versionsNotCounted;
     case "earlier-expiry":
       return texts.wouldExpireEarlier;
     case "recount":

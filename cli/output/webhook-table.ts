@@ -1,7 +1,7 @@
 /** The table of webhooks in `deposito status` and `deposito webhook ls`. */
 
 import { timeText } from "../../client/display/format.ts";
-import { oldestText, webhookState } from "../../client/display/webhook-status.ts";
+import { oldestText } from "../../client/display/webhook-status.ts";
 import type { WebhookJson } from "../../client/index.ts";
 import type { Output } from "./output.ts";
 
@@ -10,7 +10,7 @@ export async function webhookTable(webhooks: readonly WebhookJson[], output: Out
   const lost = (events: number) => (events === 0 ? 0 : output.styled("red", String(events)));
   const rows = webhooks.map((webhook) => {
     const { name, backlog, limit, dropped, givenUp, lastError } = webhook;
-    const state = webhookState(webhook);
+    const { state } = webhook;
     return [
       name,
       output.styled(state === "ok" ? "green" : state === "paused" ? "yellow" : "red", labels.states[state]),

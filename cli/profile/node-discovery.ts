@@ -6,7 +6,6 @@
 import { isOnThisMachine } from "../../client/base/this-machine.ts";
 import { hasNodeHeaders } from "../../client/connection/response-checks.ts";
 import { type ClusterNodeJson, DepositoClient } from "../../client/index.ts";
-import { apiUrl } from "./api-url.ts";
 import type { Profile, Profiles } from "./profiles.ts";
 import type { UnreachableNodes } from "./unreachable-nodes.ts";
 
@@ -118,7 +117,7 @@ export async function addJoinedNodes(
  */
 function advertisedUrls(nodes: readonly ClusterNodeJson[], endpoints: readonly string[]): readonly string[] {
   const isSecure = endpoints.some((endpoint) => endpoint.startsWith("https:"));
-  const advertised = nodes.map((node) => node.url ?? apiUrl(node));
+  const advertised = nodes.map(({ url }) => url);
   const isLocal = endpoints.some(isOnThisMachine);
   return advertised.filter((url) => (!isSecure || url.startsWith("https:")) && (isLocal || !isOnThisMachine(url)));
 }

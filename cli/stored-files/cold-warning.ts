@@ -10,7 +10,7 @@ export async function readRemotesOf(session: Session, names: readonly string[]):
   const { signal } = session;
   const { remotes = [] } = await session.client().cluster({ signal });
   const active = activeRemotes(remotes);
-  // Rules matter only if there is a remote, and older nodes have neither.
+  // Rules matter only if there is a remote.
   if (active.length === 0) return [];
   const { folders } = await rulesAround(session.client(), names, { signal });
   return remotesOf(folders, names).filter((name) => active.includes(name));

@@ -1,6 +1,5 @@
 /** Warns of what changes for a file that gets another name: who can read it, and when a rule deletes it. */
 
-import { isUnknownRoute } from "../../client/batch/results.ts";
 import { bucketMoveWarnings } from "../../client/display/bucket-move.ts";
 import { describeFilteredRule, filteredRuleLabels, filteredRulesIn } from "../../client/display/filtered-rules.ts";
 import { ruleFor } from "../../client/display/folder-rules.ts";
@@ -22,12 +21,12 @@ export function readRules(session: Session, names: readonly string[]): Promise<r
   return unlessHidden(overview.then(({ folders }) => folders));
 }
 
-/** A restricted key may not see the rules, nor the public folders of an older node. The oldest nodes have neither. */
+/** A restricted key may not see every kind of setting. */
 export async function unlessHidden<Setting>(settings: Promise<readonly Setting[]>): Promise<readonly Setting[]> {
   try {
     return await settings;
   } catch (error) {
-    if (isForbidden(error) || isUnknownRoute(error)) return [];
+    if (isForbidden(error)) return [];
     throw error;
   }
 }

@@ -16,7 +16,7 @@ export async function isBucket(session: Session, prefix: string): Promise<boolea
   return found.some(({ name }) => name === search);
 }
 
-/** Empty if the node is too old to list buckets, or the key may not. */
+/** Empty if the key may not list buckets. */
 export async function bucketsByFolder(session: Session): Promise<ReadonlyMap<string, Bucket>> {
   const buckets = await unlessHidden(session.client().buckets({ signal: session.signal }));
   return new Map(buckets.map((bucket) => [`${bucket.name}/`, bucket]));

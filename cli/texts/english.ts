@@ -155,7 +155,6 @@ export const english = {
   jobs: {
     states: { idle: "idle", running: "running", retrying: "waiting to retry", standby: "only on the leader" },
     left: (count: number) => `${count} left`,
-    none: (node: string) => `${node} runs an older release, which lists no jobs`,
     noResponse: (node: string) => `${node} did not respond, so its jobs are missing; see deposito status`,
   },
   columns: {
@@ -244,7 +243,6 @@ export const english = {
   wouldAbortUploads: (count: number) =>
     `would abort ${count === 1 ? "1 unfinished upload" : `${count} unfinished uploads`}`,
   wouldExpireEarlier: "a parent folder's rule would take over, and delete files or abort uploads earlier",
-  versionsNotCounted: "may permanently delete versions or abort uploads: this node is too old to count them",
   lockStays: "a folder's lock, and the S3 versioning that comes with it, can never be turned off",
   complianceBindsAll: "until a compliance lock ends, nobody can erase the file: neither you nor an operator",
   versionsDeletedPermanently: (count: number) =>
@@ -283,8 +281,6 @@ export const english = {
       `the rules of ${from} stay behind, because ${to} already has files: see deposito rule ls`,
     "destination-has-rules": (from: string, to: string) =>
       `the rules of ${from} stay behind, because ${to} has rules of its own: see deposito rule ls`,
-    "old-node": (from: string) =>
-      `the rules of ${from} stay behind, because this node is too old to move them: see deposito rule ls`,
     "source-has-files": (from: string, to: string) =>
       `${to} got the rules of ${from}, which keeps them while it has files or unfinished uploads: repeat the command to finish`,
     "old-level": (from: string, to: string) =>
@@ -316,7 +312,6 @@ export const english = {
     `deposito history ${name} shows what is kept; a rule for versions already applies`,
   seeRulesHint:
     "versions are kept only if a rule requires it; to see the rules, run deposito rule ls as an administrator",
-  fileRevertUnsupported: "this node is too old to revert a single file to a point in time",
   revertToVersionHint: (name: string) => `deposito history ${name} lists its versions; choose one with --to`,
   fromBackup: englishFromBackup,
   undoRevert: (name: string, time: string) => `to undo this: deposito revert ${name} --as-of ${time}`,

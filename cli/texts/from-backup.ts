@@ -81,10 +81,7 @@ export const englishFromBackup = {
   unknownPoints: (times: readonly string[]) =>
     `The backup has ${counted(times.length, "recovery point", "recovery points")} that this server does not know, as after a restore of an earlier time: ${span(times)}.`,
   exportHint: (command: string) => `With the recovery key, this command reads such a point: ${command}`,
-  cannotSearch: "the server is too old to search the backup",
-  cannotSearchHint: "Give --as-of a time, or upgrade deposito on every node.",
   unfinished: (command: string) => `The search of the backup did not finish. To wait for it, or to see why: ${command}`,
-  olderServer: (command: string) => `The server is too old to search the backup. You can try a time: ${command}`,
   listHead: "in the backup:",
   columns: { first: "first point", last: "last point", change: "since then" },
   changes: { unchanged: "unchanged", changed: "changed", deleted: "deleted", lost: "content lost" },
@@ -170,10 +167,7 @@ export const portugueseFromBackup: typeof englishFromBackup = {
   unknownPoints: (times) =>
     `O backup tem ${counted(times.length, "ponto de recuperação", "pontos de recuperação")} que este servidor não conhece, como após a restauração de um momento anterior: ${span(times)}.`,
   exportHint: (command) => `Com a chave de recuperação, este comando lê um ponto desses: ${command}`,
-  cannotSearch: "o servidor é antigo demais para buscar no backup",
-  cannotSearchHint: "Dê um momento a --as-of, ou atualize o deposito em todos os nós.",
   unfinished: (command) => `A busca no backup não terminou. Para esperar por ela, ou ver o motivo: ${command}`,
-  olderServer: (command) => `O servidor é antigo demais para buscar no backup. Você pode tentar um momento: ${command}`,
   listHead: "no backup:",
   columns: { first: "primeiro ponto", last: "último ponto", change: "desde então" },
   changes: { unchanged: "sem alteração", changed: "alterado", deleted: "excluído", lost: "conteúdo perdido" },

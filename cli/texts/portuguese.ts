@@ -158,7 +158,6 @@ export const portuguese: Texts = {
   jobs: {
     states: { idle: "ociosa", running: "em execução", retrying: "aguardando nova tentativa", standby: "só no líder" },
     left: (count) => (count === 1 ? "falta 1" : `faltam ${count}`),
-    none: (node) => `${node} executa uma versão mais antiga, que não lista tarefas`,
     noResponse: (node) => `${node} não respondeu, por isso faltam as suas tarefas; veja deposito status`,
   },
   columns: {
@@ -245,8 +244,6 @@ export const portuguese: Texts = {
   wouldAbortUploads: (count) => `cancelaria ${count === 1 ? "1 upload incompleto" : `${count} uploads incompletos`}`,
   wouldExpireEarlier:
     "a regra de uma pasta acima passaria a valer, e excluiria arquivos ou cancelaria uploads mais cedo",
-  versionsNotCounted:
-    "pode excluir versões permanentemente ou cancelar uploads: este nó é antigo demais para contá-los",
   lockStays: "o bloqueio de uma pasta, e o versionamento S3 que o acompanha, nunca podem ser desativados",
   complianceBindsAll: "até o fim de um bloqueio compliance, ninguém pode apagar o arquivo: nem você, nem um operador",
   versionsDeletedPermanently: (count) =>
@@ -284,8 +281,6 @@ export const portuguese: Texts = {
       `as regras de ${from} ficam para trás, porque ${to} já tem arquivos: veja deposito rule ls`,
     "destination-has-rules": (from, to) =>
       `as regras de ${from} ficam para trás, porque ${to} tem regras próprias: veja deposito rule ls`,
-    "old-node": (from) =>
-      `as regras de ${from} ficam para trás, porque este nó é antigo demais para movê-las: veja deposito rule ls`,
     "source-has-files": (from, to) =>
       `${to} recebeu as regras de ${from}, que as mantém enquanto tiver arquivos ou envios inacabados: repita o comando para concluir`,
     "old-level": (from, to) =>
@@ -315,7 +310,6 @@ export const portuguese: Texts = {
     `deposito history ${name} mostra as versões mantidas; já existe uma regra para versões`,
   seeRulesHint:
     "as versões só são mantidas se uma regra exigir; para ver as regras, execute deposito rule ls como administrador",
-  fileRevertUnsupported: "este nó é antigo demais para restaurar um único arquivo a um ponto no tempo",
   revertToVersionHint: (name) => `deposito history ${name} lista as versões; escolha uma com --to`,
   fromBackup: portugueseFromBackup,
   undoRevert: (name, time) => `para desfazer: deposito revert ${name} --as-of ${time}`,

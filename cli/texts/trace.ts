@@ -8,8 +8,7 @@ export const englishTrace = {
     `${caller ?? "unknown caller"} from ${address}, node ${node}, request ${requestId}`,
   repeated: (count: number, since: string) => `the latest of ${count} similar failures since ${since}`,
   missed: (count: number) => `requests came faster than they were read; not shown: ${count}`,
-  silent: (node: string) =>
-    `the requests of node ${node} are missing: it does not respond, or runs an older release. See deposito status`,
+  silent: (node: string) => `the requests of node ${node} are missing: it does not respond. See deposito status`,
   forbiddenHint: "log in with the root key or an administrator's key",
 };
 
@@ -21,7 +20,6 @@ export const portugueseTrace: typeof englishTrace = {
     `${caller ?? "autor desconhecido"} de ${address}, nó ${node}, requisição ${requestId}`,
   repeated: (count, since) => `a última de ${count} falhas semelhantes desde ${since}`,
   missed: (count) => `as requisições chegaram mais rápido do que foram lidas; não mostradas: ${count}`,
-  silent: (node) =>
-    `faltam as requisições do nó ${node}: ele não responde, ou executa uma versão anterior. Veja deposito status`,
+  silent: (node) => `faltam as requisições do nó ${node}: ele não responde. Veja deposito status`,
   forbiddenHint: "faça login com a chave raiz ou com uma chave de administrador",
 };

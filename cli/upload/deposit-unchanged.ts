@@ -4,7 +4,6 @@
 
 import { createReadStream } from "node:fs";
 import { type FileMetadata, hasMetadata, pickMetadata } from "../../client/base/file-metadata.ts";
-import { isUnknownRoute } from "../../client/batch/results.ts";
 import type { DepositResult, FileRecordJson } from "../../client/index.ts";
 import type * as MediaTypes from "../../node/base/media-type.ts";
 import { chunkBytes, type LocalFile } from "../fs/local-files.ts";
@@ -56,12 +55,10 @@ export async function depositByDigest(
     const result = await session.batch().putByDigest({ ...metadata, name, sha256, size });
     return result !== undefined && isUnchanged ? { ...result, outcome: "unchanged" } : result;
   } catch (error) {
-    // No condition was sent, so a failed precondition means an add-only key. Nodes without this route have no folder
-    // rules, so the file's age does not matter.
-    const isAddOnly = isPreconditionFailure(error);
-    if (!isAddOnly && !isUnknownRoute(error)) throw error;
+    // No condition was sent, so a failed precondition means an add-only key.
+    if (!isPreconditionFailure(error)) throw error;
     if (!isUnchanged) return undefined;
-    if (isAddOnly) warnNotRenewed(session);
+    warnNotRenewed(session);
     return { ...record, outcome: "unchanged" };
   }
 }

@@ -5,7 +5,6 @@
 
 import { hash } from "node:crypto";
 import { statSync } from "node:fs";
-import { hasMaskedDigest } from "../../client/base/masked-digest.ts";
 import { DepositoProblem } from "../../client/errors.ts";
 import type { FileRecordJson } from "../../client/index.ts";
 import { hashFile, type LocalFile, readIfSmall } from "../fs/local-files.ts";
@@ -104,7 +103,7 @@ export async function compareBytes(
   const current = isFresh && !shouldVerify ? record : await unlessNotFound(fetchRecord());
   if (current === undefined) return { record: current, finding: "not-deposited" };
   if (sha256 === current.sha256) return { record: current, finding: "same", bytes };
-  return { record: current, finding: hasMaskedDigest(current) ? "not-compared" : "different" };
+  return { record: current, finding: current.masked ? "not-compared" : "different" };
 }
 
 function commonPrefix(one: string, other: string): string {

@@ -8,7 +8,7 @@ import { type Connection, readJson } from "../connection/connection.ts";
 import type { ChangeResult, ChangesResponse } from "../wire/batch.ts";
 import type { EditRequest, FileRecordJson } from "../wire.ts";
 import { inBatches, type Many, runBatches } from "./in-batches.ts";
-import { type FailedFile, isUnknownRoute, orFailed, toFileResult } from "./results.ts";
+import { type FailedFile, toFileResult } from "./results.ts";
 import { retryBatch } from "./retry-batch.ts";
 
 export interface EditOptions {
@@ -56,7 +56,6 @@ interface ChangeJson extends FileToRemove {
 
 const batchLimits = { maxItems: 1000, maxBytes: 1024 * 1024 };
 const concurrentBatches = 2;
-const fallbackConcurrency = 16;
 
 /**
  * Sends `changes` and returns their results in the same order.
@@ -85,53 +84,40 @@ export async function changeFiles(
   });
 }
 
-/** The single-file calls, used as a fallback for older nodes that have no batch route. */
-export interface SingleFileChanges {
-  edit(name: string, change: EditRequest, options: EditOptions): Promise<FileRecordJson>;
-  remove(name: string, options: Pick<EditOptions, "ifMatch" | "signal">): Promise<void>;
-}
-
-interface ChangesOptions<File, Result> {
+interface ChangesOptions<File> {
   readonly connection: Connection;
   readonly signal: AbortSignal | undefined;
   readonly prefer?: "return=minimal";
   readonly jsonOf: (file: File) => ChangeJson;
-  readonly changeOne: (file: File) => Promise<Result>;
 }
 
-/** Applies one kind of change to many files: in batches, or one by one if the nodes do not support batches. */
+/** Applies one kind of change to many files, in batches. */
 export class BatchChanges<File extends FileToRemove, Result extends object> {
-  readonly #options: ChangesOptions<File, Result>;
-  #supportsBatch = true;
+  readonly #options: ChangesOptions<File>;
 
-  private constructor(options: ChangesOptions<File, Result>) {
+  private constructor(options: ChangesOptions<File>) {
     this.#options = options;
   }
 
-  static edits(connection: Connection, fallback: SingleFileChanges, signal: AbortSignal | undefined) {
+  static edits(connection: Connection, signal: AbortSignal | undefined) {
     return new BatchChanges<FileToEdit, FileRecordJson>({
       connection,
       signal,
       jsonOf: ({ name, ifMatch, change }) => ({ name, ifMatch, edit: change }),
-      changeOne: ({ name, ifMatch, change }) => fallback.edit(name, change, { ifMatch, signal }),
     });
   }
 
   /** Like `edits`, but asks the node not to return full records. */
-  static moves(connection: Connection, fallback: SingleFileChanges, signal: AbortSignal | undefined) {
-    const edits = BatchChanges.edits(connection, fallback, signal).#options;
+  static moves(connection: Connection, signal: AbortSignal | undefined) {
+    const edits = BatchChanges.edits(connection, signal).#options;
     return new BatchChanges<FileToEdit, Moved>({ ...edits, prefer: "return=minimal" });
   }
 
-  static removals(connection: Connection, fallback: SingleFileChanges, signal: AbortSignal | undefined) {
+  static removals(connection: Connection, signal: AbortSignal | undefined) {
     return new BatchChanges<FileToRemove, Removal>({
       connection,
       signal,
       jsonOf: ({ name, ifMatch }) => ({ name, ifMatch, remove: true }),
-      changeOne: async ({ name, ifMatch }) => {
-        await fallback.remove(name, { ifMatch, signal });
-        return { name, outcome: "removed" };
-      },
     });
   }
 
@@ -148,21 +134,13 @@ export class BatchChanges<File extends FileToRemove, Result extends object> {
 
   /** Changes one batch, which must fit in a single request. Returns the results in input order. */
   async change(files: readonly File[]): Promise<readonly (Result | FailedFile)[]> {
-    const { connection, signal, prefer, jsonOf, changeOne } = this.#options;
+    const { connection, signal, prefer, jsonOf } = this.#options;
     try {
       // The cast is safe: a node returns `Result` for this kind of change.
-      if (this.#supportsBatch)
-        return (await changeFiles(connection, files.map(jsonOf), signal, prefer)) as readonly (Result | FailedFile)[];
+      return (await changeFiles(connection, files.map(jsonOf), signal, prefer)) as readonly (Result | FailedFile)[];
     } catch (error) {
       signal?.throwIfAborted();
-      if (!isUnknownRoute(error)) return files.map(({ name }) => ({ name, error: error as Error }));
-      this.#supportsBatch = false;
+      return files.map(({ name }) => ({ name, error: error as Error }));
     }
-    const results: (Result | FailedFile)[] = [];
-    for (let index = 0; index < files.length; index += fallbackConcurrency) {
-      const next = files.slice(index, index + fallbackConcurrency);
-      results.push(...(await Promise.all(next.map((file) => orFailed(file.name, signal, () => changeOne(file))))));
-    }
-    return results;
   }
 }

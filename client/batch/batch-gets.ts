@@ -6,7 +6,7 @@ import { NodesUnreachable } from "../errors.ts";
 import { sha256Keyword } from "../tar/digests.ts";
 import { TarReader } from "../tar/read.ts";
 import { inBatches, type Many, runBatches } from "./in-batches.ts";
-import { type FailedFile, isUnknownRoute, orFailed } from "./results.ts";
+import { type FailedFile, orFailed } from "./results.ts";
 
 /** The name and size of a file to download. A record has both. */
 export interface FileToGet {
@@ -37,11 +37,11 @@ export async function* getMany(
   signal: AbortSignal | undefined,
   getOne: (name: string) => Promise<DownloadedFile>,
 ): AsyncGenerator<GetResult, void, undefined> {
-  const gets = new BatchGets(connection, signal);
   const batches = inBatches(files, { ...batchLimits, bytesOf: ({ size }) => size });
   yield* runBatches(batches, { concurrency: concurrentBatches }, async (batch) => {
     const names = batch.map(({ name }) => name);
-    const fetched = names.length < 2 ? new Map() : await orFailed("", signal, () => gets.getBatch(names));
+    const fetched =
+      names.length < 2 ? new Map() : await orFailed("", signal, () => getBatch(connection, names, signal));
     if ("error" in fetched) return names.map((name) => ({ name, error: fetched.error }));
     const found = new Map<string, GetResult>(fetched);
     const missing = names.filter((name) => !found.has(name));
@@ -55,33 +55,23 @@ export async function* getMany(
   });
 }
 
-/** Sends batch download requests, and stops doing so once a node turns out not to support them. */
-export class BatchGets {
-  readonly #connection: Connection;
-  readonly #signal: AbortSignal | undefined;
-  #supportsBatch = true;
-
-  constructor(connection: Connection, signal: AbortSignal | undefined) {
-    this.#connection = connection;
-    this.#signal = signal;
-  }
-
-  /** Returns the files that arrived intact, keyed by name. @throws {NodesUnreachable} if no node responded. */
-  async getBatch(names: readonly string[]): Promise<ReadonlyMap<string, DownloadedFile>> {
-    if (!this.#supportsBatch) return new Map();
-    let hasResponded = false;
-    const onResponse = () => {
-      hasResponded = true;
-    };
-    try {
-      const files = await fetchArchive(this.#connection, names, this.#signal, onResponse);
-      return new Map(files.map((file) => [file.name, file]));
-    } catch (error) {
-      this.#signal?.throwIfAborted();
-      if (error instanceof NodesUnreachable && !hasResponded) throw error;
-      if (isUnknownRoute(error)) this.#supportsBatch = false;
-      return new Map();
-    }
+/** Returns the files that arrived intact, keyed by name. @throws {NodesUnreachable} if no node responded. */
+export async function getBatch(
+  connection: Connection,
+  names: readonly string[],
+  signal: AbortSignal | undefined,
+): Promise<ReadonlyMap<string, DownloadedFile>> {
+  let hasResponded = false;
+  const onResponse = () => {
+    hasResponded = true;
+  };
+  try {
+    const files = await fetchArchive(connection, names, signal, onResponse);
+    return new Map(files.map((file) => [file.name, file]));
+  } catch (error) {
+    signal?.throwIfAborted();
+    if (error instanceof NodesUnreachable && !hasResponded) throw error;
+    return new Map();
   }
 }
 

@@ -11,7 +11,7 @@ import type { ArchiveEnd, DepositedLine } from "../wire/batch.ts";
 import type { DepositAnswerJson } from "../wire.ts";
 import { changeFiles } from "./batch-changes.ts";
 import { inBatches, type Many, runBatches } from "./in-batches.ts";
-import { type FailedFile, isUnknownRoute, orFailed, toFileResult } from "./results.ts";
+import { type FailedFile, orFailed, toFileResult } from "./results.ts";
 import { type BatchResponse, retryBatch } from "./retry-batch.ts";
 import { buildArchive, type FileToPut, readSmall, type SmallFile } from "./upload-archive.ts";
 
@@ -41,8 +41,6 @@ export class BatchPuts {
   readonly #options: PutManyOptions;
   readonly #putOne: (file: FileToPut) => Promise<DepositAnswerJson>;
   #checksExisting: boolean;
-  /** False once a node turns out not to support batch requests. */
-  #supportsBatch = true;
 
   constructor(
     connection: Connection,
@@ -88,16 +86,12 @@ export class BatchPuts {
     const { signal } = this.#options;
     const results = new Map<SmallFile, PutResult>();
     try {
-      if (this.#supportsBatch) await this.#putSmall(files, results);
+      await this.#putSmall(files, results);
     } catch (error) {
       signal?.throwIfAborted();
-      if (!isUnknownRoute(error))
-        return files.map((file) => results.get(file) ?? { name: file.name, error: error as Error });
-      this.#supportsBatch = false;
+      return files.map((file) => results.get(file) ?? { name: file.name, error: error as Error });
     }
-    return await Promise.all(
-      files.map(async (small) => results.get(small) ?? (await this.#putAlone({ ...small.file, source: small.bytes }))),
-    );
+    return files.flatMap((file) => results.get(file) ?? []);
   }
 
   #putAlone(file: FileToPut): Promise<PutResult> {
@@ -161,7 +155,7 @@ export class BatchPuts {
   }
 }
 
-/** Compares the returned name and digest with what was sent, because older nodes ignore the digests in an archive. */
+/** Compares the returned name and digest with what was sent, as `put` does for a single file. */
 function verifyResult({ name, sha256 }: SmallFile, result: PutResult): PutResult {
   if ("error" in result) return { name, error: result.error };
   if (result.name === name && result.sha256 === sha256) return result;

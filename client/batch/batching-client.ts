@@ -19,7 +19,7 @@ import {
   type MoveOptions,
   type Removal,
 } from "./batch-changes.ts";
-import { BatchGets, type DownloadedFile, type FileToGet } from "./batch-gets.ts";
+import { type DownloadedFile, type FileToGet, getBatch } from "./batch-gets.ts";
 import { BatchPuts } from "./batch-puts.ts";
 import { CallBatcher } from "./call-batcher.ts";
 import { type FileToPut, readSmall, type SmallFile, smallBytes } from "./upload-archive.ts";
@@ -27,7 +27,6 @@ import { type FileToPut, readSmall, type SmallFile, smallBytes } from "./upload-
 interface SingleFileClient {
   put(name: string, source: Source, options?: PutOptions): Promise<DepositAnswerJson>;
   edit(name: string, change: EditRequest, options?: EditOptions): Promise<FileRecordJson>;
-  remove(name: string, options?: Pick<EditOptions, "ifMatch" | "signal">): Promise<void>;
 }
 
 /** A deposit of content that the file with this name may already have. */
@@ -70,17 +69,20 @@ export class BatchingClient implements SingleFileClient {
       ({ bytes }) => bytes.length,
     );
     const [edits, moves, removals] = [
-      BatchChanges.edits(connection, fallback, signal),
-      BatchChanges.moves(connection, fallback, signal),
-      BatchChanges.removals(connection, fallback, signal),
+      BatchChanges.edits(connection, signal),
+      BatchChanges.moves(connection, signal),
+      BatchChanges.removals(connection, signal),
     ];
     this.#edits = new CallBatcher((files) => edits.change(files));
     this.#moves = new CallBatcher((files) => moves.change(files));
     this.#removals = new CallBatcher((files) => removals.change(files));
-    const gets = new BatchGets(connection, signal);
     this.#gets = new CallBatcher(
       async (files) => {
-        const found = await gets.getBatch(files.map(({ name }) => name));
+        const found = await getBatch(
+          connection,
+          files.map(({ name }) => name),
+          signal,
+        );
         return files.map(({ name }) => ({ file: found.get(name) }));
       },
       ({ size }) => size,
@@ -100,7 +102,7 @@ export class BatchingClient implements SingleFileClient {
   /**
    * Deposits a file by its sha256 alone, if the stored file already has that content. Returns undefined if the content
    * must be uploaded.
-   * @throws {DepositoProblem} as `put` does; `no-such-route` from nodes of 0.2.0 and older.
+   * @throws {DepositoProblem} as `put` does.
    * @internal
    */
   async putByDigest(file: DigestDeposit): Promise<DepositAnswerJson | undefined> {

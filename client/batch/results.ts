@@ -24,11 +24,6 @@ function isRefused(part: object): part is RefusedFile {
   return "outcome" in part && part.outcome === "refused";
 }
 
-/** Whether the node lacks the requested route. Older nodes have no batch routes. */
-export function isUnknownRoute(error: unknown): error is DepositoProblem {
-  return error instanceof DepositoProblem && error.slug === "no-such-route";
-}
-
 /** Returns the result of `action`, or a `FailedFile` with its error. @throws the signal's reason. */
 export async function orFailed<T>(
   name: string,

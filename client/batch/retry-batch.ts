@@ -4,7 +4,7 @@ import { isTransient } from "../connection/classify-error.ts";
 import type { Connection } from "../connection/connection.ts";
 import { newIdempotencyKey } from "../connection/idempotency-key.ts";
 import { DepositoProblem } from "../errors.ts";
-import { type FailedFile, isUnknownRoute } from "./results.ts";
+import type { FailedFile } from "./results.ts";
 
 /** A node's results for a batch, in request order. If the node had to stop early, the last files have no result. */
 export interface BatchResponse<Result> {
@@ -35,14 +35,9 @@ export async function retryBatch<File extends { readonly name: string }, Result 
     } catch (error) {
       signal?.throwIfAborted();
       if (results.size === 0) throw error;
-      // Some files already have results, so the error fails only the pending files. If a node is too old to have the
-      // batch route, another node is tried instead: single-file calls would not carry this idempotency key, and could
-      // apply a change twice.
-      if (!isUnknownRoute(error)) {
-        for (const file of pending) results.set(file, { name: file.name, error: error as Error });
-        break;
-      }
-      endpoint = error.endpoint ?? "";
+      // Some files already have results, so the error fails only the pending files.
+      for (const file of pending) results.set(file, { name: file.name, error: error as Error });
+      break;
     }
     pending = pending.filter((file) => isRetryable(results.get(file)));
     const failed = pending.length > 0 ? results.get(pending[0] as File) : undefined;

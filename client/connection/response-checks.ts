@@ -1,6 +1,6 @@
 /**
  * Checks that a response really comes from a deposito node. A login page, a proxy or another server at the same address
- * may return 200 for everything. The checks use only fields that every released node sends, and allow extra fields from
+ * may return 200 for everything. The checks use only fields that every supported node sends, and allow extra fields from
  * newer nodes.
  */
 

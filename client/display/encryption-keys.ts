@@ -85,7 +85,7 @@ export function neededKeyLines(state: EncryptionKeysJson, texts: typeof en): rea
 
 /** Whether any node has had old data to erase. */
 export function hasErasure({ nodes }: EncryptionKeysJson): boolean {
-  return nodes.some(({ erasure = "none" }) => erasure !== "none");
+  return nodes.some(({ erasure }) => erasure !== "none");
 }
 
 /** Says what the nodes' erasure has not reached. */
@@ -100,7 +100,7 @@ export function erasureLines(state: EncryptionKeysJson, texts: typeof en): reado
 
 /** Names the backups on remotes that have this reason, and the command that removes them. */
 export function earlierBackupLines(
-  { earlierBackups = [] }: EncryptionKeysJson,
+  { earlierBackups }: EncryptionKeysJson,
   reason: Backups["reason"],
   { backups: texts, or }: typeof en,
 ): readonly string[] {

@@ -57,8 +57,6 @@ export type RuleEffect =
   | { readonly type: "recount"; readonly count: number; readonly bytesToCopy: number; readonly bytesToFree: number }
   /** Files and versions that exist already, and that the rule does not encrypt. */
   | ({ readonly type: "stay-plain" } & PlainCountJson)
-  /** The node is too old to count the versions and uploads that the change would delete. */
-  | { readonly type: "uncounted" }
   /** An enclosing folder's rule would take over, and delete files or uploads earlier from now on. */
   | { readonly type: "earlier-expiry" }
   /** Files with one replica would have it on this remote, now or later. */
@@ -66,17 +64,14 @@ export type RuleEffect =
 
 /** Lists what the dry run of `edit` found, deletions first. */
 export function effectsOf(plan: RulesPlanJson, edit: RulesEdit): readonly RuleEffect[] {
-  const { deleted, versions, uploads = 0, recounted, kept, remote } = plan;
+  const { deleted, versions, uploads, recounted, kept, remote } = plan;
   const { files, bytesToCopy, bytesToFree } = recounted;
-  const effects: RuleEffect[] = [{ type: "delete-files", count: deleted.files, bytes: deleted.bytes }];
-  if (versions !== undefined)
-    effects.push(
-      { type: "delete-versions", count: versions.deleted, bytes: versions.bytes },
-      { type: "shorten-versions", count: versions.shortened },
-      { type: "abort-uploads", count: uploads },
-    );
-  else if (edit.keepVersionsDays !== undefined || edit.endUploadsAfterDays !== undefined)
-    effects.push({ type: "uncounted" });
+  const effects: RuleEffect[] = [
+    { type: "delete-files", count: deleted.files, bytes: deleted.bytes },
+    { type: "delete-versions", count: versions.deleted, bytes: versions.bytes },
+    { type: "shorten-versions", count: versions.shortened },
+    { type: "abort-uploads", count: uploads },
+  ];
   if (plan.expiresEarlier === true) effects.push({ type: "earlier-expiry" });
   effects.push({ type: "recount", count: files, bytesToCopy, bytesToFree }, { type: "keep-count", count: kept });
   if (remote !== undefined)
@@ -95,7 +90,6 @@ const riskyTypes: readonly RuleEffect["type"][] = [
   "delete-versions",
   "shorten-versions",
   "abort-uploads",
-  "uncounted",
   "earlier-expiry",
   "only-on-remote",
 ];
@@ -105,7 +99,7 @@ export function isRisky({ type }: RuleEffect): boolean {
   return riskyTypes.includes(type);
 }
 
-/** The edit to send once the user has accepted its dry run. Older nodes refuse the field, and never ask for it. */
+/** The edit to send once the user has accepted its dry run. */
 export function acceptedEdit(edit: RulesEdit, { expiresEarlier }: RulesPlanJson): RulesEdit {
   return expiresEarlier === true ? { ...edit, acceptEarlierExpiry: true } : edit;
 }

@@ -1,24 +1,15 @@
-/** The list of problems that the command line and the console show, and the labels around each problem. */
+/** Which problems need attention, and the labels that the command line and the console put around each problem. */
 
 import type { HealthProblemJson } from "../wire/health.ts";
 import type { ClusterStatusJson } from "../wire.ts";
-import { olderNodeProblems } from "./older-node-problems.ts";
 
-/** An older node does not say when a problem began. */
-export type ShownProblem = Omit<HealthProblemJson, "since"> & { readonly since?: string };
-
-/** The problems, most severe first. */
-export function problemsOf(status: ClusterStatusJson): readonly ShownProblem[] {
-  return status.problems ?? olderNodeProblems(status);
-}
-
-export function needsAttention({ severity }: ShownProblem): boolean {
+export function needsAttention({ severity }: HealthProblemJson): boolean {
   return severity !== "info";
 }
 
 /** Whether a table highlights the remote. A node or a webhook may have the same name. */
 export function remoteNeedsAttention(status: ClusterStatusJson, name: string): boolean {
-  return problemsOf(status).some(
+  return status.problems.some(
     (each) => each.code.startsWith("remote-") && each.subject === name && needsAttention(each),
   );
 }

@@ -47,12 +47,10 @@ function abridged(items: readonly string[]): readonly string[] {
 
 /** Whether a publication makes all or some of `folder` public, counting files that are not there yet. */
 export function publicPartOf(publication: Report, folder: string): "all" | "some" | undefined {
-  const { files, list, patterns, listedPrefixes = [], hasAcls, hasExceptions, writePatterns = [] } = publication;
+  const { files, list, patterns = [], listedPrefixes = [], hasAcls, hasExceptions, writePatterns = [] } = publication;
   if (!isAnyPartPublic(publication)) return undefined;
   if (!folder.startsWith(publication.folder)) return publication.folder.startsWith(folder) ? "some" : undefined;
   if (files === "all") return "all";
-  // A node of an earlier release does not report the patterns.
-  if (patterns === undefined) return "some";
   const inner = folder.slice(publication.folder.length);
   const name = Array.from(inner);
   if (patterns.some((pattern) => pattern.endsWith("*") && matches(Array.from(pattern), name)))

@@ -74,7 +74,7 @@ export function stateLabel(labels: RemoteStatusLabels, state: RemoteStatusJson["
 /** Whether the remote is `foreign` because the cluster was restored with `--read-only`. Only its problem says so. */
 export function isRehearsalOf(status: ClusterStatusJson | undefined, name: string): boolean {
   return (
-    status?.problems?.some(({ subject, values: { isRehearsal } }) => subject === name && isRehearsal === true) ?? false
+    status?.problems.some(({ subject, values: { isRehearsal } }) => subject === name && isRehearsal === true) ?? false
   );
 }
 

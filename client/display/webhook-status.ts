@@ -2,7 +2,6 @@
 
 import type { WebhookJson } from "../wire/webhook.ts";
 import { durationText } from "./format.ts";
-import { olderWebhookState } from "./older-node-problems.ts";
 
 const en = {
   title: "Webhooks",
@@ -34,10 +33,6 @@ const pt: WebhookLabels = {
 };
 
 export const webhookLabels = { en, pt };
-
-export function webhookState(webhook: WebhookJson): keyof WebhookLabels["states"] {
-  return webhook.state ?? olderWebhookState(webhook);
-}
 
 export function oldestText({ oldestAgeMs }: WebhookJson): string | undefined {
   return oldestAgeMs === null ? undefined : durationText(oldestAgeMs / 1000);

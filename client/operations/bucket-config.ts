@@ -12,7 +12,6 @@ import type {
   VersioningPlan,
 } from "../wire/bucket.ts";
 import type { RulesPlanJson } from "../wire/rules.ts";
-import { abilities, onNewerNode } from "./newer-routes.ts";
 
 /**
  * To change a list, send it whole, with the `revision` that was read. If somebody has changed the list since, the call
@@ -78,8 +77,7 @@ export class BucketConfig {
     });
   }
 
-  readonly #request: Connection["requestJson"] = (request, check) =>
-    onNewerNode(abilities.bucketSettings, this.#connection.requestJson(request, check));
+  readonly #request: Connection["requestJson"] = (request, check) => this.#connection.requestJson(request, check);
 }
 
 function read(part: string, bucket: string, { signal }: Abortable) {

@@ -1,6 +1,6 @@
 /**
  * Finds what stays with a bucket's name when its files move: the rights on it, and its quota. It reads the lists that
- * the caller may read anyway, so it reveals nothing more, and works with older nodes. A refusal must not stop the move.
+ * the caller may read anyway, so it reveals nothing more. A refusal must not stop the move.
  */
 
 import { isBucketName } from "../base/bucket-names.ts";

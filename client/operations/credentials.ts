@@ -5,7 +5,6 @@ import type { Abortable, Connection, RequestOptions } from "../connection/connec
 import { account, hasNodeHeaders } from "../connection/response-checks.ts";
 import { DepositoProblem, unexpectedResponse } from "../errors.ts";
 import type { PasswordChange } from "../wire/user.ts";
-import { abilities, onNewerNode } from "./newer-routes.ts";
 
 export async function changePassword(
   connection: Connection,
@@ -14,7 +13,7 @@ export async function changePassword(
   { signal }: Abortable,
 ): Promise<void> {
   const request = { method: "PUT", path: "/v1/password", json, isChange: true, signal };
-  if (await onNewerNode(abilities.users, revokeOwnCredentials(connection, request))) return;
+  if (await revokeOwnCredentials(connection, request)) return;
   // The user may also have been disabled or removed meanwhile. Only the new password can tell.
   const headers = { authorization: basic(name, json.password) };
   await connection.requestJson({ method: "GET", path: "/v1/clients/me", headers, signal }, account);
@@ -22,7 +21,7 @@ export async function changePassword(
 
 export async function endSessions(connection: Connection, { signal }: Abortable): Promise<void> {
   const request = { method: "DELETE", path: "/v1/sessions", isChange: true, signal };
-  if (await onNewerNode("end sessions", revokeOwnCredentials(connection, request))) return;
+  if (await revokeOwnCredentials(connection, request)) return;
   // Either answer comes from a node: the account for a secret, and a refusal for a session that has ended.
   await connection.requestJson({ method: "GET", path: "/v1/clients/me", signal }, account).catch((error: unknown) => {
     if (!isUnauthenticated(error)) throw error;

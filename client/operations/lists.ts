@@ -1,19 +1,19 @@
 /**
  * Reads the lists of users, keys, groups, policies, buckets, rules and public folders in one way, for the command line
- * and the console. An older node has no pages and no search, so its whole list is searched here, and is one page.
+ * and the console.
  */
 
 import type { Abortable } from "../connection/connection.ts";
 import { collect, pagesOf } from "../connection/paging.ts";
 import type { DepositoClient } from "../deposito-client.ts";
-import { DepositoProblem } from "../errors.ts";
 import type { Bucket } from "../wire/bucket.ts";
 import type { PageRequest } from "../wire/list-page.ts";
 import type { BucketPolicy, Policy } from "../wire/policy.ts";
 import type { PublicFolderJson } from "../wire/publish.ts";
-import type { AllRules, FolderRulesJson } from "../wire/rules.ts";
+import type { FolderRulesJson } from "../wire/rules.ts";
 import type { Group, User } from "../wire/user.ts";
 import type { ClientKey } from "../wire.ts";
+import type { RulesOverview } from "./rules.ts";
 import type { SpaceReport } from "./space.ts";
 
 export interface ListPage<Entry> {
@@ -45,96 +45,39 @@ export function only<Entry>(list: List<Entry>, isKept: (entry: Entry) => boolean
 
 /** With `group`, only its members. */
 export function userList(client: DepositoClient, group?: string): List<User> {
-  return listOf(
-    (request) => client.usersPage({ ...request, group }).then(({ users, next }) => [users, next]),
-    async (options) =>
-      (await client.users(options)).filter(({ groups }) => group === undefined || groups?.includes(group)),
-    ({ name, person }) => [name, person?.displayName],
-  );
+  return (request) => client.usersPage({ ...request, group }).then(({ users, next }) => pageOf(users, next));
 }
 
 export function keyList(client: DepositoClient): List<ClientKey> {
-  return listOf(
-    (request) => client.keysPage(request).then(({ keys, next }) => [keys, next]),
-    (options) => client.keys(options),
-    ({ keyId, label }) => [keyId, label],
-  );
+  return (request) => client.keysPage(request).then(({ keys, next }) => pageOf(keys, next));
 }
 
 export function groupList(client: DepositoClient): List<Group> {
-  return listOf(
-    (request) => client.groupsPage(request).then(({ groups, next }) => [groups, next]),
-    (options) => client.groups(options),
-    ({ name }) => [name],
-  );
-}
-
-/** One group with all its members. An older node has it only in its list. */
-export function readGroup(client: DepositoClient, name: string): Promise<Group> {
-  return client.group(name).catch(async (error: unknown) => {
-    const isOlder = error instanceof DepositoProblem && error.slug === "no-such-route";
-    const listed = isOlder ? (await client.groups()).find((group) => group.name === name) : undefined;
-    if (listed === undefined) throw error;
-    return listed;
-  });
+  return (request) => client.groupsPage(request).then(({ groups, next }) => pageOf(groups, next));
 }
 
 export function policyList(client: DepositoClient): List<Policy> {
-  return listOf(
-    (request) => client.policies.page(request).then(({ policies, next }) => [policies, next]),
-    (options) => client.policies.list(options),
-    ({ name }) => [name],
-  );
+  return (request) => client.policies.page(request).then(({ policies, next }) => pageOf(policies, next));
 }
 
 export function bucketPolicyList(client: DepositoClient): List<BucketPolicy> {
-  return listOf(
-    (request) => client.policies.pageForBuckets(request).then(({ policies, next }) => [policies, next]),
-    (options) => client.policies.listForBuckets(options),
-    ({ bucket }) => [bucket],
-  );
+  return (request) => client.policies.pageForBuckets(request).then(({ policies, next }) => pageOf(policies, next));
 }
 
 export function bucketList(client: DepositoClient): List<Bucket> {
-  return listOf(
-    (request) => client.bucketsPage(request).then(({ buckets, next }) => [buckets, next]),
-    (options) => client.buckets(options),
-    ({ name }) => [name],
-  );
+  return (request) => client.bucketsPage(request).then(({ buckets, next }) => pageOf(buckets, next));
 }
 
 export function ruleList(client: DepositoClient): List<FolderRulesJson> {
-  return listOf(
-    (request) => client.rules.overview(request).then(({ folders, next }) => [folders, next]),
-    async (options) => (await client.rules.overview(options)).folders,
-    ({ folder }) => [folder],
-  );
+  return (request) => client.rules.overview(request).then(({ folders, next }) => pageOf(folders, next));
 }
 
 export function publicationList(client: DepositoClient): List<PublicFolderJson> {
-  return listOf(
-    (request) => client.publicFoldersPage(request).then(({ folders, next }) => [folders, next]),
-    (options) => client.publicFolders(options),
-    ({ folder }) => [folder],
-  );
+  return (request) => client.publicFoldersPage(request).then(({ folders, next }) => pageOf(folders, next));
 }
 
-function listOf<Entry>(
-  readPage: (request: PageRequest & Abortable) => Promise<readonly [readonly Entry[], next: string | null | undefined]>,
-  readWhole: (options: Abortable) => Promise<readonly Entry[]>,
-  textsOf: (entry: Entry) => readonly (string | null | undefined)[],
-): List<Entry> {
-  return async (request) => {
-    const { search, after, signal } = request;
-    try {
-      const [entries, next] = await readPage(request);
-      return { entries, next: next ?? undefined };
-    } catch (error) {
-      // After a first page, the whole list would repeat its entries.
-      if (!isUnknownQuery(error) || after !== undefined) throw error;
-      return { entries: (await readWhole({ signal })).filter((entry) => hasText(textsOf(entry), search)) };
-    }
-  };
+function pageOf<Entry>(entries: readonly Entry[], next: string | null | undefined): ListPage<Entry> {
+  return { entries, next: next ?? undefined };
 }
 
 /** Whether a node's search would find an entry with these texts. */
@@ -154,7 +97,7 @@ export function rulesAround(
   client: DepositoClient,
   names: Iterable<string>,
   { signal }: Abortable = {},
-): Promise<Omit<AllRules, "buckets">> {
+): Promise<RulesOverview> {
   return readAround(names, (folder) => client.rules.overview({ folder, signal }));
 }
 
@@ -177,13 +120,8 @@ async function readAround<Answer extends { readonly folders: readonly { readonly
   const tops = topsOf(names);
   const [first, ...others] = tops;
   if (first === undefined || tops.has("") || tops.size > maxRequests) return await read(undefined);
-  try {
-    const answers = await Promise.all([read(first), ...others.map(read)]);
-    return { ...answers[0], folders: mergeFolders(answers.flatMap(({ folders }) => folders)) };
-  } catch (error) {
-    if (!isUnknownQuery(error)) throw error;
-    return await read(undefined);
-  }
+  const answers = await Promise.all([read(first), ...others.map(read)]);
+  return { ...answers[0], folders: mergeFolders(answers.flatMap(({ folders }) => folders)) };
 }
 
 /** Cuts each name after its first `/`. */
@@ -206,8 +144,4 @@ export function refreshed<Entry extends { readonly folder: string }>(
 function mergeFolders<Entry extends { readonly folder: string }>(entries: readonly Entry[]): Entry[] {
   const byFolder = new Map(entries.map((entry) => [entry.folder, entry]));
   return [...byFolder.values()].sort((one, other) => (one.folder < other.folder ? -1 : 1));
-}
-
-function isUnknownQuery(error: unknown): boolean {
-  return error instanceof DepositoProblem && error.slug === "invalid-query";
 }

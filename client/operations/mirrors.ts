@@ -16,7 +16,7 @@ const pathOf = (name: string, suffix = "") => `${path}/${encodeURIComponent(name
 const mirror = { name: "string", state: "string" } as const;
 
 /**
- * The backup's mirrors, for operators. They need cluster level 10. `cluster().mirrors` has their state, and `verify`,
+ * The backup's mirrors, for operators. `cluster().mirrors` has their state, and `verify`,
  * `prune` and `backups` of `remotes` take a mirror's name too.
  */
 export class Mirrors {

@@ -2,9 +2,7 @@
 
 import type { Abortable, Connection } from "../connection/connection.ts";
 import type { NotifyTargetJson, NotifyTest } from "../wire/health.ts";
-import { onNewerNode } from "./newer-routes.ts";
 
-const ability = "send notifications";
 const path = "/v1/cluster/notifications";
 
 /** The targets of the cluster's notifications, for operators. */
@@ -19,14 +17,13 @@ export class Notifications {
   /** Lists the targets, without their URLs. */
   async list({ signal }: Abortable = {}): Promise<readonly NotifyTargetJson[]> {
     const request = { method: "GET", path, signal };
-    const call = this.#connection.requestJson<{ targets: NotifyTargetJson[] }>(request, { targets: "list" });
-    return (await onNewerNode(ability, call)).targets;
+    return (await this.#connection.requestJson<{ targets: NotifyTargetJson[] }>(request, { targets: "list" })).targets;
   }
 
   /** Adds a target, or replaces the one that differs only in its password. */
   add(url: string, { signal }: Abortable = {}): Promise<NotifyTargetJson> {
     const request = { method: "POST", path, json: { url }, signal };
-    return onNewerNode(ability, this.#connection.requestJson<NotifyTargetJson>(request, { name: "string" }));
+    return this.#connection.requestJson<NotifyTargetJson>(request, { name: "string" });
   }
 
   /** Removes a target. */
@@ -37,7 +34,7 @@ export class Notifications {
   /** Sends a test message, or one heartbeat. `error` is null if the target has accepted it. */
   test(name: string, { signal }: Abortable = {}): Promise<NotifyTest> {
     const request = { method: "POST", path: `${path}/${encodeURIComponent(name)}/test`, signal };
-    return onNewerNode(ability, this.#connection.requestJson<NotifyTest>(request, { name: "string" }));
+    return this.#connection.requestJson<NotifyTest>(request, { name: "string" });
   }
 
   /** Lets a restored or copied store send the heartbeat. */
@@ -46,6 +43,6 @@ export class Notifications {
   }
 
   async #change(method: string, path: string, { signal }: Abortable): Promise<void> {
-    await onNewerNode(ability, this.#connection.requestNoContent({ method, path, isChange: true, signal }));
+    await this.#connection.requestNoContent({ method, path, isChange: true, signal });
   }
 }

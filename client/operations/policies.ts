@@ -12,9 +12,7 @@ import type {
   PolicyList,
   PolicyPreview,
 } from "../wire/policy.ts";
-import { onNewerNode } from "./newer-routes.ts";
 
-const ability = "manage policies through the HTTP API";
 const policyPath = (name: string) => `/v1/policies/${encodeURIComponent(name)}`;
 const bucketPath = (bucket: string) => `/v1/bucket-policies/${encodeURIComponent(bucket)}`;
 
@@ -30,20 +28,19 @@ export class Policies {
   /** Lists the built-in policies, and then the client's own by name. */
   async list({ signal }: Abortable = {}): Promise<readonly Policy[]> {
     const request = { method: "GET", path: "/v1/policies", signal };
-    const call = this.#connection.requestJson<PolicyList>(request, { policies: "list" });
-    return (await onNewerNode(ability, call)).policies;
+    return (await this.#connection.requestJson<PolicyList>(request, { policies: "list" })).policies;
   }
 
-  /** One page of `list`. An older node refuses it with `invalid-query`. */
+  /** One page of `list`. */
   page({ signal, ...page }: PageRequest & Abortable = {}): Promise<PolicyList> {
     const request = { method: "GET", path: pagePath("/v1/policies", page), signal };
-    return onNewerNode(ability, this.#connection.requestJson<PolicyList>(request, { policies: "list" }));
+    return this.#connection.requestJson<PolicyList>(request, { policies: "list" });
   }
 
   /** @throws {DepositoProblem} `key-not-found` */
   get(name: string, { signal }: Abortable = {}): Promise<Policy> {
     const request = { method: "GET", path: policyPath(name), signal };
-    return onNewerNode(ability, this.#connection.requestJson<Policy>(request, { document: "string" }));
+    return this.#connection.requestJson<Policy>(request, { document: "string" });
   }
 
   /** Creates or replaces a policy. */
@@ -59,20 +56,19 @@ export class Policies {
   /** Lists the buckets that have a policy. */
   async listForBuckets({ signal }: Abortable = {}): Promise<readonly BucketPolicy[]> {
     const request = { method: "GET", path: "/v1/bucket-policies", signal };
-    const call = this.#connection.requestJson<BucketPolicyList>(request, { policies: "list" });
-    return (await onNewerNode(ability, call)).policies;
+    return (await this.#connection.requestJson<BucketPolicyList>(request, { policies: "list" })).policies;
   }
 
-  /** One page of `listForBuckets`. An older node refuses it with `invalid-query`. */
+  /** One page of `listForBuckets`. */
   pageForBuckets({ signal, ...page }: PageRequest & Abortable = {}): Promise<BucketPolicyList> {
     const request = { method: "GET", path: pagePath("/v1/bucket-policies", page), signal };
-    return onNewerNode(ability, this.#connection.requestJson<BucketPolicyList>(request, { policies: "list" }));
+    return this.#connection.requestJson<BucketPolicyList>(request, { policies: "list" });
   }
 
   /** Returns the policy that S3's GetBucketPolicy returns. */
   getForBucket(bucket: string, { signal }: Abortable = {}): Promise<BucketPolicy> {
     const request = { method: "GET", path: bucketPath(bucket), signal };
-    return onNewerNode(ability, this.#connection.requestJson<BucketPolicy>(request, { bucket: "string" }));
+    return this.#connection.requestJson<BucketPolicy>(request, { bucket: "string" });
   }
 
   /** Replaces a bucket's policy, which can publish the bucket. */
@@ -88,10 +84,10 @@ export class Policies {
   /** A dry run of any of the changes. A mistake in the policy is returned as `error`, and not thrown. */
   preview(json: PolicyDraft, { signal }: Abortable = {}): Promise<PolicyPreview> {
     const request = { method: "POST", path: "/v1/policy-preview", json, signal };
-    return onNewerNode(ability, this.#connection.requestJson<PolicyPreview>(request, { users: "list" }));
+    return this.#connection.requestJson<PolicyPreview>(request, { users: "list" });
   }
 
   async #change(request: RequestOptions, { signal }: Abortable): Promise<void> {
-    await onNewerNode(ability, this.#connection.requestNoContent({ ...request, isChange: true, signal }));
+    await this.#connection.requestNoContent({ ...request, isChange: true, signal });
   }
 }

@@ -1,7 +1,6 @@
 /** Implements `operator.remotes`: adds, changes, verifies and removes the S3 buckets that hold encrypted replicas. */
 
 import { sleep } from "../base/abortable.ts";
-import { featureLevels } from "../base/feature-levels.ts";
 import type { Abortable, Connection } from "../connection/connection.ts";
 import { doubtAbout } from "../display/backup-status.ts";
 import { DepositoProblem } from "../errors.ts";
@@ -109,7 +108,19 @@ export class Remotes {
     name: string,
     { signal, onProgress }: Abortable & { readonly onProgress?: (soFar: RemoteVerification) => void } = {},
   ): Promise<RemoteVerification> {
-    let total: RemoteVerification = { files: 0, bytes: 0, damagedFiles: 0 };
+    let total: RemoteVerification = {
+      files: 0,
+      bytes: 0,
+      damagedFiles: 0,
+      backups: 0,
+      damagedBackups: 0,
+      historyFiles: 0,
+      historyBytes: 0,
+      damagedPoints: [],
+      lostFiles: 0,
+      losses: [],
+      skippedRemotes: [],
+    };
     for (let query = ""; ; ) {
       const request = { method: "POST", path: pathOf(name, `/verify${query}`), signal };
       const page = await this.#connection.requestJson<VerificationPage>(request, { damagedFiles: "number" });
@@ -175,7 +186,7 @@ export class Remotes {
 
   /**
    * Lists the recovery points on the remote that the cluster does not know, as after a restore of an earlier time. It
-   * fails at once if the remote is away. Older nodes list none.
+   * fails at once if the remote is away.
    */
   async unknownPoints(name: string, { signal }: Abortable = {}): Promise<NonNullable<BackupListJson["unknownPoints"]>> {
     const request = { method: "GET", path: pathOf(name, "/backups?unknownPoints=true"), signal, mayRetry: () => false };
@@ -194,9 +205,9 @@ export class Remotes {
 
   /**
    * Backs up, and waits for a recovery point with every change from before the call. If the remote fails meanwhile or
-   * the point stalls, the result's `kind` is `partial`. Below cluster level 9, it waits for the uploads and then backs
-   * up. If a loss on the remote puts the point in doubt meanwhile, it backs up again, at most twice. `cluster().backup`
-   * then says what a restore brings back. The cluster does the same if nobody waits.
+   * the point stalls, the result's `kind` is `partial`. If a loss on the remote puts the point in doubt meanwhile, it
+   * backs up again, at most twice. `cluster().backup` then says what a restore brings back. The cluster does the same
+   * if nobody waits.
    */
   async completeBackup(name: string, options: WaitOptions = {}): Promise<RemoteBackup> {
     const { signal } = options;
@@ -222,18 +233,12 @@ export class Remotes {
     }
   }
 
-  /** Waits until all files have been given their remote and, if no point will wait for them, are uploaded. */
+  /** Waits until all files have been given their remote. */
   async #untilReady(name: string, options: WaitOptions): Promise<void> {
     const { signal } = options;
-    // A busy cluster always has a backlog, so the goal is fixed.
-    for (let goal: number | undefined; ; await sleep(pollMs, signal)) {
+    for (; ; await sleep(pollMs, signal)) {
       const cluster = await this.#status({ signal });
-      const status = followUploads(cluster, name, options);
-      if (status === undefined) return;
-      if (!cluster.files.isExact) continue;
-      if (cluster.level >= featureLevels.recoveryPoints) return;
-      goal ??= status.files + status.backlog.files;
-      if (status.files >= goal || status.backlog.files <= cluster.files.unreadable) return;
+      if (followUploads(cluster, name, options) === undefined || cluster.files.isExact) return;
     }
   }
 
@@ -283,8 +288,8 @@ function failedListing(refusal: DepositoProblem, { remote, lastError }: JobJson)
 
 function withPage(total: RemoteVerification, page: VerificationPage): RemoteVerification {
   const sum = (field: Exclude<keyof RemoteVerification, "damagedPoints" | "losses" | "skippedRemotes">) =>
-    (total[field] ?? 0) + (page[field] ?? 0);
-  const points = [...(total.damagedPoints ?? []), ...(page.damagedPoints ?? [])];
+    total[field] + page[field];
+  const points = [...total.damagedPoints, ...page.damagedPoints];
   return {
     files: sum("files"),
     bytes: sum("bytes"),
@@ -297,7 +302,7 @@ function withPage(total: RemoteVerification, page: VerificationPage): RemoteVeri
       one.at.localeCompare(other.at),
     ),
     lostFiles: sum("lostFiles"),
-    losses: [...(total.losses ?? []), ...(page.losses ?? [])].slice(0, maxNamedFiles),
-    skippedRemotes: [...new Set([...(total.skippedRemotes ?? []), ...(page.skippedRemotes ?? [])])],
+    losses: [...total.losses, ...page.losses].slice(0, maxNamedFiles),
+    skippedRemotes: [...new Set([...total.skippedRemotes, ...page.skippedRemotes])],
   };
 }

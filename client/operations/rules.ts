@@ -3,11 +3,9 @@
  * retention.
  */
 
-import { isUnknownRoute } from "../batch/results.ts";
 import type { Abortable, Connection } from "../connection/connection.ts";
 import { queryOf } from "../connection/paging.ts";
 import { allRules, folderRules, rulesMoved, rulesPlan } from "../connection/response-checks.ts";
-import { DepositoProblem } from "../errors.ts";
 import type { FoldersQuery } from "../wire/list-page.ts";
 import type { RemoteNames } from "../wire/remotes.ts";
 import type {
@@ -18,14 +16,13 @@ import type {
   RulesPlanJson,
   RulesSummary,
 } from "../wire/rules.ts";
-import { onNewerNode } from "./newer-routes.ts";
 
-/** Why a renamed folder's old name still has rules. `old-node`: the node cannot move rules. */
-export type RulesStayReason = NonNullable<RulesMovedJson["reason"]> | "old-node";
+/** Why a renamed folder's old name still has rules. */
+export type RulesStayReason = NonNullable<RulesMovedJson["reason"]>;
 
-export interface RulesMoved extends Pick<RulesMovedJson, "outcome" | "leavesDenial"> {
-  readonly reason?: RulesStayReason | undefined;
-}
+export type RulesOverview = Omit<AllRules, "buckets">;
+
+export type RulesMoved = RulesMovedJson;
 
 /** The rules of the client's folders. A restricted key can read those that reach its folders, and change none. */
 export class Rules {
@@ -45,8 +42,8 @@ export class Rules {
    * Like `list`, with each folder's `lock`, `versioned`, `filtered` and other period, the replica count that applies without a rule,
    * and whether this key may change rules. With `limit`, it returns one page and its `next`.
    */
-  async overview(options: FoldersQuery & Abortable = {}): Promise<Omit<AllRules, "buckets">> {
-    const { folders, buckets = [], ...rest } = await this.#read(options);
+  async overview(options: FoldersQuery & Abortable = {}): Promise<RulesOverview> {
+    const { folders, buckets, ...rest } = await this.#read(options);
     const byFolder = new Map(buckets.map((bucket) => [bucket.folder, bucket]));
     return { folders: folders.map((rules) => ({ ...rules, ...byFolder.get(rules.folder) })), ...rest };
   }
@@ -59,7 +56,7 @@ export class Rules {
   /** The periods in force in a folder, each with whatever deletes earlier there. */
   summary(folder: string, { signal }: Abortable = {}): Promise<RulesSummary> {
     const request = { method: "GET", path: `/v1/rule-summary?folder=${encodeURIComponent(folder || "/")}`, signal };
-    return onNewerNode("summarize rules", this.#connection.requestJson<RulesSummary>(request, {}));
+    return this.#connection.requestJson<RulesSummary>(request, {});
   }
 
   /** Lists the names that a rule's `remote` can have. */
@@ -88,19 +85,8 @@ export class Rules {
     { dryRun = false, signal }: Abortable & { readonly dryRun?: boolean | undefined } = {},
   ): Promise<RulesMoved> {
     const path = `/v1/rule-moves${dryRun ? "?dryRun=true" : ""}`;
-    try {
-      const request = { method: "POST", path, json: { from, to }, isChange: !dryRun, signal };
-      return await this.#connection.requestJson(request, rulesMoved);
-    } catch (error) {
-      if (!isUnknownRoute(error)) throw error;
-    }
-    const folders = await this.list({ signal }).catch((error: unknown) => {
-      // Still older nodes have no rules, or do not show them to a restricted key.
-      if (isUnknownRoute(error) || (error instanceof DepositoProblem && error.slug === "forbidden")) return [];
-      throw error;
-    });
-    const hasRules = folders.some(({ folder }) => folder.startsWith(from));
-    return hasRules ? { outcome: "stayed", reason: "old-node" } : { outcome: "none" };
+    const request = { method: "POST", path, json: { from, to }, isChange: !dryRun, signal };
+    return await this.#connection.requestJson(request, rulesMoved);
   }
 
   /** A dry run of `set`: reports the effect that the change would have now. */

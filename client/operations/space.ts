@@ -4,7 +4,6 @@ import type { Abortable, Connection } from "../connection/connection.ts";
 import { markOf, pagesOf, queryOf } from "../connection/paging.ts";
 import { cleanupStep, spacePage } from "../connection/response-checks.ts";
 import type { CleanupStep, SpacePage } from "../wire/bucket.ts";
-import { onNewerNode } from "./newer-routes.ts";
 
 export type SpaceReport = Omit<SpacePage, "next">;
 export type CleanupSums = Omit<CleanupStep, "next" | "asOf">;
@@ -32,9 +31,7 @@ export interface CleanupOptions extends Abortable {
   readonly onProgress?: ((sums: CleanupSums) => void) | undefined;
 }
 
-const ability = "show or free the space of buckets";
-
-/** What uses the space, and how to free it. Older nodes refuse these calls. */
+/** What uses the space, and how to free it. */
 export class Space {
   readonly #connection: Connection;
 
@@ -53,7 +50,7 @@ export class Space {
     const limit = last === undefined ? 1000 : 100;
     const readPage = (from: string | undefined) => {
       const request = { method: "GET", path: `/v1/space${queryOf({ limit, after: from })}`, signal };
-      return onNewerNode(ability, this.#connection.requestJson(request, spacePage));
+      return this.#connection.requestJson(request, spacePage);
     };
     const isInRange = (folder: string) => last === undefined || folder <= last;
     const pages: SpacePage[] = [];
@@ -93,10 +90,7 @@ export class Space {
     const sums = { count: 0, bytes: 0, locked: 0, newer: 0 };
     let asOf = plannedAsOf;
     const read = (after: string | undefined) =>
-      onNewerNode(
-        ability,
-        this.#connection.requestJson({ ...request, json: { prefix, all, skipSubfolders, asOf, after } }, cleanupStep),
-      );
+      this.#connection.requestJson({ ...request, json: { prefix, all, skipSubfolders, asOf, after } }, cleanupStep);
     for await (const step of pagesOf(read)) {
       asOf ??= step.asOf;
       for (const figure of ["count", "bytes", "locked", "newer"] as const) sums[figure] += step[figure];

@@ -2,8 +2,6 @@
 
 import { followMoves } from "../base/follow-moves.ts";
 import { encodeName } from "../base/names.ts";
-import { inBatches } from "../batch/in-batches.ts";
-import { isUnknownRoute } from "../batch/results.ts";
 import type { Abortable, Confirm, Connection } from "../connection/connection.ts";
 import { markOf, type PartialListener, pagesOf, type Query, queryOf } from "../connection/paging.ts";
 import {
@@ -15,7 +13,6 @@ import {
   record,
   versionPage,
 } from "../connection/response-checks.ts";
-import { DepositoProblem } from "../errors.ts";
 import type {
   FileReverted,
   FileVersion,
@@ -27,8 +24,6 @@ import type {
   Purged,
   VersionPage,
 } from "../wire/versions.ts";
-import { withHealth } from "./legacy-records.ts";
-import { onNewerNode } from "./newer-routes.ts";
 import { type PointRevertOptions, type PointRevertResult, revertToPoint } from "./revert-to-point.ts";
 
 export interface FolderRevertOptions extends Abortable {
@@ -36,7 +31,7 @@ export interface FolderRevertOptions extends Abortable {
   readonly prefix?: string | undefined;
   /** Must be true in place of a `prefix`, to select all files. */
   readonly all?: boolean | undefined;
-  /** Revert only the file whose whole name is `prefix`. Older nodes refuse this option. */
+  /** Revert only the file whose whole name is `prefix`. */
   readonly exact?: boolean | undefined;
   readonly to: Date;
   /** Report what would happen, and change nothing. */
@@ -49,7 +44,7 @@ export type FolderRevertSums = Pick<FolderReverted, "reverted" | "deleted" | "un
 export interface FolderRevertResult
   extends FolderRevertSums,
     Pick<FolderReverted, "buckets" | "plannedAt" | "completeSince" | "isPartial" | "fixedFolders" | "hasWholeFolders"> {
-  /** The names of the files behind each total. Older nodes return no names. */
+  /** The names of the files behind each total. */
   readonly revertedNames: readonly string[];
   readonly deletedNames: readonly string[];
   readonly lostNames: readonly string[];
@@ -93,7 +88,6 @@ export interface PurgeOptions extends Abortable {
 export type PurgeSums = Omit<Purged, "next">;
 
 const nameLists = ["revertedNames", "deletedNames", "lostNames", "busyNames"] as const;
-const purgeConcurrency = 16;
 
 /**
  * The version history of files: their content before they were replaced or removed, as far as the folder's rules keep
@@ -122,21 +116,7 @@ export class Versions {
     { followMoves: follows = false, signal }: Abortable & { readonly followMoves?: boolean | undefined } = {},
   ): AsyncGenerator<FileVersion | HistoryEvent> {
     if (!follows) return this.#entries(name, {}, { signal });
-    return followMoves(name, (each) => this.#entriesWithOrigins(each, { signal }));
-  }
-
-  async *#entriesWithOrigins(name: string, options: Abortable): AsyncGenerator<FileVersion | HistoryEvent, void> {
-    let hasYielded = false;
-    try {
-      for await (const entry of this.#entries(name, { origins: "true" }, options)) {
-        hasYielded = true;
-        yield entry;
-      }
-    } catch (error) {
-      // Older nodes do not know `origins`, and have stored none.
-      if (hasYielded || slugOf(error) !== "invalid-query") throw error;
-      yield* this.#entries(name, {}, options);
-    }
+    return followMoves(name, (each) => this.#entries(each, { origins: "true" }, { signal }));
   }
 
   async *#entries(name: string, query: Query, options: Abortable): AsyncGenerator<FileVersion | HistoryEvent> {
@@ -148,8 +128,7 @@ export class Versions {
 
   /**
    * Yields noncurrent versions in name order, newest first within each name. With `deleted`, yields only the last
-   * version of each deleted file. With `leftBehind`, which older nodes refuse, yields only the versions of files that
-   * were moved or deleted.
+   * version of each deleted file. With `leftBehind`, yields only the versions of files that were moved or deleted.
    */
   list({
     prefix = "",
@@ -165,7 +144,7 @@ export class Versions {
     return this.#versions("/v1/versions", { prefix, deleted, leftBehind: leftBehind || undefined }, options);
   }
 
-  /** Yields the pages of a folder's listing at a past time. A page may be empty. Older nodes refuse the request. */
+  /** Yields the pages of a folder's listing at a past time. A page may be empty. */
   async *pastPages({
     at,
     point,
@@ -200,7 +179,7 @@ export class Versions {
   ): Promise<FileReverted> {
     const json = { version, from: from === name ? undefined : from, overwrite };
     const request = { method: "POST", path: pathOf(name), json, isChange: true, confirm, signal };
-    return withHealth(await this.#connection.requestJson(request, record));
+    return await this.#connection.requestJson(request, record);
   }
 
   /**
@@ -227,7 +206,7 @@ export class Versions {
       const part = await this.#connection.requestJson({ method: "POST", path, json, isChange, signal }, folderReverted);
       for (const kind of Object.keys(sums) as (keyof FolderRevertSums)[]) sums[kind] += part[kind];
       onProgress?.({ ...sums });
-      for (const list of nameLists) names[list].push(...(part[list] ?? []));
+      for (const list of nameLists) names[list].push(...part[list]);
       const { plannedAt, completeSince } = part;
       times = { ...(plannedAt !== undefined && { plannedAt }), ...(completeSince !== undefined && { completeSince }) };
       Object.assign(mark, markOf(part));
@@ -237,7 +216,7 @@ export class Versions {
     return { ...sums, ...names, ...times, ...mark, ...(buckets.size > 0 && { buckets: [...buckets.values()] }) };
   }
 
-  /** Lists the recovery points of the backup, newest first. It needs an administrator. Older nodes refuse the request. */
+  /** Lists the recovery points of the backup, newest first. It needs an administrator. */
   async points({ signal }: Abortable = {}): Promise<PointList["points"]> {
     return (await this.#connection.requestJson({ method: "GET", path: "/v1/points", signal }, pointList)).points;
   }
@@ -245,13 +224,12 @@ export class Versions {
   /**
    * Returns one page of what all `points()` have of some files. It may be empty and still have a `next`. It needs an
    * administrator.
-   * @throws {DepositoProblem} `no-such-route` from an older node
    */
   searchPoints(options: PointSearchOptions = {}): Promise<PointSearchPage> {
     const { prefix, exact, words, only, after, limit = 1000, retry = true, signal } = options;
     const path = `/v1/points/files${queryOf({ prefix, exact, words: words || undefined, only, after, limit })}`;
     const request = { method: "GET", path, signal, mayRetry: () => retry };
-    return onNewerNode("search the backup", this.#connection.requestJson(request, pointSearchPage));
+    return this.#connection.requestJson(request, pointSearchPage);
   }
 
   /** Yields all pages of `searchPoints`. */
@@ -268,25 +246,7 @@ export class Versions {
   async remove(name: string, options: PurgeOptions & { readonly version?: number } = {}): Promise<void> {
     const { version, upTo, signal } = options;
     const path = pathOf(name) + queryOf({ version, upTo });
-    try {
-      await this.#connection.requestNoContent({ method: "DELETE", path, isChange: true, signal });
-    } catch (error) {
-      if (upTo === undefined || version !== undefined || slugOf(error) !== "invalid-query") throw error;
-      await this.#removeEach(name, upTo, signal);
-    }
-  }
-
-  /** For older nodes, which do not know `upTo`. As a node does, it reports a refusal after deleting the rest. */
-  async #removeEach(name: string, upTo: number, signal: AbortSignal | undefined): Promise<void> {
-    const refusals: unknown[] = [];
-    for await (const { version, ended } of this.history(name, { signal })) {
-      if (ended === null || version > upTo) continue;
-      await this.remove(name, { version, signal }).catch((error: unknown) => {
-        if (slugOf(error) === "forbidden") refusals.push(error);
-        else if (slugOf(error) !== "file-not-found") throw error;
-      });
-    }
-    if (refusals.length > 0) throw refusals[0];
+    await this.#connection.requestNoContent({ method: "DELETE", path, isChange: true, signal });
   }
 
   /**
@@ -305,42 +265,14 @@ export class Versions {
     readonly dryRun?: boolean;
   }): Promise<PurgeSums> {
     const sums: PurgeSums = { versions: 0, bytes: 0, locked: 0 };
-    try {
-      const request = { method: "POST", path: `/v1/purges${dryRun ? "?dryRun=true" : ""}`, isChange: !dryRun, signal };
-      const read = (after?: string) =>
-        this.#connection.requestJson({ ...request, json: { prefix, all: all || undefined, after, upTo } }, purged);
-      for await (const part of pagesOf(read)) {
-        addTo(sums, part);
-        Object.assign(sums, markOf(part));
-      }
-    } catch (error) {
-      if (dryRun || !isUnknownRoute(error)) throw error;
-      sums.locked = 0; // the fallback for older nodes counts them again
-      const histories = groupByName(this.list({ prefix, signal }));
-      for await (const batch of inBatches(histories, { maxItems: purgeConcurrency, maxBytes: 0, bytesOf: () => 0 }))
-        for (const part of await Promise.all(batch.map((history) => this.#purgeName(history, { upTo, signal }))))
-          addTo(sums, part);
+    const request = { method: "POST", path: `/v1/purges${dryRun ? "?dryRun=true" : ""}`, isChange: !dryRun, signal };
+    const read = (after?: string) =>
+      this.#connection.requestJson({ ...request, json: { prefix, all: all || undefined, after, upTo } }, purged);
+    for await (const part of pagesOf(read)) {
+      addTo(sums, part);
+      Object.assign(sums, markOf(part));
     }
     return sums;
-  }
-
-  async #purgeName([name, listed]: NameVersions, options: PurgeOptions): Promise<PurgeSums> {
-    const versions = listed.filter(({ version }) => version <= (options.upTo ?? version));
-    const remaining = await this.remove(name, options).then(
-      () => [],
-      (error: unknown) => {
-        const slug = slugOf(error);
-        if (slug === "file-not-found") return [];
-        if (slug !== "forbidden" || !versions.some(isLocked)) throw error;
-        return versions.filter(isLocked);
-      },
-    );
-    const sizeOf = (batch: readonly FileVersion[]) => batch.reduce((sum, { size }) => sum + size, 0);
-    return {
-      versions: versions.length - remaining.length,
-      bytes: sizeOf(versions) - sizeOf(remaining),
-      locked: remaining.length,
-    };
   }
 
   async *#versions(
@@ -357,26 +289,6 @@ export class Versions {
   #pages(path: string, query: Query, options: Abortable): AsyncGenerator<VersionPage> {
     return this.#connection.pages({ method: "GET", path, ...options }, { ...query, limit: 1000 }, versionPage);
   }
-}
-
-type NameVersions = readonly [name: string, versions: FileVersion[]];
-
-async function* groupByName(versions: AsyncIterable<FileVersion>): AsyncGenerator<NameVersions> {
-  let group: NameVersions | undefined;
-  for await (const version of versions) {
-    if (group !== undefined && group[0] !== version.name) yield group;
-    if (group?.[0] !== version.name) group = [version.name, []];
-    group[1].push(version);
-  }
-  if (group !== undefined) yield group;
-}
-
-function slugOf(error: unknown): string | undefined {
-  return error instanceof DepositoProblem ? error.slug : undefined;
-}
-
-function isLocked({ lockedUntil }: FileVersion): boolean {
-  return lockedUntil === null || (lockedUntil !== undefined && Date.parse(lockedUntil) > Date.now());
 }
 
 function addTo(sums: PurgeSums, part: PurgeSums): void {

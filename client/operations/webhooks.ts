@@ -2,9 +2,7 @@
 
 import type { Abortable, Connection } from "../connection/connection.ts";
 import type { WebhookDefinition, WebhookJson, WebhookList, WebhookTest } from "../wire/webhook.ts";
-import { onNewerNode } from "./newer-routes.ts";
 
-const ability = "have webhooks";
 const path = "/v1/cluster/webhooks";
 const pathOf = (name: string, suffix = "") => `${path}/${encodeURIComponent(name)}${suffix}`;
 
@@ -19,14 +17,14 @@ export class Webhooks {
 
   /** Lists the webhooks, each with its backlog and last error. */
   async list({ signal }: Abortable = {}): Promise<readonly WebhookJson[]> {
-    const call = this.#connection.requestJson<WebhookList>({ method: "GET", path, signal }, { webhooks: "list" });
-    return (await onNewerNode(ability, call)).webhooks;
+    return (await this.#connection.requestJson<WebhookList>({ method: "GET", path, signal }, { webhooks: "list" }))
+      .webhooks;
   }
 
   /** Adds a webhook, or replaces its definition. Its backlog stays, and so does a pause. */
   set(name: string, json: WebhookDefinition, { signal }: Abortable = {}): Promise<WebhookJson> {
     const request = { method: "PUT", path: pathOf(name), json, signal };
-    return onNewerNode(ability, this.#connection.requestJson<WebhookJson>(request, { arn: "string" }));
+    return this.#connection.requestJson<WebhookJson>(request, { arn: "string" });
   }
 
   /** Removes a webhook. If events wait for it, that needs `discardBacklog`. */
@@ -47,10 +45,10 @@ export class Webhooks {
   /** Sends a test event past the backlog, and returns how the target answered. */
   test(name: string, { signal }: Abortable = {}): Promise<WebhookTest> {
     const request = { method: "POST", path: pathOf(name, "/test"), signal };
-    return onNewerNode(ability, this.#connection.requestJson<WebhookTest>(request, { status: "number" }));
+    return this.#connection.requestJson<WebhookTest>(request, { status: "number" });
   }
 
   async #change(method: string, path: string, { signal }: Abortable): Promise<void> {
-    await onNewerNode(ability, this.#connection.requestNoContent({ method, path, isChange: true, signal }));
+    await this.#connection.requestNoContent({ method, path, isChange: true, signal });
   }
 }

@@ -19,7 +19,7 @@ const bucketUsage = fileCount.extend({
     description: "The replaced and deleted S3 versions. With `bytes` they count towards the quota",
   }),
   trash: fileCount,
-  uploadBytes: count.optional().meta({ description: "The parts of unfinished S3 uploads. Omitted by older nodes" }),
+  uploadBytes: count.meta({ description: "The parts of unfinished S3 uploads" }),
 });
 
 export const bucket = z

@@ -36,34 +36,28 @@ export const encryptionKeys = z
         key: operatorKey.nullable().meta({ description: "As last reported; null if it has reported none" }),
         otherKey: operatorKey.nullable().meta({ description: "Its second key, during a rotation" }),
         opens: z.boolean().meta({ description: "Whether it can open the key for new files" }),
-        erasure: z
-          .enum(["none", "waiting", "pending", "done"])
-          .optional()
-          .meta({
-            description:
-              "Whether its disk is rid of the plain bytes of files that were encrypted later, and of what previous keys open. " +
-              "`none`: there were none. `waiting`: the job or the rotation has not ended. Older servers omit it",
-          }),
+        erasure: z.enum(["none", "waiting", "pending", "done"]).meta({
+          description:
+            "Whether its disk is rid of the plain bytes of files that were encrypted later, and of what previous keys open. " +
+            "`none`: there were none. `waiting`: the job or the rotation has not ended",
+        }),
       }),
     ),
-    earlierBackups: z
-      .array(earlierBackups)
-      .optional()
-      .meta({
-        description:
-          "The backups on remotes that need an earlier key, or may hold files from before their encryption. " +
-          "A node's `erasure` does not cover them. Older servers omit it",
-      }),
+    earlierBackups: z.array(earlierBackups).meta({
+      description:
+        "The backups on remotes that need an earlier key, or may hold files from before their encryption. " +
+        "A node's `erasure` does not cover them",
+    }),
   })
   .meta({ id: "EncryptionKeys" });
 export type EncryptionKeysJson = z.infer<typeof encryptionKeys>;
 
-/** The response of `rotate` and `start-over`. Release 0.6 sends none of the added fields. */
+/** The response of `rotate` and `start-over`. */
 export const encryptionKeyChange = z
   .object({
     ...encryptionKeys.shape,
-    changed: z.boolean().optional().meta({ description: "False if there was nothing to rotate" }),
-    before: encryptionKeys.shape.keys.optional().meta({ description: "The cluster's keys before the request" }),
+    changed: z.boolean().meta({ description: "False if there was nothing to rotate" }),
+    before: encryptionKeys.shape.keys.meta({ description: "The cluster's keys before the request" }),
     closedRemotes: z.array(z.string()).optional().meta({
       description: "After starting over: the remotes that need the lost key, and so take no files or backups",
     }),

@@ -48,7 +48,7 @@ export const writes = z
         "The nodes that are up, have free space, and are not draining or leaving. 0 if no running node has the encryption key",
     }),
   })
-  .meta({ description: "Whether deposits with the default replica count succeed now. Omitted by older nodes" });
+  .meta({ description: "Whether deposits with the default replica count succeed now" });
 
 const domainCost = z.object({
   name: z.string().meta({ description: "The machine, the remote, or the id of the node that uses the disk" }),
@@ -62,8 +62,8 @@ const domainCost = z.object({
     description:
       "Set if writes would go on, but no voter with the encryption key would remain. Events and remotes need one",
   }),
-  stopsWrites: z.boolean().optional().meta({
-    description: "Whether deposits with the default replica count would fail. Omitted by older nodes",
+  stopsWrites: z.boolean().meta({
+    description: "Whether deposits with the default replica count would fail",
   }),
 });
 export type DomainCostJson = z.infer<typeof domainCost>;
@@ -87,7 +87,7 @@ export const failureCost = z
       description: "The remotes whose loss would cost something, worst first. Omitted if there is no such remote",
     }),
   })
-  .meta({ description: "What the loss of one disk or one machine would cost. Omitted by older nodes" });
+  .meta({ description: "What the loss of one disk or one machine would cost" });
 export type FailureCostJson = z.infer<typeof failureCost>;
 
 export const notifyDefinition = z

@@ -29,7 +29,7 @@ export const clusterJobs = z
     nodes: z.array(
       z.object({
         id: z.string(),
-        jobs: z.array(job).nullable().meta({ description: "Null if the node did not respond; empty for older nodes" }),
+        jobs: z.array(job).nullable().meta({ description: "Null if the node did not respond" }),
       }),
     ),
   })

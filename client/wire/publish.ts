@@ -18,9 +18,8 @@ export const publicFolder = z
     folder,
     name,
     url: z.url().nullable().meta({ description: "The folder's public URL; null if the S3 API is not enabled" }),
-    frontPage: z.enum(["index-page", "listing", "none"]).optional().meta({
-      description:
-        "What a browser gets at `url`: the index page, a page that lists the files, or neither. Omitted by older nodes",
+    frontPage: z.enum(["index-page", "listing", "none"]).meta({
+      description: "What a browser gets at `url`: the index page, a page that lists the files, or neither",
     }),
     files: z.enum(["all", "some", "none"]).meta({
       description:

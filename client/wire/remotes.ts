@@ -48,7 +48,7 @@ const backup = onlyTrue.optional().meta({
 });
 
 const standby =
-  "The backup's machine stands by: it gets a recovery point every 10 seconds, and the nodes stop once it has taken over. Needs cluster level 9";
+  "The backup's machine stands by: it gets a recovery point every 10 seconds, and the nodes stop once it has taken over";
 
 const protect = z
   .boolean()
@@ -56,7 +56,7 @@ const protect = z
   .meta({
     description:
       "Protects the backup and its mirrors: shorter settings take effect after seven days, and no request deletes recovery points. " +
-      "Default: true for a new backup. Later, false takes effect after seven days too, and true cancels whatever waits. Needs cluster level 10",
+      "Default: true for a new backup. Later, false takes effect after seven days too, and true cancels whatever waits",
   });
 
 const protection = z
@@ -87,7 +87,7 @@ const settings = z.object({
     .meta({
       description:
         "How far back recovery points are kept: one for each hour of the last day, and one for each day. 0 means no history. " +
-        "A shorter period deletes points. Default: 30 days for a new backup without `keepBackups`, otherwise unset. Needs cluster level 9",
+        "A shorter period deletes points. Default: 30 days for a new backup without `keepBackups`, otherwise unset",
     }),
 });
 
@@ -198,20 +198,18 @@ export const remoteVerificationPage = z
     files: count.meta({ description: "The files and versions that were checked" }),
     bytes: count,
     damagedFiles: count.meta({ description: "Those whose replica there is missing or wrong" }),
-    backups: count.optional().meta({ description: "The metadata backups that were checked. Omitted by older nodes" }),
-    damagedBackups: count
-      .optional()
-      .meta({ description: "The damaged or missing objects that backups need. It can exceed `backups`" }),
-    historyFiles: count.optional().meta({
-      description:
-        "The deleted and replaced files that were checked for the backups. Older nodes omit this and the next five fields",
+    backups: count.meta({ description: "The metadata backups that were checked" }),
+    damagedBackups: count.meta({
+      description: "The damaged or missing objects that backups need. It can exceed `backups`",
     }),
-    historyBytes: count.optional(),
+    historyFiles: count.meta({
+      description: "The deleted and replaced files that were checked for the backups",
+    }),
+    historyBytes: count,
     damagedPoints: z
       .array(z.object({ remote: z.string(), id: z.string(), at: z.iso.datetime() }))
-      .optional()
       .meta({ description: "The backups, on any remote, that lack files because of the damage" }),
-    lostFiles: count.optional().meta({ description: "The files and versions that those backups lack" }),
+    lostFiles: count.meta({ description: "The files and versions that those backups lack" }),
     losses: z
       .array(
         z.object({
@@ -225,9 +223,8 @@ export const remoteVerificationPage = z
           lastAt: z.iso.datetime().meta({ description: "The time of the newest of them" }),
         }),
       )
-      .optional()
       .meta({ description: "The first 100 of those files" }),
-    skippedRemotes: z.array(z.string()).optional().meta({
+    skippedRemotes: z.array(z.string()).meta({
       description: "Other remotes with backups that could not be read. Files that only those need were not checked",
     }),
     next,
@@ -274,7 +271,7 @@ const listedBackup = z
     }),
     keptFor: z.array(z.string()).optional().meta({
       description:
-        "Why it stays: `recent`, `newest-point`, `before-gaps`, `first`, `hour`, `day`, `read`, `mirror` or `protected`. Later releases may add reasons. Empty if it is about to be deleted, and omitted by older nodes",
+        "Why it stays: `recent`, `newest-point`, `before-gaps`, `first`, `hour`, `day`, `read`, `mirror` or `protected`. Later releases may add reasons. Empty if it is about to be deleted",
     }),
     wouldExpire: onlyTrue.optional().meta({ description: "The settings in the query would delete it" }),
   })
@@ -347,7 +344,7 @@ export const remoteRemoval = z
         "Nothing is deleted there, because `deleteObjects` is not set. The recovery key still opens the points",
     }),
     history: remoteHistory.optional(),
-    backups: count.optional().meta({ description: "How many backups go with the remote. Omitted by older nodes" }),
+    backups: count.optional().meta({ description: "How many backups go with the remote" }),
     dependentRemotes: z
       .array(z.string())
       .optional()

@@ -36,7 +36,7 @@ export const failedRequest = z
   .meta({ id: "FailedRequest" });
 export type FailedRequestJson = z.infer<typeof failedRequest>;
 
-const silentNodes = z.array(z.string()).meta({ description: "The nodes that did not answer, or are too old to" });
+const silentNodes = z.array(z.string()).meta({ description: "The nodes that did not answer" });
 
 /** The response to `GET /v1/requests/failures`. */
 export const recentFailures = z

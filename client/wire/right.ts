@@ -36,4 +36,4 @@ export type RightExceptions = z.infer<typeof exceptions>;
 
 export const rightExceptions = exceptions
   .optional()
-  .meta({ description: "Where the reported rights do not hold in full. Omitted if they do, and by older nodes" });
+  .meta({ description: "Where the reported rights do not hold in full. Omitted if they do" });

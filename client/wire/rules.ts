@@ -119,14 +119,12 @@ export const allRules = z
           filtered: true,
         }),
       )
-      .optional()
       .meta({
-        description:
-          "Those of `folders` that have S3 versioning, a lock or filtered lifecycle rules. Omitted by older nodes",
+        description: "Those of `folders` that have S3 versioning, a lock or filtered lifecycle rules",
       }),
     next: nextPage,
-    defaultReplicas: replicas.optional().meta({
-      description: "The replica count of a new file to which no rule gives one. Omitted by older nodes",
+    defaultReplicas: replicas.meta({
+      description: "The replica count of a new file to which no rule gives one",
     }),
     defaultEncryption: serverEncryption.optional().meta({
       description: "Present if the store encrypts all new files, whatever the rules say",
@@ -135,8 +133,8 @@ export const allRules = z
       .boolean()
       .optional()
       .meta({ description: "True if the key's rights may hide the rules of some folders" }),
-    canChange: z.boolean().optional().meta({
-      description: "False for a restricted key, which may only read rules. Omitted by older nodes",
+    canChange: z.boolean().meta({
+      description: "False for a restricted key, which may only read rules",
     }),
   })
   .meta({ id: "AllRules" });
@@ -196,11 +194,8 @@ export const rulesPlan = z
         bytes: nonNegativeInt.meta({ description: "The total size of the deleted versions" }),
         shortened: nonNegativeInt.meta({ description: "Other versions that would expire earlier than before" }),
       })
-      .optional()
-      .meta({ description: "The effect on earlier versions. Omitted by older nodes" }),
-    uploads: nonNegativeInt
-      .optional()
-      .meta({ description: "Unfinished S3 multipart uploads that would be aborted. Omitted by older nodes" }),
+      .meta({ description: "The effect on earlier versions" }),
+    uploads: nonNegativeInt.meta({ description: "Unfinished S3 multipart uploads that would be aborted" }),
     plain: plainCount
       .optional()
       .meta({ description: "What would stay plain where the rules encrypt new files. Omitted if there is none" }),
@@ -304,8 +299,7 @@ export const rulesSummary = z
         remote: z.string().optional().meta({ description: "The remote that holds one of these replicas" }),
         backup: z.string().optional().meta({ description: "The remote that holds a copy on top of them" }),
       })
-      .optional()
-      .meta({ description: "What a new file gets unless its request names a count. Omitted by older nodes" }),
+      .meta({ description: "What a new file gets unless its request names a count" }),
     isPartial: z
       .boolean()
       .optional()

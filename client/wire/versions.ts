@@ -231,10 +231,10 @@ export const folderReverted = z
     busy: nonNegativeInt.meta({
       description: "Files that were skipped because another request changed them concurrently",
     }),
-    revertedNames: z.array(z.string()).optional().meta({ description: "The files that `reverted` counts" }),
-    deletedNames: z.array(z.string()).optional().meta({ description: "The files that `deleted` counts" }),
-    lostNames: z.array(z.string()).optional().meta({ description: "The files that `lost` counts" }),
-    busyNames: z.array(z.string()).optional().meta({ description: "The files that `busy` counts" }),
+    revertedNames: z.array(z.string()).meta({ description: "The files that `reverted` counts" }),
+    deletedNames: z.array(z.string()).meta({ description: "The files that `deleted` counts" }),
+    lostNames: z.array(z.string()).meta({ description: "The files that `lost` counts" }),
+    busyNames: z.array(z.string()).meta({ description: "The files that `busy` counts" }),
     buckets: returnedBuckets,
     completeSince: time.optional().meta({
       description:

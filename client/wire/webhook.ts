@@ -47,8 +47,7 @@ export const webhookEntry = z
     isByConfig: z.boolean().meta({ description: "Whether a server's variables define it" }),
     state: z
       .enum(["ok", "paused", "stopped", "full", "failing", "behind"])
-      .optional()
-      .meta({ description: "`stopped`: paused, but not by an operator. Older nodes omit it" }),
+      .meta({ description: "`stopped`: paused, but not by an operator" }),
     pausedFor: z.enum(["operator", "restored", "copied"]).nullable().meta({ description: "Null unless it is paused" }),
     isSwitchedOff: z.literal(true).optional().meta({
       type: "boolean",

@@ -31,23 +31,23 @@ export const whatIf = z
   .object({
     nodes: z.array(z.string()).meta({ description: "The given nodes, and all nodes of the given machines" }),
     remotes: z.array(z.string()).optional().meta({ description: "The given remotes. Omitted if there are none" }),
-    safe: z.boolean().optional().meta({
+    safe: z.boolean().meta({
       description:
-        "Whether they may be switched off: nothing would stop, and no file would be unreachable. For a client, only its own files count. Omitted by older nodes",
+        "Whether they may be switched off: nothing would stop, and no file would be unreachable. For a client, only its own files count",
     }),
     majority: z.boolean().meta({
       description: "Whether a majority of voters would remain. Without one, no file can be deposited or retrieved",
     }),
     keys: z.boolean().optional().meta({
       description:
-        "Whether a node with the encryption key would remain. Without one, signed requests fail. Omitted if the cluster has no key, and by older nodes",
+        "Whether a node with the encryption key would remain. Without one, signed requests fail. Omitted if the cluster has no key",
     }),
     losesVoterWithKey: z.boolean().optional().meta({
       description:
         "Set if writes would go on, but no voter with the encryption key would remain. Events and remotes need one",
     }),
-    writes: z.boolean().optional().meta({
-      description: "Whether deposits with the default replica count would succeed. Omitted by older nodes",
+    writes: z.boolean().meta({
+      description: "Whether deposits with the default replica count would succeed",
     }),
     files: z.object(counts),
     folders: z.array(z.object({ prefix: z.string(), ...counts })).meta({

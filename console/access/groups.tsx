@@ -3,7 +3,7 @@
 import { useState } from "preact/hooks";
 import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
 import type { DepositoClient, Group, PageRequest } from "../../client/index.ts";
-import { groupList, readGroup } from "../../client/operations/lists.ts";
+import { groupList } from "../../client/operations/lists.ts";
 import type { Policy } from "../../client/wire/policy.ts";
 import { ActionTable } from "../components/action-table.tsx";
 import { useAction } from "../components/async-hooks.ts";
@@ -43,7 +43,7 @@ export function Groups({ client, changes, onChange }: GroupsProps) {
   // The list may be hours old, and the dialog must show the members whom a change of folders affects.
   const edit = ({ name }: Group) =>
     void run(async () => {
-      const group = await readGroup(client, name);
+      const group = await client.group(name);
       setTask({ type: "edit", group, policies: await readGroupPolicies(client, [group]) });
     });
   const close = () => setTask(undefined);

@@ -1,6 +1,5 @@
 /** Shows the server's answer to "is it backed up?". There is none for a key that may not list all of the files. */
 
-import { featureLevels } from "../../client/base/feature-levels.ts";
 import { backupHistory, backupText } from "../../client/display/backup-status.ts";
 import { statusSizeText } from "../../client/display/sizes.ts";
 import type { BackupStatusJson, ClusterStatusJson, MirrorStatusJson } from "../../client/index.ts";
@@ -59,9 +58,7 @@ export function BackupSummary() {
       {backup.state !== "complete" && <SetUpBackupButton />}
       <BackUpNowButton backup={backup} />
       {standby && name && <p class="backup-line dim">{text.value.setUpBackup.standby[standby](name)}</p>}
-      {api !== undefined && name !== undefined && status.level >= featureLevels.protection && (
-        <Protection api={api} name={name} />
-      )}
+      {api !== undefined && name !== undefined && <Protection api={api} name={name} />}
       {mirrors?.map((mirror) => (
         <MirrorLine key={mirror.name} mirror={mirror} status={status} />
       ))}

@@ -1,7 +1,7 @@
 /** The operator's button that reads the whole backup, with the check's progress and its result. */
 
 import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
-import type { OperatorClient, RemoteVerification } from "../../client/index.ts";
+import type { OperatorClient } from "../../client/index.ts";
 import { Button } from "../components/button.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
 import { InlineCommand } from "../components/inline-command.tsx";
@@ -44,7 +44,7 @@ export function CheckBackup({ api, name }: { readonly api: OperatorClient; reado
   );
 }
 
-function bytesOf(found: RemoteVerification): number {
+function bytesOf(found: BackupCheck["found"]): number {
   return found.bytes + (found.historyBytes ?? 0);
 }
 

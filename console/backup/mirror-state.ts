@@ -1,6 +1,6 @@
 /** Words a mirror's status, for the backup's summary and the table of mirrors. */
 
-import { needsAttention, problemsOf } from "../../client/display/problem-list.ts";
+import { needsAttention } from "../../client/display/problem-list.ts";
 import { stateLabel } from "../../client/display/remote-status.ts";
 import type { ClusterStatusJson, MirrorStatusJson } from "../../client/index.ts";
 import { text } from "../text/text.ts";
@@ -18,7 +18,7 @@ export function mirrorStateText({ state, folder, overdue, emptying, promotion }:
 }
 
 export function mirrorNeedsAttention(status: ClusterStatusJson, name: string): boolean {
-  return problemsOf(status).some(
+  return status.problems.some(
     (each) => each.code.startsWith("mirror-") && each.subject === name && needsAttention(each),
   );
 }

@@ -1,7 +1,6 @@
 /** The operator's table of the backup's mirrors, on the Cluster page. */
 
 import { useState } from "preact/hooks";
-import { featureLevels } from "../../client/base/feature-levels.ts";
 import type { ClusterStatusJson, MirrorStatusJson, OperatorClient } from "../../client/index.ts";
 import { Cell } from "../cluster/node-row.tsx";
 import { ActionTable } from "../components/action-table.tsx";
@@ -19,11 +18,11 @@ import { backupName } from "./set-up-backup.tsx";
 const dialogs = { promote: PromoteMirrorDialog, remove: RemoveMirrorDialog };
 
 export function Mirrors({ status }: { readonly status: ClusterStatusJson }) {
-  const { mirrors = [], level } = status;
+  const { mirrors = [] } = status;
   const [isAdding, setAdding] = useState(false);
   const strings = text.value.mirrors;
   const api = operator.value;
-  if (api === undefined || backupName.value === undefined || level < featureLevels.mirrors) return null;
+  if (api === undefined || backupName.value === undefined) return null;
   const close = () => {
     setAdding(false);
     void refreshCluster();

@@ -1,7 +1,6 @@
 /** Sets up the backup in three views: the store's address and key, the recovery key to keep, and the progress. */
 
 import { useEffect, useState } from "preact/hooks";
-import { featureLevels } from "../../client/base/feature-levels.ts";
 import { restoreCommand, restoreNotes } from "../../client/display/restore-command.ts";
 import type { AddedRemote, BackupProgress, OperatorClient } from "../../client/index.ts";
 import { ShellCommands } from "../access/shell-commands.tsx";
@@ -66,16 +65,14 @@ function StoreForm({ api, onAdded }: { readonly api: OperatorClient; readonly on
   const [name] = useState(existing ?? freeName("offsite"));
   const { isBusy, error, submit } = useAction();
   const isNew = existing === undefined;
-  const asksHistory = isNew && (cluster.value?.level ?? 0) >= featureLevels.recoveryPoints;
-  const offersFolder = asksHistory && new Set(cluster.value?.nodes.map(({ machine }) => machine)).size === 1;
-  const asksProtection = isNew && (cluster.value?.level ?? 0) >= featureLevels.protection;
+  const offersFolder = isNew && new Set(cluster.value?.nodes.map(({ machine }) => machine)).size === 1;
   const [isTicked, setTicked] = useState(true);
-  const protect = asksProtection ? isTicked : undefined;
+  const protect = isNew ? isTicked : undefined;
   const leastDays = protect ? protectedDays : 0;
   const [chosenDays, setHistoryDays] = useState(30);
   const historyDays = Math.max(chosenDays, leastDays);
   const add = async (form: HTMLFormElement) => {
-    const historySeconds = asksHistory ? 86_400 * historyDays : undefined;
+    const historySeconds = isNew ? 86_400 * historyDays : undefined;
     onAdded(await api.remotes.add({ name, ...storeOf(form), backup: true, historySeconds, protect }));
   };
   return (
@@ -83,7 +80,7 @@ function StoreForm({ api, onAdded }: { readonly api: OperatorClient; readonly on
       <form class="fields" onSubmit={submit(add)}>
         <p>{isNew ? strings.detail : strings.repeatDetail}</p>
         <StoreFields />
-        {asksHistory && (
+        {isNew && (
           <Select
             label={strings.history}
             value={historyDays}
@@ -93,7 +90,7 @@ function StoreForm({ api, onAdded }: { readonly api: OperatorClient; readonly on
               .map((days) => [days, days === 0 ? strings.noHistory : period(days)])}
           />
         )}
-        {asksProtection && (
+        {isNew && (
           <Choice label={text.value.protection.choice} checked={isTicked} onChange={() => setTicked(!isTicked)} />
         )}
         {offersFolder && (

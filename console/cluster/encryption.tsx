@@ -70,7 +70,7 @@ function KeyTable({ state }: { readonly state: EncryptionKeysJson }) {
               </td>
               <Cell name={columns.key}>{keyText(node.key)}</Cell>
               <Cell name={columns.otherKey}>{keyText(node.otherKey)}</Cell>
-              {showsErasure && <Cell name={erasure}>{keys.erasure[node.erasure ?? "none"]}</Cell>}
+              {showsErasure && <Cell name={erasure}>{keys.erasure[node.erasure]}</Cell>}
             </tr>
           );
         })}

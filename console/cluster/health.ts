@@ -3,31 +3,29 @@
 import { backupNeedsAttention } from "../../client/display/backup-status.ts";
 import { areOneServer, failureCostText, forOneServer } from "../../client/display/failure-cost.ts";
 import { shownFileCount } from "../../client/display/file-count.ts";
-import { needsAttention, problemsOf, type ShownProblem } from "../../client/display/problem-list.ts";
+import { needsAttention } from "../../client/display/problem-list.ts";
 import type { ClusterStatusJson } from "../../client/index.ts";
+import type { HealthProblemJson } from "../../client/wire/health.ts";
 import { locale } from "../state/preferences.ts";
 import type { Text } from "../text/en.ts";
 
 export interface Health {
   /** The severity of the worst problem, if there is one. */
-  readonly severity: ShownProblem["severity"] | undefined;
+  readonly severity: HealthProblemJson["severity"] | undefined;
   readonly headline: string;
   readonly details: readonly string[];
 }
 
 /** Counts the problems, and says what a failure would cost. */
 export function healthOf(status: ClusterStatusJson, text: Text): Health {
-  const { nodes, replicas, failureCost } = status;
-  const problems = problemsOf(status);
+  const { nodes, replicas, failureCost, problems } = status;
   const up = nodes.filter(({ state }) => state === "up").length;
   const costLabels = areOneServer(nodes) ? forOneServer(text.failureCost) : text.failureCost;
   return {
     severity: problems[0]?.severity,
     headline: problems.length === 0 ? allIsWell(status, text) : attentionText(status, text),
     details: [
-      ...(failureCost === undefined || replicas.wanted === 0
-        ? []
-        : [failureCostText(failureCost, status, costLabels, locale.value)]),
+      ...(replicas.wanted === 0 ? [] : [failureCostText(failureCost, status, costLabels, locale.value)]),
       ...(nodes.length > 1 ? [text.health.nodesUp(up, nodes.length)] : []),
     ],
   };
@@ -35,7 +33,7 @@ export function healthOf(status: ClusterStatusJson, text: Text): Health {
 
 /** A lacking backup is not among the problems, because it must not change the exit code of `deposito status`. */
 function attentionText(status: ClusterStatusJson, { health }: Text): string {
-  const { length } = problemsOf(status).filter(needsAttention);
+  const { length } = status.problems.filter(needsAttention);
   const isOnlyBackup = length === 0 && status.backup !== undefined && backupNeedsAttention(status.backup);
   return isOnlyBackup ? health.backupNeedsAttention : health.needAttention(length);
 }

@@ -20,13 +20,13 @@ interface NodeRowProps {
 
 export function NodeRow({ node, status }: NodeRowProps) {
   const { nodes: strings } = text.value;
-  const { id, role, condition, membership, state, api, url, progress } = node;
+  const { id, role, condition, membership, state, url, progress } = node;
   const isLeader = id === status.leader;
   const isCatchingUp = role === "voter" && membership === "learner";
   const lag = progress?.lag ?? 0;
   return (
     <tr class={`node ${state} ${condition}`} data-node={id}>
-      <th scope="row" title={url ?? `${api.host}:${api.port}`}>
+      <th scope="row" title={url}>
         <strong>{id}</strong>
         {isLeader && !isOneServer.value && <span class="badge">{strings.leader}</span>}
         <small>{detailsOf(node, status).join(", ")}</small>
@@ -52,7 +52,7 @@ function detailsOf(node: ClusterNodeJson, { nodes }: ClusterStatusJson): readonl
   return [
     !isOneServer.value && differs("role") && strings.roles[role],
     differs("zone") && strings.zone(zone),
-    differs("machine") && machine !== undefined && strings.machine(machine),
+    differs("machine") && strings.machine(machine),
     !isOneServer.value && respondingNode.value?.id === id && strings.thisNode,
     version !== null && `deposito ${version}`,
   ].filter((detail) => detail !== false);

@@ -1,9 +1,10 @@
 /** Shows the cluster's problems: all of them on the Cluster page, and a banner above every other page. */
 
 import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
-import { needsAttention, problemsOf, type ShownProblem } from "../../client/display/problem-list.ts";
+import { needsAttention } from "../../client/display/problem-list.ts";
 import { problemText, stepText } from "../../client/display/problems/texts.ts";
 import type { ClusterStatusJson } from "../../client/index.ts";
+import type { HealthProblemJson } from "../../client/wire/health.ts";
 import { ShellCommands } from "../access/shell-commands.tsx";
 import { Time } from "../components/time.tsx";
 import { language } from "../state/preferences.ts";
@@ -13,7 +14,7 @@ import { trouble } from "../state/trouble.ts";
 import { text } from "../text/text.ts";
 
 export function Problems({ status }: { readonly status: ClusterStatusJson }) {
-  const problems = problemsOf(status);
+  const problems = status.problems;
   if (problems.length === 0) return null;
   return (
     <ol class="problems" aria-label={text.value.health.problems}>
@@ -24,7 +25,7 @@ export function Problems({ status }: { readonly status: ClusterStatusJson }) {
   );
 }
 
-function Problem({ problem }: { readonly problem: ShownProblem }) {
+function Problem({ problem }: { readonly problem: HealthProblemJson }) {
   const { code, severity, since, steps } = problem;
   const labels = text.value.problemList;
   return (

@@ -1,7 +1,6 @@
 /** The operator's action menu for a webhook, and its dialogs: test, pause, resume and remove. */
 
 import { useState } from "preact/hooks";
-import { webhookState } from "../../client/display/webhook-status.ts";
 import type { OperatorClient, WebhookJson } from "../../client/index.ts";
 import { useQuery } from "../components/async-hooks.ts";
 import { Button } from "../components/button.tsx";
@@ -95,7 +94,7 @@ function ResumeDialog({ operator, webhook, onClose }: DialogProps) {
       onClose={onClose}
       onConfirm={() => operator.webhooks.resume(name)}
     >
-      {webhookState(webhook) === "stopped" && (
+      {webhook.state === "stopped" && (
         <p class="problem">
           {strings.stopped({ webhook: name })} {strings.stoppedAdvice}
         </p>

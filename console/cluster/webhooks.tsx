@@ -1,7 +1,7 @@
 /** The table of webhooks on the Cluster page. Only the status that an operator gets has any. */
 
 import { useState } from "preact/hooks";
-import { oldestText, webhookState } from "../../client/display/webhook-status.ts";
+import { oldestText } from "../../client/display/webhook-status.ts";
 import type { ClusterStatusJson } from "../../client/index.ts";
 import { ActionTable } from "../components/action-table.tsx";
 import { Button } from "../components/button.tsx";
@@ -42,7 +42,7 @@ function WebhookRow(props: WebhookProps) {
   const { webhook } = props;
   const { columns, states } = text.value.webhookStatus;
   const { name, url, arn, backlog, dropped, givenUp, lastError } = webhook;
-  const state = webhookState(webhook);
+  const { state } = webhook;
   return (
     <tr class={`node ${state === "ok" ? "up" : state === "paused" ? "draining" : "down"}`}>
       <th scope="row" class="last-error">

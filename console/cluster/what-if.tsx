@@ -5,7 +5,6 @@
 
 import { useState } from "preact/hooks";
 import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
-import { isSafeToStop } from "../../client/display/older-node-problems.ts";
 import type { ClusterStatusJson, WhatIfJson } from "../../client/index.ts";
 import { TableHead } from "../components/action-table.tsx";
 import { useQuery } from "../components/async-hooks.ts";
@@ -61,9 +60,9 @@ export function WhatIf({ status: { nodes, remotes = [] } }: { readonly status: C
 }
 
 function WhatIfResult({ result }: { readonly result: WhatIfJson }) {
-  const { majority, keys = true, losesVoterWithKey, writes = true, files, folders, names } = result;
+  const { majority, keys = true, losesVoterWithKey, writes, files, folders, names } = result;
   const strings = text.value.access.whatIf;
-  const isHarmless = isSafeToStop(result) && files.atRisk === 0;
+  const isHarmless = result.safe && files.atRisk === 0;
   const endangered = folders.filter(({ unreachable, atRisk }) => unreachable + atRisk > 0);
   return (
     <>

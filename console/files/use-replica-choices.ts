@@ -21,7 +21,7 @@ export interface ReplicaChoices {
 /** `names` are files, or folders with everything in them. */
 export function useReplicaChoices(names: readonly string[]): ReplicaChoices {
   const active = activeRemotes(cluster.value?.remotes ?? []);
-  // Rules matter only if there is a remote, and older nodes have neither.
+  // Rules matter only if there is a remote.
   const key = JSON.stringify([owner.value, active, ...topsOf(names)]);
   const query = useQuery(key, async (signal) => (active.length === 0 ? undefined : await readRules(names, signal)));
   const remotes = remotesOf(rules.value?.folders ?? [], names).filter((name) => active.includes(name));

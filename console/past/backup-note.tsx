@@ -9,7 +9,7 @@ import { text } from "../text/text.ts";
 
 const dayMs = 86_400_000;
 
-/** Returns the recovery points, newest first. Only an administrator gets any, and none from an older node. */
+/** Returns the recovery points, newest first. Only an administrator gets any. */
 export function usePoints() {
   const api = hasFullAccess.value ? client.value : undefined;
   const { data = [] } = useQuery(`${api !== undefined}`, async (signal) => await api?.versions.points({ signal }));

@@ -100,7 +100,6 @@ function describeEffect(effect: RuleEffect): string {
       return effects[effect.type](effect.files, effect.versions);
     case "recount":
       return effects.recount(effect.count, effect.bytesToCopy, effect.bytesToFree);
-    case "uncounted":
     case "earlier-expiry":
       return effects[effect.type];
     case "cold-rule":

@@ -5,7 +5,8 @@ import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { removalOf, ruleFor } from "../../client/display/folder-rules.ts";
 import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
 import { publicPartOf } from "../../client/display/public-parts.ts";
-import type { AllRules, RulesSummary } from "../../client/wire/rules.ts";
+import type { RulesOverview } from "../../client/operations/rules.ts";
+import type { RulesSummary } from "../../client/wire/rules.ts";
 import { useQuery } from "../components/async-hooks.ts";
 import { Button } from "../components/button.tsx";
 import { Dialog } from "../components/dialog.tsx";
@@ -53,7 +54,7 @@ export function SettingsDialog({ folder, initial, onClose }: SettingsProps) {
   const { data: remotes, error } = useQuery(owner.value ?? "", async (signal) => {
     await readSettings([folder], signal);
     // A node that reports no `canChange` is from before remotes.
-    return rules.peek()?.canChange === undefined ? [] : await client.peek()?.rules.remotes({ signal });
+    return await client.peek()?.rules.remotes({ signal });
   });
   // One setting can change what another row says, so all rows are read again after each form.
   const [closedForms, setClosedForms] = useState(0);
@@ -88,7 +89,7 @@ export function SettingsDialog({ folder, initial, onClose }: SettingsProps) {
 }
 
 interface PanelProps {
-  readonly all: AllRules;
+  readonly all: RulesOverview;
   readonly folder: string;
   readonly remotes: readonly string[];
   readonly initial: SettingKind | undefined;
@@ -125,8 +126,7 @@ function Settings({ all, folder, remotes, initial, summary, bucket, onFormClosed
   const rare: Readonly<Record<RareRow, ComponentChildren>> = {
     lifecycle: <LifecycleRow key="lifecycle" bucket={bucket} {...disclosure("lifecycle")} />,
     events: <SubscriptionsRow key="events" bucket={bucket} {...disclosure("events")} />,
-    // An older node reports no locks, so their absence means nothing.
-    lock: canChange !== undefined && (inUse.lock || isLockable(folder)) && rule("lock"),
+    lock: (inUse.lock || isLockable(folder)) && rule("lock"),
     encryption: rule("encryption"),
     later: (inUse.later || remotes.length > 0 || maxReplicas.value > 1) && rule("later"),
     remote: (inUse.remote || remotes.length > 0) && rule("remote"),
@@ -190,7 +190,11 @@ function Settings({ all, folder, remotes, initial, summary, bucket, onFormClosed
 const rareRows = ["lifecycle", "events", "lock", "encryption", "later", "remote"] as const;
 type RareRow = (typeof rareRows)[number];
 
-function rareRowsInUse(all: AllRules, folder: string, bucket: ConfiguredBucket | undefined): Record<RareRow, boolean> {
+function rareRowsInUse(
+  all: RulesOverview,
+  folder: string,
+  bucket: ConfiguredBucket | undefined,
+): Record<RareRow, boolean> {
   const effective = effectiveRules(all.folders, folder);
   const isSet = (kind: SettingKind) => !isOff(effective[kind]) || exceptionsIn(all.folders, folder, kind).length > 0;
   return {

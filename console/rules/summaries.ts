@@ -21,7 +21,7 @@ export function describeSetting(
   summary: RulesSummary | undefined,
 ): Described {
   const { config, bucket, values } = text.value.rules;
-  if (summary?.replicas !== undefined && kind === "replicas") {
+  if (summary !== undefined && kind === "replicas") {
     const { count, remote, backup } = summary.replicas;
     const place = remote === undefined ? backup && values.andBackup(backup) : values.onRemote(count, remote);
     return { value: [values.replicas(count), place].filter(Boolean).join(", "), earlier: [] };

@@ -16,7 +16,8 @@ export interface BackupCheck {
   readonly startedAt: number;
   readonly isFinished: boolean;
   /** What has been read so far. */
-  readonly found: RemoteVerification;
+  /** A check that has just begun has only these counts, and a stored one has no `losses`. */
+  readonly found: Pick<RemoteVerification, "files" | "bytes" | "damagedFiles"> & Partial<RemoteVerification>;
   readonly error?: unknown;
 }
 

@@ -8,7 +8,7 @@ import { areOneServer } from "../../client/display/failure-cost.ts";
 import { type ClusterNodeJson, type ClusterStatusJson, DepositoProblem } from "../../client/index.ts";
 import { baseUrl } from "./base-url.ts";
 import { clearEvents, connectedTo, followEvents, logEarlierFailures } from "./events.ts";
-import { acceptsSessions, endpoints, session, signOutIfUnauthenticated, statusClient } from "./session.ts";
+import { endpoints, session, signOutIfUnauthenticated, statusClient } from "./session.ts";
 
 /**
  * `lost`: no node responds, so the displayed status is stale. `refused`: a node responds, but is not serving yet or
@@ -42,7 +42,7 @@ export const localNode = computed(() => {
 export function originOf({ api, url }: Pick<ClusterNodeJson, "api" | "url">): string {
   const name = api.host.includes(":") ? `[${api.host}]` : api.host;
   // An HTTPS page may only make HTTPS requests. A proxy may provide TLS even if the nodes do not.
-  const isSecure = location.protocol === "https:" || url?.startsWith("https:") === true;
+  const isSecure = location.protocol === "https:" || url.startsWith("https:");
   const host = api.host === localNode.value?.api.host ? location.hostname : name;
   return new URL(`${isSecure ? "https" : "http"}://${host}:${api.port}`).origin;
 }
@@ -97,7 +97,7 @@ async function fetchStatus(): Promise<void> {
     connection.value = "live";
     logEarlierFailures(status.nodes);
     const others = status.nodes.filter(({ id }) => localNode.value !== undefined && id !== localNode.value.id);
-    const origins = [baseUrl, ...others.filter(({ level }) => acceptsSessions(level ?? status.level)).map(originOf)];
+    const origins = [baseUrl, ...others.map(originOf)];
     if (origins.join() !== endpoints.value.join()) endpoints.value = origins;
   } catch (error) {
     if (statusClient.value !== requester) return;

@@ -109,12 +109,12 @@ function onRightsChange(): void {
   void refreshAccount().catch(() => undefined); // the header reports connection errors
 }
 
-/** A key that may list nothing gets no changes of files, and an older node reports none. */
+/** A key that may list nothing gets no changes of files. */
 async function* clientEvents(api: DepositoClient, signal: AbortSignal): AsyncGenerator<WatchEvent> {
   try {
     yield* api.watch({ signal, onRightsChange });
   } catch (error) {
-    if (!(error instanceof DepositoProblem && ["forbidden", "invalid-query"].includes(error.slug))) throw error;
+    if (!(error instanceof DepositoProblem && error.slug === "forbidden")) throw error;
     yield* api.events({ signal, onRightsChange });
   }
 }

@@ -59,8 +59,6 @@ export function parseRoute(hash: string): Route {
   const [, path, query] = /^#\/files\/(.*?)\?(search=.*)$/.exec(hash) ?? [];
   if (path !== undefined) return parseSearch(path, new URLSearchParams(query));
   const [, view, ...segments] = hash.split("/").map(decode);
-  // Earlier releases had a Buckets page.
-  if (view === "rules") return { view: "buckets" };
   if (view === "buckets" || view === "access" || view === "activity" || view === "cluster") return { view };
   if (view === "files" || view === "trash") return { view, ...parsePath(segments) };
   if (view === "past") {

@@ -6,7 +6,6 @@
  */
 
 import { batch, computed, signal } from "@preact/signals";
-import { featureLevels } from "../../client/base/feature-levels.ts";
 import {
   type ClientAccount,
   DepositoClient,
@@ -47,11 +46,6 @@ const renewalKey = `${storageKey} renewal`;
 const maxRenewalMs = 30_000;
 /** The node that served the page, followed by the other nodes of the cluster as fallbacks. */
 export const endpoints = signal<readonly string[]>([baseUrl]);
-
-/** Whether a node that supports this level can be a fallback. An older one would refuse the token, and so sign out. */
-export function acceptsSessions(level: number): boolean {
-  return level >= featureLevels.sessions;
-}
 
 /** A short retry limit, for requests that the user waits for and can repeat. */
 const retry = { timeoutMs: 3000 };
@@ -184,7 +178,7 @@ export async function refreshAccount(): Promise<void> {
 }
 
 function isOperator(signedIn: ClientAccount): boolean {
-  return (signedIn.operator ?? signedIn.root) === true;
+  return signedIn.operator === true;
 }
 
 /**

@@ -60,7 +60,6 @@ export const actionsEn = {
     "restricted-key": "The folder's rules stay with the old name, because this key may not change rules.",
     "destination-has-files": "The folder's rules stay with the old name, because the destination already has files.",
     "destination-has-rules": "The folder's rules stay with the old name, because the destination has rules of its own.",
-    "old-node": "The folder's rules stay with the old name, because this node is too old to move them.",
     "source-has-files": "The old name keeps the folder's rules too, because files or unfinished uploads remain there.",
     "old-level":
       "The old name keeps the folder's rules too. Until the cluster's upgrade is finished, removing them could delete earlier versions.",

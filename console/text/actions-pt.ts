@@ -64,7 +64,6 @@ export const actionsPt: ActionsText = {
     "restricted-key": "As regras da pasta ficam com o nome antigo, porque esta chave não pode alterar regras.",
     "destination-has-files": "As regras da pasta ficam com o nome antigo, porque o destino já tem arquivos.",
     "destination-has-rules": "As regras da pasta ficam com o nome antigo, porque o destino tem regras próprias.",
-    "old-node": "As regras da pasta ficam com o nome antigo, porque este nó é antigo demais para movê-las.",
     "source-has-files":
       "O nome antigo também mantém as regras da pasta, porque ainda há arquivos ou envios inacabados ali.",
     "old-level":

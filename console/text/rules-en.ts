@@ -147,7 +147,6 @@ export const rulesEn = {
     "abort-uploads": (uploads: number) =>
       `${counted(uploads, "unfinished upload")} will be discarded. This cannot be undone.`,
     "earlier-expiry": "An enclosing folder's rule will take over, and delete files or unfinished uploads earlier.",
-    uncounted: "Earlier versions and unfinished uploads may be deleted for good. This node is too old to count them.",
     recount: (files: number, toCopy: number, toFree: number) =>
       `The replica count of ${counted(files, "file")} will change: ${bytes(toCopy)} to copy, ${bytes(toFree)} to free.`,
     "stay-plain": (files: number, versions: number) =>

@@ -143,8 +143,6 @@ export const rulesPt: RulesText = {
     "abort-uploads": (uploads) =>
       `Descarta ${counted(uploads, "envio inacabado", "envios inacabados")}. Isto não pode ser desfeito.`,
     "earlier-expiry": "A regra de uma pasta acima passa a valer, e exclui arquivos ou envios inacabados mais cedo.",
-    uncounted:
-      "Pode excluir para sempre versões anteriores e envios inacabados. Este nó é antigo demais para contá-los.",
     recount: (files, toCopy, toFree) =>
       `Muda o número de réplicas de ${counted(files, "arquivo")}: ${bytes(toCopy)} a copiar, ${bytes(toFree)} a liberar.`,
     "stay-plain": (files, versions) =>

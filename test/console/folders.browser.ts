@@ -89,7 +89,7 @@ test("Console: folders and search", async (t) => {
     assert.deepEqual(await names("work/"), ["work/<b>tax/Invoice 1 2026.pdf", "work/<b>tax/notes.txt"]);
   });
 
-  await t.test("a node that does not know `words` is asked for the whole text", async () => {
+  await t.test("a node that refuses the words is asked for the whole text", async () => {
     const json = { type: "/problems/invalid-query", title: "The query is not valid", detail: "words", status: 400 };
     await page.route(/[?&]words=/, (route) =>
       route.fulfill({ status: 400, contentType: "application/problem+json", json }),

@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Page } from "playwright-core";
 import type { BackupStatusJson, ClusterStatusJson, RecordPage, RemoteStatusJson } from "../../client/index.ts";
+import type { HealthProblemJson as Problem } from "../../client/wire/health.ts";
 import type { AllRules } from "../../client/wire/rules.ts";
 import { idleWebhook } from "../support/webhook-json.ts";
 import { ConsoleUser, openBrowser } from "./support/console-user.ts";
@@ -34,9 +35,18 @@ function rewrite<Json>(page: Page, path: string, change: (json: Json) => Json) {
   );
 }
 
-/** Omits the problems, as an older node does, so that the console derives them from the changed fields. */
+/** Drops the node's own problems, so that the page shows only those that `change` adds. */
 function rewriteStatus(page: Page, change: (status: ClusterStatusJson) => ClusterStatusJson) {
-  return rewrite<ClusterStatusJson>(page, "/v1/cluster", (status) => ({ ...change(status), problems: undefined }));
+  return rewrite<ClusterStatusJson>(page, "/v1/cluster", (status) => change({ ...status, problems: [] }));
+}
+
+function problem(
+  severity: Problem["severity"],
+  code: string,
+  subject: string,
+  values: Problem["values"] = {},
+): Problem {
+  return { code, severity, subject, since: at, values, message: code, steps: [] };
 }
 
 test("Console: a remote has a column in the replica map, a row on the Cluster page, and a place in what-if", async (t) => {
@@ -44,7 +54,8 @@ test("Console: a remote has a column in the replica map, a row on the Cluster pa
   await client.put("cat.txt", "a cat");
   const user = await ConsoleUser.open(browser, api);
   const { page } = user;
-  await rewriteStatus(page, (status) => ({ ...status, remotes: [attic, cloud] }));
+  const problems = [problem("warning", "remote-failing", "attic", { remote: "attic", state: "unreachable" })];
+  await rewriteStatus(page, (status) => ({ ...status, remotes: [attic, cloud], problems }));
   await rewrite<RecordPage>(page, "/v1/records", (list) => ({
     ...list,
     records: list.records.map((record) => ({
@@ -114,6 +125,10 @@ test("Console: the headline does not call files fully replicated while uploads a
     files: { ...status.files, isExact },
     replicas: { ...status.replicas, wanted: 2, present: 2 },
     remotes: [{ ...cloud, backlog: { files, bytes: files } }],
+    problems: [
+      ...(isExact ? [] : [problem("warning", "files-counting", "cluster")]),
+      ...(files === 0 ? [] : [problem("info", "remote-backlog", "cloud", { remote: "cloud", files })]),
+    ],
   }));
   await user.signInAsClient(credentials);
   await user.goTo("Cluster");
@@ -193,7 +208,12 @@ test("Console: the Cluster page names a failing webhook, and shows its backlog a
   const { page } = user;
   const lastError = { at, message: "the target responded with <b>503</b>" };
   const failing = { ...idleWebhook, name: "index", backlog: 1200, oldestAgeMs: 90_000, dropped: 7, lastError };
-  await rewriteStatus(page, (status) => ({ ...status, webhooks: [failing, idleWebhook] }));
+  const problems = [problem("warning", "webhook-failing", "index", { webhook: "index", error: lastError.message })];
+  await rewriteStatus(page, (status) => ({
+    ...status,
+    webhooks: [{ ...failing, state: "failing" }, idleWebhook],
+    problems,
+  }));
   await user.signInAsClient({ clientId: root.id, secret: root.secret });
 
   await page.getByRole("link", { name: "Cluster", exact: true }).click();

@@ -26,7 +26,7 @@ test("Route: a search stays while its files are opened and closed, and ends at a
 
 test("Route: links typed by hand lead to their page", () => {
   for (const view of ["cluster", "access", "activity", "buckets"]) assert.deepEqual(parseRoute(`#/${view}`), { view });
-  assert.deepEqual(parseRoute("#/rules"), { view: "buckets" });
+  assert.deepEqual(parseRoute("#/buckets"), { view: "buckets" });
   for (const view of ["files", "trash"])
     assert.deepEqual(parseRoute(`#/${view}`), { view, folder: "", file: undefined });
   assert.deepEqual(parseRoute("#/files/100%/"), { view: "files", folder: "100%/", file: undefined });

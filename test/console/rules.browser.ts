@@ -111,7 +111,7 @@ test("Console: the Buckets page leads to all settings, and a restricted key sees
   const { keyId, secret } = await client.addKey({ can: "write", folder: "logs/" });
   const guest = await ConsoleUser.open(browser, api, { viewport: { width: 390, height: 800 } });
   await guest.signInAsClient({ clientId: keyId, secret });
-  await guest.page.goto(`${api}/console#/rules`);
+  await guest.page.goto(`${api}/console#/buckets`);
   await guest.page.getByRole("button", { name: "Settings of logs/<b>web/" }).waitFor();
   assert.equal(await guest.page.getByText("secret/").count(), 0);
   await guest.assertAccessible();

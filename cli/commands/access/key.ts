@@ -4,7 +4,7 @@
 
 import { type Command, Option } from "commander";
 import { timeText } from "../../../client/display/format.ts";
-import type { ClientKey, NewKey } from "../../../client/index.ts";
+import type { NewKey } from "../../../client/index.ts";
 import { keyList, readAll } from "../../../client/operations/lists.ts";
 import { clusterCommand } from "../../cluster-command.ts";
 import { toFolderPrefix } from "../../options/common-options.ts";
@@ -24,11 +24,6 @@ interface AddOptions extends CommonOptions {
 }
 
 const maxDays = 3650;
-
-/** Nodes of older releases do not say. There, every plain key that writes without a limit administers. */
-function isAdmin({ admin, can, folder, endsAt, rights }: ClientKey): boolean {
-  return admin ?? (can === "write" && folder === "" && endsAt === null && rights === undefined);
-}
 
 export function addKey(program: Command): void {
   const key = program
@@ -80,7 +75,6 @@ export function addKey(program: Command): void {
       secretFile === undefined
         ? undefined
         : await readChosenSecret(session, secretFile, session.output.texts.questions.keySecret);
-    // Nodes of older releases know only `folder`.
     const scope =
       folders.length > 1 && !folders.includes("")
         ? { folders: [...folders] }
@@ -112,7 +106,7 @@ export function addKey(program: Command): void {
     await output.list(keys, (listed) => ({
       key: listed.keyId,
       label: listed.label,
-      can: isAdmin(listed) ? `${listed.can}, admin` : listed.can,
+      can: listed.admin ? `${listed.can}, admin` : listed.can,
       ...(listed.disabled && { can: output.styled("red", output.texts.clientStates.disabled) }),
       folder: listed.folder || null,
       ends: listed.endsAt && timeText(listed.endsAt),

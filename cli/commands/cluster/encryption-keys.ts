@@ -52,14 +52,14 @@ export function addEncryptionKeyCommands(encryption: Command): void {
 
 async function rotate(session: Session): Promise<void> {
   const texts = session.output.texts.encryptionKeys;
-  // The response alone does not tell: 0.6.0 omits `changed`, and a retry finds the rotation finished.
+  // The response alone does not tell: a retry finds the rotation finished.
   const earlier = await session.operator().encryptionKeys({ signal: session.signal });
   const answer = await session.operator().rotateEncryptionKey({ signal: session.signal });
   const openers = (keys: EncryptionKeysJson["keys"]) => keys.flatMap(({ openedBy }) => openedBy);
   const listed = (keys: readonly NodeKeys["key"][]) => [...new Set(keys.map(keyText))].join(", ");
   const needed = openers(answer.keys);
-  const changed = answer.changed === true || needed.length < openers(earlier.keys).length;
-  const state = { ...answer, changed, before: (answer.changed && answer.before) || earlier.keys };
+  const changed = answer.changed || needed.length < openers(earlier.keys).length;
+  const state = { ...answer, changed, before: answer.changed ? answer.before : earlier.keys };
   if (!changed) {
     session.setExitReason("failed");
     return await show(session, state, [texts.notRotated(listed(needed)), texts.whyNotRotated]);
@@ -67,7 +67,7 @@ async function rotate(session: Session): Promise<void> {
   const unneeded = state.nodes
     .flatMap(({ otherKey }) => otherKey ?? [])
     .filter((other) => needed.every(({ fingerprint }) => fingerprint !== other.fingerprint));
-  const opensBackups = state.earlierBackups?.some(({ reason }) => reason === "earlier-key") === true;
+  const opensBackups = state.earlierBackups.some(({ reason }) => reason === "earlier-key");
   const advice = opensBackups ? texts.neededByBackups : texts.unneeded;
   await show(session, state, [
     texts.rotated(listed(openers(state.before)), listed(needed)),
@@ -94,7 +94,7 @@ async function show({ output }: Session, state: EncryptionKeysJson, closing: rea
     keyText(node.key),
     keyText(node.otherKey),
     texts.states[nodeKeyState(node, state)],
-    ...(showsErasure ? [texts.erasure[node.erasure ?? "none"]] : []),
+    ...(showsErasure ? [texts.erasure[node.erasure]] : []),
   ]);
   output.result(state, [
     ...neededKeyLines(state, texts),

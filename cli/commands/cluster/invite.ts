@@ -59,7 +59,7 @@ export function addInvite(program: Command): void {
     output.note(invitation.isLocalOnly ? joining.localOnly(addresses) : joining.mustReach(addresses));
     // The invitation stands, whatever becomes of this request.
     const status = output.isJson ? undefined : await inviter.operator.cluster({ signal }).catch(() => undefined);
-    if (status?.failureCost?.machines.length === 1) output.note(joining.twoMachines);
+    if (status?.failureCost.machines.length === 1) output.note(joining.twoMachines);
   });
 }
 

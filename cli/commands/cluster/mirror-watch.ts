@@ -2,12 +2,7 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import { stateLabel } from "../../../client/display/remote-status.ts";
-import {
-  type ClusterStatusJson,
-  DepositoProblem,
-  type MirrorJson,
-  type MirrorStatusJson,
-} from "../../../client/index.ts";
+import { type ClusterStatusJson, type MirrorJson, type MirrorStatusJson } from "../../../client/index.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import type { Session } from "../../session.ts";
 
@@ -15,18 +10,9 @@ const pollMs = 500;
 /** Longer than the leader's longest pause between two attempts. */
 const maxStaleMs = 90_000;
 
-export async function listMirrors(session: Session): Promise<readonly MirrorJson[]> {
-  try {
-    return await session.operator().mirrors.list({ signal: session.signal });
-  } catch (error) {
-    // An older node has none.
-    if (error instanceof DepositoProblem && error.slug === "no-such-route") return [];
-    throw error;
-  }
-}
-
 export async function findMirror(session: Session, name: string): Promise<MirrorJson | undefined> {
-  return (await listMirrors(session)).find((each) => each.name.toLowerCase() === name.toLowerCase());
+  const mirrors = await session.operator().mirrors.list({ signal: session.signal });
+  return mirrors.find((each) => each.name.toLowerCase() === name.toLowerCase());
 }
 
 /**

@@ -5,7 +5,6 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import { type Command, Option } from "commander";
-import { problemsOf } from "../../../client/display/problem-list.ts";
 import {
   type AddNodeRequest,
   type ClusterNodeJson,
@@ -161,7 +160,7 @@ async function drain(session: Session, id: string, options: NodeOptions): Promis
   const { texts } = output;
   const result = await session.operator().drain(id, { signal });
   // A drain does not move set-aside blobs, so the disk is not free to be wiped afterwards.
-  const problems = problemsOf(await session.operator().cluster({ signal }));
+  const problems = (await session.operator().cluster({ signal })).problems;
   const setAside = problems.find(({ code, subject }) => code === "blobs-set-aside" && subject === id);
   if (setAside !== undefined) for (const line of problemLines(setAside, output, process.stderr)) output.note(line);
   const held: UnsafeFileJson[] = [];

@@ -14,21 +14,23 @@ export async function verify(session: Session, name: string): Promise<void> {
   const remote = (await remotes.list({ signal })).find((each) => each.name.toLowerCase() === name.toLowerCase());
   const totalBytes = (remote?.stored.bytes ?? 0) + (remote?.history?.bytes ?? 0);
   const transfer = (await output.openProgress(1, undefined)).start(name);
-  const onProgress = ({ files, bytes, historyFiles = 0, historyBytes = 0 }: RemoteVerification) => {
-    transfer.update(bytes + historyBytes, Math.max(bytes + historyBytes, totalBytes));
-    transfer.phase(texts.checked(files + historyFiles));
+  const showProgress = (files: number, bytes: number) => {
+    transfer.update(bytes, Math.max(bytes, totalBytes));
+    transfer.phase(texts.checked(files));
   };
-  onProgress({ files: 0, bytes: 0, damagedFiles: 0 });
+  const onProgress = ({ files, bytes, historyFiles, historyBytes }: RemoteVerification) =>
+    showProgress(files + historyFiles, bytes + historyBytes);
+  showProgress(0, 0);
   const result = await remotes.verify(name, { signal, onProgress });
   output.closeProgress();
-  const { files, bytes, damagedFiles, backups = 0, damagedBackups = 0, historyFiles = 0, historyBytes = 0 } = result;
+  const { files, bytes, damagedFiles, backups, damagedBackups, historyFiles, historyBytes } = result;
   output.result(result, [
     texts.verified(name, files, sizeText(bytes, locale), damagedFiles),
     ...(historyFiles > 0 ? [texts.verifiedHistory(name, historyFiles, sizeText(historyBytes, locale))] : []),
     ...(backups > 0 ? [texts.verifiedBackups(name, backups, damagedBackups)] : []),
     ...(await lossLines(session, result)),
   ]);
-  for (const other of result.skippedRemotes ?? []) output.note(texts.skippedRemote(name, other));
+  for (const other of result.skippedRemotes) output.note(texts.skippedRemote(name, other));
   const { mirrors: mirrorTexts } = output.texts;
   // A name that has passed the check, and is no remote's, is a mirror's.
   const mirrorHint = remote === undefined ? mirrorTexts.damagedHint(name) : undefined;
@@ -38,14 +40,14 @@ export async function verify(session: Session, name: string): Promise<void> {
   if (damagedFiles > 0)
     throw new CommandError("different", texts.damaged(name, damagedFiles), mirrorHint ?? texts.damagedHint);
   if (damagedBackups === 0) return;
-  const [point] = result.damagedPoints ?? [];
+  const [point] = result.damagedPoints;
   const hint = point === undefined ? texts.damagedBackupsHint(name) : texts.lossesHint(point.remote);
   throw new CommandError("different", texts.damagedBackups(name), mirrorHint ?? hint);
 }
 
 async function lossLines(
   session: Session,
-  { lostFiles = 0, losses = [], damagedPoints = [] }: RemoteVerification,
+  { lostFiles, losses, damagedPoints }: RemoteVerification,
 ): Promise<readonly string[]> {
   const { output } = session;
   const { remotes: texts } = output.texts;

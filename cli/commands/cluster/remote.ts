@@ -28,7 +28,6 @@ import { requireConsent } from "../../output/confirm.ts";
 import { loadCaCertificates } from "../../profile/certificate-authority.ts";
 import type { CommonOptions, Session } from "../../session.ts";
 import { addMirror, changeIfMirror, type MirrorOptions, printMirrors } from "./mirror.ts";
-import { listMirrors } from "./mirror-watch.ts";
 import { addRemoteBackup, followBackup } from "./remote-backup.ts";
 import { type RemoteCredentials, readRegion, readRemoteCredentials } from "./remote-credentials.ts";
 import { withFolder } from "./remote-folder.ts";
@@ -303,7 +302,7 @@ async function list(session: Session): Promise<void> {
     const remotes = await session.operator().remotes.list({ signal });
     const showsTable = !output.isJson && remotes.length > 0;
     await print(session, remotes, showsTable ? await session.operator().cluster({ signal }) : undefined);
-    await printMirrors(session, await listMirrors(session), [""]);
+    await printMirrors(session, await session.operator().mirrors.list({ signal: session.signal }), [""]);
     count = remotes.length;
   } catch (error) {
     if (!(error instanceof DepositoProblem && error.slug === "forbidden")) throw error;

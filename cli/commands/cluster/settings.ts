@@ -43,10 +43,9 @@ export function addSettings(program: Command): void {
   ).run(async (session, { idleUploads, encryption }: SettingsOptions) => {
     const { output, signal } = session;
     const edit = { idleUploadsDays: idleUploads, encryption: encryption === "off" ? null : encryption };
-    // A node of an earlier release reports no settings, and aborts no idle upload.
     const settings: StoreSettingsJson =
       (idleUploads ?? encryption) === undefined
-        ? ((await session.clusterView().cluster({ signal })).settings ?? { idleUploadsDays: 0 })
+        ? (await session.clusterView().cluster({ signal })).settings
         : await session.operator().editSettings(edit, { signal });
     const { encryptsAll, encryptsByRule } = output.texts.cluster;
     const encrypts = settings.encryption === undefined ? encryptsByRule : encryptsAll(settings.encryption);

@@ -6,9 +6,10 @@
 import { once } from "node:events";
 import type { Command } from "commander";
 import { timeText } from "../../../client/display/format.ts";
-import { needsAttention, problemsOf, type ShownProblem } from "../../../client/display/problem-list.ts";
+import { needsAttention } from "../../../client/display/problem-list.ts";
 import { remedyKey } from "../../../client/display/state-labels.ts";
 import type { ClusterStatusJson, JobJson, UnsafeFileJson } from "../../../client/index.ts";
+import type { HealthProblemJson } from "../../../client/wire/health.ts";
 import type { ExitReason } from "../../../node/process/exit-codes.ts";
 import { clusterCommand } from "../../cluster-command.ts";
 import { toFailure } from "../../errors/failure.ts";
@@ -60,7 +61,7 @@ export function addStatus(program: Command): void {
     if (options.watch === true) return await watch(session, options.interval);
     if (options.jobs === true) return await listJobs(session);
     const status = await session.clusterView().cluster({ signal: session.signal });
-    const problems = problemsOf(status).filter(needsAttention);
+    const problems = status.problems.filter(needsAttention);
     if (options.files === true) {
       // Standard output lists only files. The problems come first, because they may make the listing fail.
       for (const problem of problems) warnOf(problem, session);
@@ -74,17 +75,13 @@ async function show(session: Session, status: ClusterStatusJson): Promise<void> 
   const { output } = session;
   output.result(status, await describeCluster(status, output));
   if (status.leader === null) session.setExitReason("unavailable"); // monitoring scripts read the exit code
-  if (!output.isJson) return;
-  // Programs written for 0.6.0 read this problem from standard error.
-  for (const { code, subject, message } of problemsOf(status))
-    if (code === "public-writes") output.warning({ warning: code, folder: subject }, message);
 }
 
-function warnOf(problem: ShownProblem, { output }: Session): void {
+function warnOf(problem: HealthProblemJson, { output }: Session): void {
   output.warning({ warning: problem.code, ...problem }, problem.message, problemLines(problem, output, process.stderr));
 }
 
-function exitReasonFor(problems: readonly ShownProblem[]): ExitReason {
+function exitReasonFor(problems: readonly HealthProblemJson[]): ExitReason {
   if (problems.some(({ code }) => code === "files-lost")) return "unsafe";
   return problems.length > 0 ? "unavailable" : "done";
 }
@@ -104,7 +101,7 @@ async function listUnsafe(session: Session, options: StatusOptions): Promise<voi
   };
   if (clientId !== undefined || adminToken === undefined)
     for await (const file of session.client().unsafeFiles({ signal })) printFile(file);
-  if (adminToken !== undefined && (account?.operator ?? account?.root) !== true)
+  if (adminToken !== undefined && account?.operator !== true)
     for await (const file of session.operator().unsafeFiles({ signal }))
       if (file.client !== account?.clientId) printFile(file);
   if (remedies.size === 0) output.note(output.texts.allSafe);
@@ -119,7 +116,6 @@ async function listJobs(session: Session): Promise<void> {
   const head = [columns.node, columns.job, columns.state, columns.progress, columns.lastError];
   output.result(all, await output.table(head, rows));
   for (const { id, jobs } of all.nodes) {
-    if (jobs?.length === 0) output.note(words.none(id));
     if (jobs !== null) continue;
     output.note(words.noResponse(id));
     session.setExitReason("unavailable");

@@ -1,7 +1,6 @@
 /** `deposito webhook add|ls|rm|pause|resume|test`: manages the addresses to which the cluster sends events. */
 
 import type { Command } from "commander";
-import { problemsOf } from "../../../client/display/problem-list.ts";
 import type { WebhookJson } from "../../../client/index.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import { integerParser, withCommonOptions } from "../../options/common-options.ts";
@@ -80,7 +79,7 @@ async function list(session: Session): Promise<void> {
   else if (output.isJson) for (const webhook of webhooks) output.result(webhook, "");
   else {
     const status = await session.operator().cluster({ signal });
-    const problems = problemsOf(status).filter(({ code }) => code.startsWith("webhook-"));
+    const problems = status.problems.filter(({ code }) => code.startsWith("webhook-"));
     output.result(webhooks, [
       ...(await definitionTable(webhooks, output)),
       "",

@@ -1,7 +1,6 @@
 /** `deposito what-if`: predicts how shutting down nodes or machines would affect the quorum, writes and files. */
 
 import type { Command } from "commander";
-import { isSafeToStop } from "../../../client/display/older-node-problems.ts";
 import type { WhatIfJson } from "../../../client/index.ts";
 import { clusterCommand } from "../../cluster-command.ts";
 import type { Output } from "../../output/output.ts";
@@ -24,7 +23,7 @@ export function addWhatIf(program: Command): void {
   ).run(async (session, nodes: string[]) => {
     const impact = await session.clusterView().whatIf(nodes, { signal: session.signal });
     session.output.result(impact, await describeImpact(impact, session.output));
-    if (!isSafeToStop(impact)) session.setExitReason("unsafe");
+    if (!impact.safe) session.setExitReason("unsafe");
   });
 }
 

@@ -71,7 +71,7 @@ async function readSpace(session: Session, prefix: string, isRequested: boolean)
     const { folders } = space;
     return { folders, isCounted: space.isCounted, ...(folders.length === 0 && space.isPartial && { isPartial: true }) };
   } catch (error) {
-    const isUnavailable = error instanceof DepositoProblem && ["no-such-route", "forbidden"].includes(error.slug);
+    const isUnavailable = error instanceof DepositoProblem && error.slug === "forbidden";
     if (isRequested || !isUnavailable) throw error;
     return undefined;
   }

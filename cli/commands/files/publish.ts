@@ -109,19 +109,13 @@ async function unpublish(session: Session, folder: string): Promise<void> {
       ? error
       : new CommandError("refused", error.detail, texts.unpublishParentHint(shellQuote(parent)));
   });
-  // A node of an earlier release unpublishes only the folder itself and does not refuse, so check what is still public.
-  const remaining = (await published(folder))
-    .filter((entry) => entry.folder.startsWith(folder) || (entry.files === "all" && folder.startsWith(entry.folder)))
-    .map((entry) => entry.folder);
-  const ended = before.filter((entry) => entry !== folder && entry.startsWith(folder) && !remaining.includes(entry));
+  const ended = before.filter((entry) => entry !== folder && entry.startsWith(folder));
   const wasPublic = publications.some((entry) => publicPartOf(entry, folder) !== undefined);
   // A mistyped folder must not look like a success while the intended one stays public.
   const lines = wasPublic
     ? [folder, ...ended.map(texts.unpublishedSubfolder)]
     : [texts.nothingWasPublic(folder), ...(await published("")).map((entry) => texts.stillPublic(entry.folder))];
   output.result({ folder, published: false, ended, wasPublic }, lines);
-  for (const entry of remaining)
-    session.fail(new CommandError("conflict", texts.stillPublic(entry), texts.unpublishParentHint(shellQuote(entry))));
 }
 
 function isBadName(error: unknown): boolean {
@@ -144,9 +138,9 @@ async function isAddressGuessed(session: Session): Promise<boolean> {
   return status !== undefined && session.endpoints.every((endpoint) => isS3Guessed(status, endpoint));
 }
 
-/** Whether the folder's own URL shows anything. A node of an earlier release does not say. */
-function hasFrontPage({ frontPage, list, indexPage }: PublicFolderJson): boolean {
-  return frontPage === undefined ? list || indexPage !== null : frontPage !== "none";
+/** Whether the folder's own URL shows anything. */
+function hasFrontPage({ frontPage }: PublicFolderJson): boolean {
+  return frontPage !== "none";
 }
 
 /** A program gets the folder's URL, to which it can append names. A person gets a link that works, or the public name. */

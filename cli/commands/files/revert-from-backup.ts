@@ -3,7 +3,6 @@
 import { choosePoint } from "../../../client/base/choose-point.ts";
 import { timeWithSeconds } from "../../../client/display/format.ts";
 import { sizeText } from "../../../client/display/sizes.ts";
-import { DepositoProblem } from "../../../client/errors.ts";
 import type { PointRevertResult } from "../../../client/operations/revert-to-point.ts";
 import type { RecoveryPoint } from "../../../client/wire/versions.ts";
 import { CommandError } from "../../errors/command-error.ts";
@@ -113,10 +112,7 @@ async function pointAsOf(session: Session, name: string, asOf: Date): Promise<Re
 async function newestPointWith(session: Session, name: string): Promise<RecoveryPoint> {
   const { output, signal } = session;
   const texts = output.texts.fromBackup;
-  const page = await findName(session, name, { signal }).catch((error: unknown) => {
-    if (!(error instanceof DepositoProblem) || error.slug !== "no-such-route") throw error;
-    throw new CommandError("failed", texts.cannotSearch, texts.cannotSearchHint);
-  });
+  const page = await findName(session, name, { signal });
   const point = choosePoint(page.points, { hasName: ({ hasFiles }) => hasFiles });
   if (point === undefined) {
     const [message, hint] =

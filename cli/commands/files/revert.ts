@@ -207,7 +207,7 @@ async function noVersionHint(session: Session, name: string): Promise<string> {
   const { output, signal } = session;
   const { texts } = output;
   const rules = await rulesAround(session.client(), [name], { signal }).catch((error: unknown) => {
-    // Older nodes do not let a restricted key read rules.
+    // A failure to read the rules must not replace the error that this advice belongs to.
     if (!(error instanceof DepositoProblem)) throw error;
     return undefined;
   });
@@ -244,12 +244,7 @@ async function revertToTime(session: Session, name: string, to: Date, options: R
   const { hasFile, prefix, exact } = await resolveTarget(session, name);
   const target = { prefix, exact, all: prefix === "" };
   const fields = { prefix, to: to.toISOString(), dryRun: options.dryRun === true };
-  const { plannedAt, ...plan } = await versions
-    .revertFolder({ ...target, to, dryRun: true, signal })
-    .catch((error: unknown) => {
-      if (target.exact !== true || !(error instanceof DepositoProblem) || error.slug !== "invalid-body") throw error;
-      throw new CommandError("failed", texts.fileRevertUnsupported, texts.revertToVersionHint(shellQuote(name)));
-    });
+  const { plannedAt, ...plan } = await versions.revertFolder({ ...target, to, dryRun: true, signal });
   // For a single file, finding a version or a current file makes gaps in the history irrelevant.
   const ignoresGaps = target.exact === true && (hasFile === true || plan.reverted + plan.lost > 0);
   const gapEndOf = ({ completeSince }: FolderRevertResult) =>

@@ -7,9 +7,9 @@
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { noRemote } from "../../../client/base/remote-address.ts";
 import { acceptedEdit, effectsOf, isRisky, type RuleEffect, removalOf } from "../../../client/display/folder-rules.ts";
-import { problemsOf, type ShownProblem } from "../../../client/display/problem-list.ts";
 import type { FolderRulesJson, RulesEdit } from "../../../client/index.ts";
 import { readAll, ruleList, rulesAround } from "../../../client/operations/lists.ts";
+import type { HealthProblemJson } from "../../../client/wire/health.ts";
 import { clusterCommand } from "../../cluster-command.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import { integerParser, toFolderPrefix } from "../../options/common-options.ts";
@@ -268,7 +268,7 @@ async function applyAndReport(
 }
 
 /** The pause after a restore, if it keeps the edit from reaching existing files. */
-async function readPause(session: Session, edit: RulesEdit): Promise<ShownProblem | undefined> {
+async function readPause(session: Session, edit: RulesEdit): Promise<HealthProblemJson | undefined> {
   const { output, signal } = session;
   const { replicas, later, deleteAfterDays, keepVersionsDays, endUploadsAfterDays } = edit;
   const paused = [replicas, later, deleteAfterDays, keepVersionsDays, endUploadsAfterDays];
@@ -278,7 +278,7 @@ async function readPause(session: Session, edit: RulesEdit): Promise<ShownProble
     .client()
     .cluster({ signal })
     .catch(() => undefined);
-  return status && problemsOf(status).find(({ code }) => code === "rules-paused");
+  return status && status.problems.find(({ code }) => code === "rules-paused");
 }
 
 function changesPlacement({ replicas, later, remote }: RulesEdit): boolean {

@@ -18,9 +18,8 @@ function slugOf(error: unknown): string | undefined {
   return error instanceof DepositoProblem ? error.slug : undefined;
 }
 
-function revertCommand(name: string, at: string | undefined, ...flags: readonly string[]): string {
-  const time = at === undefined ? [] : ["--as-of", at];
-  return ["deposito revert", shellQuote(name), ...time, "--from-backup", ...flags, "--dry-run"].join(" ");
+function revertCommand(name: string, at: string, ...flags: readonly string[]): string {
+  return ["deposito revert", shellQuote(name), "--as-of", at, "--from-backup", ...flags, "--dry-run"].join(" ");
 }
 
 /** For a user who has only asked what there is. It deletes nothing, and does not propose to revert the whole store. */
@@ -135,7 +134,7 @@ export async function noteOtherPoints(
     if (newest !== undefined)
       output.note(texts.otherFiles[side](files, error === undefined, revertCommand(name, newest.at, ...flags)));
   }
-  if (error !== undefined && slugOf(error) !== "no-such-route") output.note(texts.unfinished(historyCommand(name)));
+  if (error !== undefined) output.note(texts.unfinished(historyCommand(name)));
   return sides.earlier.files + sides.later.files > 0;
 }
 
@@ -178,19 +177,12 @@ export async function suggestBackup(session: Session, name: string, asOf?: Date)
     if (point !== undefined) output.note(hint(timeWithSeconds(point.at), revertCommand(name, point.at)));
     else for (const line of unsearchedLines(session, name, page, asOf)) output.note(line);
   });
-  if (error !== undefined) await noteFailedSearch(session, name, error, asOf);
+  if (error !== undefined) noteFailedSearch(session, name, error);
 }
 
-async function noteFailedSearch(session: Session, name: string, error: unknown, asOf?: Date): Promise<void> {
-  const { output } = session;
-  const texts = output.texts.fromBackup;
-  const slug = slugOf(error);
-  if (slug === "forbidden") return output.note(texts.askAdministrator(historyCommand(name)));
-  if (slug !== "no-such-route") return output.note(texts.unfinished(historyCommand(name)));
-  await attempt(session, async ({ signal }) => {
-    if ((await session.client().versions.points({ signal })).length > 0)
-      output.note(texts.olderServer(revertCommand(name, asOf?.toISOString() ?? "TIME")));
-  });
+function noteFailedSearch({ output }: Session, name: string, error: unknown): void {
+  const { askAdministrator, unfinished } = output.texts.fromBackup;
+  output.note((slugOf(error) === "forbidden" ? askAdministrator : unfinished)(historyCommand(name)));
 }
 
 export function isMissing(error: unknown): boolean {
@@ -246,8 +238,7 @@ export async function addBackupList(
     // Scripts take each piped row for a version.
     isFound = await listBackup(session, name, scopes, { ...options, asNotes: !session.output.isTerminal });
   });
-  const isExpected = slugOf(error) === "forbidden" || slugOf(error) === "no-such-route";
-  if (error !== undefined && !(hasVersions && isExpected)) await noteFailedSearch(session, name, error);
+  if (error !== undefined && !(hasVersions && slugOf(error) === "forbidden")) noteFailedSearch(session, name, error);
   return isFound;
 }
 

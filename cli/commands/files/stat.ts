@@ -1,7 +1,6 @@
 /** `deposito stat`: shows a file's metadata, its health, and the node and state of each replica. */
 
 import type { Command } from "commander";
-import { hasMaskedDigest } from "../../../client/base/masked-digest.ts";
 import { authorLabels, authorText } from "../../../client/display/author.ts";
 import { timeText } from "../../../client/display/format.ts";
 import { holderText } from "../../../client/display/remote-status.ts";
@@ -42,7 +41,7 @@ async function describe({ output }: Session, record: FileRecordJson): Promise<re
   const rows = [
     [fields.size, `${sizeText(record.size, texts.locale)} (${record.size.toLocaleString(texts.locale)} B)`],
     // Only the customer's key reveals the digest of such a file.
-    ...(hasMaskedDigest(record) ? [] : [["sha256", record.sha256] as const]),
+    ...(record.masked ? [] : [["sha256", record.sha256] as const]),
     ...(record.encryption === undefined ? [] : [[columns.encryption, record.encryption] as const]),
     [fields.type, record.contentType],
     [fields.version, String(record.version)],

@@ -26,7 +26,7 @@ const en = {
     "key-unavailable": () => "S3 requests and encrypted files fail: no running node has the encryption key.",
     "node-lacks-key": ({ node, wrongKey }: { readonly node: string; readonly wrongKey?: string }) =>
       `Node ${node} has ${wrongKey === undefined ? "no encryption key" : `the wrong encryption key, ${wrongKey}`}.`,
-    "encryption-waiting": () => "Encryption has not begun: it needs level 6, and the same key on all nodes.",
+    "encryption-waiting": () => "Encryption has not begun: it needs the same key on all nodes.",
   },
   steps: {
     "list-unsafe-files": () => "List the affected files.",
@@ -80,7 +80,7 @@ const pt: typeof en = {
       "As requisições S3 e os arquivos criptografados falham: nenhum nó ativo tem a chave de criptografia.",
     "node-lacks-key": ({ node, wrongKey }) =>
       `O nó ${node} ${wrongKey === undefined ? "não tem chave de criptografia" : `tem a chave de criptografia errada, ${wrongKey}`}.`,
-    "encryption-waiting": () => "A criptografia não começou: ela exige o nível 6 e a mesma chave em todos os nós.",
+    "encryption-waiting": () => "A criptografia não começou: ela exige a mesma chave em todos os nós.",
   },
   steps: {
     "list-unsafe-files": () => "Liste os arquivos afetados.",

@@ -40,7 +40,7 @@ interface RemoveProps extends Omit<BatchDialogProps, "entries"> {
 export function ConfirmRemove({ entries, sum, title, onRemove, onClose }: RemoveProps) {
   const { selection, file, actions } = text.value;
   const names = entries.map(({ name }) => name);
-  // This request may fail: an access key may not read folder rules, and older nodes do not support them.
+  // This request may fail: an access key may not read folder rules.
   const { key, data: rules } = useQuery(
     "rules",
     async (signal) => client.value && (await rulesAround(client.value, names, { signal })).folders,

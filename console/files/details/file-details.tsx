@@ -2,7 +2,6 @@
 
 import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import { hasMaskedDigest } from "../../../client/base/masked-digest.ts";
 import { escapeUnprintable } from "../../../client/display/invisible-characters.ts";
 import { holderText } from "../../../client/display/remote-status.ts";
 import { fileLabelKey, remedyKey } from "../../../client/display/state-labels.ts";
@@ -122,7 +121,7 @@ function RecordDetails({ record }: { readonly record: FileRecordJson }) {
               {record.encryption === "sse-c" ? strings.withCustomerKey : strings.withClusterKey}
             </Fact>
           )}
-          {!hasMaskedDigest(record) && (
+          {!record.masked && (
             <div class="digest">
               <dt>
                 sha256 <CopyButton value={record.sha256} label="sha256" />

@@ -153,7 +153,7 @@ async function* pagesOf(
   }
 }
 
-/** Several words match in any order. A node that refuses them, because it is older, searches for the whole text. */
+/** Several words match in any order. If the node refuses them as too many, it searches for the whole text. */
 async function readPage(
   api: DepositoClient,
   query: Parameters<DepositoClient["page"]>[0],

@@ -22,10 +22,10 @@ export interface BucketRow {
   readonly bytes: number;
 }
 
-/** The space of one top-level folder, or of all. Undefined if the caller may not know, or the node is too old to say. */
+/** The space of one top-level folder, or of all. Undefined if the caller may not know. */
 export async function readSpace(folder: string, signal?: AbortSignal): Promise<SpaceReport | undefined> {
   const api = client.peek();
-  return api && (await spaceOf(api, folder, { signal }).catch(unlessUnavailable));
+  return api && (await spaceOf(api, folder, { signal }).catch(unlessForbidden));
 }
 
 export interface BucketRows extends ListPage<BucketRow> {
@@ -42,12 +42,12 @@ export async function readBucketRows(
   request: PageRequest & { readonly signal: AbortSignal },
 ): Promise<BucketRows> {
   const { search, after, signal } = request;
-  const page = await bucketList(api)(request).catch(unlessUnavailable);
+  const page = await bucketList(api)(request).catch(unlessForbidden);
   const { entries: buckets = [], next } = page ?? {};
   const range = { after: after && `${after}/`, last: next && `${next}/` };
   const reports = await Promise.all(
     search === undefined
-      ? [api.space.readRange(range, { signal }).catch(unlessUnavailable)]
+      ? [api.space.readRange(range, { signal }).catch(unlessForbidden)]
       : buckets.map(({ name }) => readSpace(`${name}/`, signal)),
   );
   const isWhole = (search ?? after ?? next) === undefined;
@@ -64,8 +64,8 @@ export async function readBucketRows(
   };
 }
 
-function unlessUnavailable(error: unknown): undefined {
-  if (error instanceof DepositoProblem && ["forbidden", "no-such-route"].includes(error.slug)) return undefined;
+function unlessForbidden(error: unknown): undefined {
+  if (error instanceof DepositoProblem && error.slug === "forbidden") return undefined;
   throw error;
 }
 

@@ -33,8 +33,7 @@ export async function remainingBuckets(api: DepositoClient, emptied: readonly st
   return remaining;
 }
 
-/** `precondition-failed`: below level 5, the trash would go with the bucket's rules. */
-const reasonsToStay = ["bucket-not-empty", "forbidden", "precondition-failed", "invalid-name"];
+const reasonsToStay = ["bucket-not-empty", "forbidden", "invalid-name"];
 
 export function hasRulesBesidesTrash(rules: readonly FolderRulesJson[], bucket: string): boolean {
   return rules.some(

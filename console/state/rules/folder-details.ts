@@ -4,8 +4,8 @@ import { isBucketName } from "../../../client/base/bucket-names.ts";
 import { DepositoProblem } from "../../../client/index.ts";
 import { client } from "../session.ts";
 
-/** An older node lacks the route, a folder without files or settings is no bucket yet, and a key may lack the right. */
-const reasonsForAbsence = ["no-such-route", "bucket-not-found", "forbidden"];
+/** A folder without files or settings is no bucket yet, and a key may lack the right. */
+const reasonsForAbsence = ["bucket-not-found", "forbidden"];
 
 async function ifAvailable<Part>(request: Promise<Part> | undefined): Promise<Part | undefined> {
   try {

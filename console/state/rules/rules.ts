@@ -2,14 +2,13 @@
 
 import { effect, signal } from "@preact/signals";
 import type { RulesEdit } from "../../../client/index.ts";
-import { DepositoProblem } from "../../../client/index.ts";
 import { refreshed, rulesAround } from "../../../client/operations/lists.ts";
-import type { AllRules } from "../../../client/wire/rules.ts";
+import type { RulesOverview } from "../../../client/operations/rules.ts";
 import { readPublicFolders } from "../files/public-folders.ts";
 import { client, owner } from "../session.ts";
 
 /** The rules that `readRules` has found. Undefined before its first answer. */
-export const rules = signal<AllRules | undefined>(undefined);
+export const rules = signal<RulesOverview | undefined>(undefined);
 
 // The next client that signs in must not see the previous client's rules.
 effect(() => {
@@ -18,7 +17,7 @@ effect(() => {
 });
 
 /** Reads the rules that reach `names`. Those of other top-level folders stay as they were read last. */
-export async function readRules(names: readonly string[], signal?: AbortSignal): Promise<AllRules | undefined> {
+export async function readRules(names: readonly string[], signal?: AbortSignal): Promise<RulesOverview | undefined> {
   const [id, api] = [owner.peek(), client.peek()];
   const loaded = api && (await rulesAround(api, names, { signal }));
   if (owner.peek() === id)
@@ -28,11 +27,8 @@ export async function readRules(names: readonly string[], signal?: AbortSignal):
 
 /** Loads the rules and the public folders that reach `names`. */
 export async function readSettings(names: readonly string[], signal?: AbortSignal): Promise<void> {
-  const loaded = await readRules(names, signal);
-  await readPublicFolders(names, signal).catch((error: unknown) => {
-    // A node of an earlier release refuses a key that may not publish.
-    if (loaded?.canChange !== false || !(error instanceof DepositoProblem && error.slug === "forbidden")) throw error;
-  });
+  await readRules(names, signal);
+  await readPublicFolders(names, signal);
 }
 
 export async function changeRules(edit: RulesEdit): Promise<void> {

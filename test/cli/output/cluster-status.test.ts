@@ -12,10 +12,15 @@ const status: ClusterStatusJson = {
   leader: "n1",
   term: 1,
   commitIndex: 1,
-  level: 2,
+  level: 11,
   nodes: [],
   replicas: { wanted: 2, present: 1, missing: 0, damaged: 0, away: 1, unplaced: 0 },
   files: { total: 1, short: 0, atRisk: 0, unreadable: 0, lost: 0, isExact: true },
+  settings: { idleUploadsDays: 0 },
+  writes: { blockedBy: null, neededNodes: 1, usableNodes: 1 },
+  failureCost: { costsNothing: true, isExact: true, spareMachines: 1, machines: [], disks: [] },
+  sizesRounded: false,
+  problems: [],
   trouble: null,
 };
 
@@ -38,7 +43,7 @@ test("Status: on a terminal, one server speaks of its space and not of a cluster
     bytes: 2048,
     freeBytes: 4096,
   } as ClusterNodeJson;
-  const loss = { name: "nas", files: 1, bytes: 2048, stopsCluster: true };
+  const loss = { name: "nas", files: 1, bytes: 2048, stopsCluster: true, stopsWrites: true };
   const failureCost = { costsNothing: false, isExact: true, spareMachines: 0, machines: [loss], disks: [] };
   const one = { ...status, nodes: [node], failureCost, problems: [] };
   const textOn = async (isTerminal: boolean) => {

@@ -6,8 +6,7 @@ import { silentProgress } from "../../../cli/output/progress.ts";
 import { Session } from "../../../cli/session.ts";
 import { depositFile } from "../../../cli/upload/deposit-file.ts";
 import { compareBytes } from "../../../cli/upload/remote-records.ts";
-import { startFaultyProxy } from "../../client/support/faulty-proxy.ts";
-import { runCommand, runShell } from "../../support/run-deposito.ts";
+import { runShell } from "../../support/run-deposito.ts";
 import { temporaryFolder } from "../../support/serve.ts";
 import { startCliUser } from "../support/cli-user.ts";
 
@@ -15,31 +14,19 @@ describe("Command line: an original that check or put reports as safe can be del
   const { api, client, environment, run } = await startCliUser();
   const { cluster } = api;
 
-  test("a lost file is detected even with 0.1.0 nodes, which do not report file health", async (t) => {
+  test("a lost file is detected by check and stat, and put sends its bytes again", async (t) => {
     const folder = temporaryFolder(t);
     writeFileSync(join(folder, "file"), "bytes");
     assert.equal((await run(["put", "file"], { folder })).code, 0);
     const requests: string[] = [];
     api.server.on("request", ({ method, url }) => requests.push(`${method} ${url}`));
-    const old = await startFaultyProxy(`http://127.0.0.1:${api.port}`, {
-      // The replacements have the same length, so that `Content-Length` stays valid.
-      toClient: () => (bytes) =>
-        Buffer.from(
-          bytes
-            .toString("latin1")
-            .replace(/"state":"(?=lost|safe)/g, '"other":"')
-            .replaceAll('"remedy"', '"others"'),
-          "latin1",
-        ),
-    });
-    const runOnOldNode = (...args: string[]) =>
-      runCommand(args, { ...environment, DEPOSITO_ENDPOINTS: old }, { folder });
-    assert.match((await runOnOldNode("check", "file")).stdout, /^same /);
+    const runInFolder = (...args: string[]) => run(args, { folder });
+    assert.match((await runInFolder("check", "file")).stdout, /^same /);
     await cluster.loseReplicas(await cluster.record(0, "file"));
-    const { code, stdout } = await runOnOldNode("check", "file");
+    const { code, stdout } = await runInFolder("check", "file");
     assert.deepEqual([code, stdout], [8, "lost  file\n"]);
-    assert.match((await runOnOldNode("stat", "file")).stdout, /lost: no node can read the data/);
-    await runOnOldNode("put", "file");
+    assert.match((await runInFolder("stat", "file")).stdout, /lost: no node can read the data/);
+    await runInFolder("put", "file");
     assert.ok(requests.includes("POST /v1/archive"), "the bytes are sent again");
   });
 

@@ -11,20 +11,16 @@ import { InProcessCluster, someBytes } from "../../support/in-process-cluster.ts
 let requests: string[] = [];
 /** Called after the node has handled a request. It may throw to simulate a lost response. */
 let onResponse: (path: string) => void = () => undefined;
-let isOld = false;
 const cluster = await InProcessCluster.start({ nodes: 3 });
 const api = await HttpClient.open(cluster, 0);
 
 function client(): DepositoClient {
   requests = [];
   onResponse = () => undefined;
-  isOld = false;
   const fetch: typeof globalThis.fetch = async (input, init) => {
     const url = new URL(input as string);
     const { pathname } = url;
     requests.push(`${init?.method} ${pathname}`);
-    const isNew = /^\/v1\/(archive|changes)/.test(pathname);
-    if (isOld && isNew) url.pathname = "/v1/none";
     const response = await globalThis.fetch(url, init);
     onResponse(pathname);
     return response;
@@ -165,15 +161,6 @@ test("Library: batched calls for the same file all take effect, even if the node
   const batch = client().batch();
   const results = await Promise.all(["one", "two"].map((text) => batch.put("at-once", text)));
   assert.deepEqual(new Set(outcomes(results)), new Set(["created", "replaced"]));
-});
-
-test("Library: with nodes of an earlier release, each file gets its own request", async () => {
-  const own = client();
-  isOld = true;
-  assert.deepEqual(new Set(outcomes(await all(own.putMany(files("old", 5))))), new Set(["created"]));
-  const records = await all(own.list({ prefix: "old/" }));
-  assert.ok((await all(own.getMany(records))).every((file) => "bytes" in file));
-  assert.deepEqual(new Set(outcomes(await all(own.removeMany(records)))), new Set(["removed"]));
 });
 
 test("Library: an option that a file leaves undefined takes the common value, for small and large files", async () => {

@@ -133,17 +133,6 @@ test("Library: files that succeeded in a batch keep their result when the retry 
   );
 });
 
-test("Library: a batch retry that reaches an older node does not fall back to one request per file", async () => {
-  const removed = (name: string) => ({ name, outcome: "removed" });
-  const later = { type: "/problems/no-quorum", status: 503, title: "", detail: "" };
-  const responses = [[removed("a"), { name: "b", outcome: "refused", problem: later }], [removed("b")]];
-  const { client, keys } = scripted((host) =>
-    host === "one" ? Response.json({ results: responses.shift() }) : problem(404, "no-such-route"),
-  );
-  assert.deepEqual(await Array.fromAsync(client.removeMany([{ name: "a" }, { name: "b" }])), ["a", "b"].map(removed));
-  assert.equal(keys.size, 1);
-});
-
 test("Library: files deposited by digest keep their result when the upload of the others is refused", async () => {
   const unknown = { type: "/problems/file-not-found", status: 404, title: "", detail: "" };
   const results = [
@@ -174,18 +163,4 @@ test("Library: a queued batch call is aborted by its own signal, and is not sent
   await Promise.all([...waiting, ...calls()].map((call) => assert.rejects(call, /enough/)));
   await assert.rejects(batch.remove("d"), { slug: "forbidden" });
   assert.equal(hosts.length, 1);
-});
-
-test("Library: with older nodes, a folder's rules are reported to stay, and a history does not follow moves", async () => {
-  const answering = (refusal: () => Response, json: object) => {
-    const fetch: typeof globalThis.fetch = async (input, init) =>
-      /rule-moves|origins/.test(new Request(input, init).url) ? refusal() : Response.json(json);
-    return new DepositoClient({ endpoints: ["http://one"], clientId: "id", secret: "secret", fetch });
-  };
-  const { rules } = answering(() => problem(404, "no-such-route"), { folders: [{ folder: "a/in/", replicas: 1 }] });
-  assert.deepEqual(await rules.move("a/", "c/"), { outcome: "stayed", reason: "old-node" });
-  assert.deepEqual(await rules.move("b/", "c/"), { outcome: "none" });
-  const page = { versions: [{ name: "a", version: 1 }], next: null };
-  const { versions } = answering(() => problem(400, "invalid-query"), page);
-  assert.deepEqual(await Array.fromAsync(versions.entries("a", { followMoves: true })), page.versions);
 });

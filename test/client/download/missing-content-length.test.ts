@@ -7,10 +7,10 @@ describe("Library: behind a proxy that removes Content-Length", async () => {
   const api = await startApi();
   const endpoints = [`http://127.0.0.1:${api.port}`];
 
-  /** Returns a client behind the proxy. `intercept` simulates the responses of older nodes. */
-  function clientBehind(intercept?: (request: Headers) => Response | undefined): DepositoClient {
+  /** Returns a client behind the proxy. */
+  function clientBehind(): DepositoClient {
     const withoutLength: typeof fetch = async (input, init) => {
-      const response = intercept?.(new Headers(init?.headers)) ?? (await fetch(input, init));
+      const response = await fetch(input, init);
       const headers = new Headers(response.headers);
       headers.delete("content-length");
       return new Response(response.body, { status: response.status, headers });
@@ -27,21 +27,6 @@ describe("Library: behind a proxy that removes Content-Length", async () => {
       assert.equal(await got.text(), text);
     });
   }
-
-  test("an empty file is downloaded from older nodes, which refuse a range of it", async () => {
-    await clientBehind().put("old", "");
-    const unsatisfiable = JSON.stringify({
-      type: "/problems/range-not-satisfiable",
-      title: "No such range",
-      status: 416,
-    });
-    const headers = { "content-type": "application/problem+json", "content-range": "bytes */0" };
-    const old = clientBehind((request) =>
-      request.has("range") ? new Response(unsatisfiable, { status: 416, headers }) : undefined,
-    );
-    const got = await old.get("old");
-    assert.deepEqual([got.size, await got.text()], [0, ""]);
-  });
 
   test("a range reports the size of the whole file", async () => {
     const client = clientBehind();

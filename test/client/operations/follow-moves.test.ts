@@ -4,8 +4,8 @@ import { DepositoClient } from "../../../client/index.ts";
 import { HttpClient } from "../../api/s3/support/http-client.ts";
 import { InProcessCluster } from "../../support/in-process-cluster.ts";
 
-async function setUp(options: { readonly level?: number } = {}) {
-  const cluster = await InProcessCluster.start({ nodes: 1, ...options });
+async function setUp() {
+  const cluster = await InProcessCluster.start({ nodes: 1 });
   const endpoints = [`http://127.0.0.1:${(await HttpClient.open(cluster, 0)).port}`];
   const client = new DepositoClient({ endpoints, clientId: cluster.client, secret: cluster.secret });
   await client.rules.set({ folder: "", keepVersionsDays: 7 });
@@ -80,15 +80,6 @@ test("History: a restricted key neither sees nor restores what a file was outsid
   await assert.rejects(restricted.versions.revert("open/b", first.version, { from: "secret/a" }), {
     slug: "file-not-found",
   });
-});
-
-test("History: a move below level 5 stores no origin, and no version of another name is restored", async () => {
-  const { client } = await setUp({ level: 4 });
-  const { version } = await client.put("a", "1");
-  await client.put("a", "2");
-  await client.move("a", "b");
-  await assert.rejects(client.versions.revert("b", version, { from: "a" }), { slug: "precondition-failed" });
-  assert.deepEqual(await historyOf(client, "b"), ["b=2"]);
 });
 
 for (const isVersioned of [false, true])

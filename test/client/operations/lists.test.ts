@@ -9,23 +9,9 @@ useCheapKeyDerivation();
 
 const names = ["one", "one-two", "three"];
 
-/** `older` talks to the same node, but gets an earlier release's refusal of the queries that it lacks. */
 async function start() {
   const api = await startApi();
-  const options = { endpoints: [`http://127.0.0.1:${api.port}`], ...api.client };
-  const client = new DepositoClient(options);
-  const older = new DepositoClient({
-    ...options,
-    fetch: (url, init) => {
-      const { pathname, search } = new URL(url instanceof Request ? url.url : url);
-      const isNew = pathname === "/v1/buckets" ? /search=/ : /search=|limit=|folder=/;
-      if (!isNew.test(search)) return fetch(url, init);
-      const problem = { type: "/problems/invalid-query", title: "Invalid query", status: 400, detail: search };
-      return Promise.resolve(
-        Response.json(problem, { status: 400, headers: { "content-type": "application/problem+json" } }),
-      );
-    },
-  });
+  const client = new DepositoClient({ endpoints: [`http://127.0.0.1:${api.port}`], ...api.client });
   for (const name of names) {
     await client.put(`${name}/file`, name);
     await client.rules.set({ folder: `${name}/`, deleteAfterDays: 9 });
@@ -34,30 +20,27 @@ async function start() {
     await client.addGroup({ name, members: [name] });
     await client.addKey({ label: `key-${name}-label`, can: "read" });
   }
-  return { client, older };
+  return client;
 }
 
-test("Lists: an older node gives the same entries, with and without a search", async () => {
-  const { client, older } = await start();
+test("Lists: a search narrows each list, whatever its case", async () => {
+  const client = await start();
   const { userList, keyList, groupList, policyList, bucketList, ruleList, publicationList } = lists;
-  for (const listOf of [userList, keyList, groupList, policyList, bucketList, ruleList, publicationList])
-    for (const search of [undefined, listOf === policyList ? "READ" : "E-TWO"]) {
-      const read = async (from: DepositoClient) =>
-        JSON.stringify(await lists.readAll<object>(listOf(from), { search }), (field, value: unknown) =>
-          field === "memberCount" || field === "hasMoreHolders" ? undefined : value,
-        );
-      assert.notEqual(await read(client), "[]");
-      assert.equal(await read(older), await read(client), listOf.name);
-    }
+  for (const listOf of [userList, keyList, groupList, policyList, bucketList, ruleList, publicationList]) {
+    const count = async (search?: string) => (await lists.readAll<object>(listOf(client), { search })).length;
+    const found = await count(listOf === policyList ? "READ" : "E-TWO");
+    assert.ok(found > 0 && found < (await count()), listOf.name);
+  }
 });
 
-test("Lists: the settings around names leave out other buckets, except on an older node", async () => {
-  const { client, older } = await start();
+test("Lists: the settings around names leave out other buckets", async () => {
+  const client = await start();
   await client.rules.set({ folder: "", deleteAfterDays: 99 });
-  const around = async (from: DepositoClient) =>
-    (await lists.rulesAround(from, ["three/a/b", "one/c"])).folders.map(({ folder }) => folder);
-  assert.deepEqual(await around(client), ["", "one/", "three/"]);
-  assert.deepEqual(await around(older), ["", "one-two/", "one/", "three/"]);
+  const around = await lists.rulesAround(client, ["three/a/b", "one/c"]);
+  assert.deepEqual(
+    around.folders.map(({ folder }) => folder),
+    ["", "one/", "three/"],
+  );
   const { folders } = await lists.spaceOf(client, "one/");
   assert.deepEqual(
     folders.map(({ folder }) => folder),

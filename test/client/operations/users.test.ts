@@ -45,19 +45,3 @@ describe("Library: a call that revokes its own credentials", async () => {
     await assert.rejects(session.endSessions(), { slug: "unauthenticated" });
   });
 });
-
-test("Library: a node without users, sign-out or buckets is named as too old", async () => {
-  const fetch: typeof globalThis.fetch = async (_, init) => {
-    const [status, slug] = init?.method === "DELETE" ? [405, "method-not-allowed"] : [404, "no-such-route"];
-    const headers = { "content-type": "application/problem+json" };
-    return Response.json({ type: `/problems/${slug}`, title: "", detail: "" }, { status, headers });
-  };
-  const client = new DepositoClient({ endpoints: ["http://127.0.0.1:1"], clientId: "ana", secret: password, fetch });
-  const calls = [
-    () => client.users(),
-    () => client.changePassword(change),
-    () => client.endSessions(),
-    () => client.createBucket("photos"),
-  ];
-  for (const call of calls) await assert.rejects(call, { slug: "no-such-route", detail: /too old.*upgrade/ });
-});

@@ -11,7 +11,7 @@ const openedBy = (...names: string[]) => [{ id: "k", openedBy: names.map((name) 
 async function rotate(t: TestContext, keys: object, answer: object) {
   const server = createServer(({ method }, response) => {
     response.setHeader("Content-Type", "application/json");
-    response.end(JSON.stringify({ nodes: [], ...(method === "POST" ? answer : { keys }) }));
+    response.end(JSON.stringify({ nodes: [], earlierBackups: [], ...(method === "POST" ? answer : { keys }) }));
   }).listen(0, "127.0.0.1");
   t.after(() => server.close().closeAllConnections());
   await once(server, "listening");
@@ -19,15 +19,19 @@ async function rotate(t: TestContext, keys: object, answer: object) {
   return await runCommand(["encryption", "rotate"], environmentOf([endpoint], { clientId: "root", secret: "secret" }));
 }
 
-test("encryption rotate: fails if nothing has changed, also where a server of 0.6.0 does not say so", async (t) => {
-  const { code, stdout } = await rotate(t, openedBy("old"), { keys: openedBy("old") });
+test("encryption rotate: fails if nothing has changed", async (t) => {
+  const keys = openedBy("old");
+  const { code, stdout } = await rotate(t, keys, { keys, before: keys, changed: false });
   assert.equal(code, 1);
   assert.match(stdout, /^Nothing was rotated: .*\nUnless /m);
 });
 
-test("encryption rotate: reports a rotation by a server of 0.6.0, or by an attempt whose response was lost", async (t) => {
+test("encryption rotate: reports a rotation, also if the response to its first attempt was lost", async (t) => {
   const keys = openedBy("new");
-  for (const answer of [{ keys }, { keys, before: keys, changed: false }]) {
+  for (const answer of [
+    { keys, before: openedBy("old", "new"), changed: true },
+    { keys, before: keys, changed: false },
+  ]) {
     const { code, stdout } = await rotate(t, openedBy("old", "new"), answer);
     assert.equal(code, 0);
     assert.match(stdout, /Before: old \(\w+\), new \(\w+\)\. Now: new /);

@@ -9,7 +9,6 @@ import type { ObjectId } from "../../../../node/catalog/model/remote-types.ts";
 import { readRemoteScanDue, readRemotes } from "../../../../node/catalog/remotes/read-remotes.ts";
 import { sealedSize } from "../../../../node/remote/format/sealed-blob.ts";
 import { adminToken } from "../../../api/support/running-api.ts";
-import { loadReleasedClient } from "../../../client/support/released-client.ts";
 import { startCliUser } from "../../support/cli-user.ts";
 
 const host = "store.example";
@@ -172,31 +171,4 @@ test("Remote status: a cold file whose object is damaged is lost", async () => {
   assert.equal((await states())[0], "cold lost damaged");
   const { files, remotes } = await operator.cluster();
   assert.deepEqual([files.lost, remotes?.[0]?.damaged], [1, 1]);
-});
-
-test("Remote status: the library and the schemas of release 0.3.0 accept every response that shows a remote", async () => {
-  const { api, report } = await startWithRemote();
-  const released = loadReleasedClient();
-  const endpoints = [`http://127.0.0.1:${api.port}`];
-  const client = new released.DepositoClient({ endpoints, ...api.client });
-  const operator = new released.OperatorClient({ endpoints, adminToken });
-
-  for (const [failure, state, unsafe] of [
-    [undefined, "safe", []],
-    ["remote-unreachable", "unreachable", ["cold", "warm"]],
-  ] as const) {
-    report(failure);
-
-    const cold = await client.stat("cold");
-    assert.deepEqual([cold.state, cold.placement.map(({ node }) => node)], [state, ["attic"]]);
-    released.fileRecord.parse(cold);
-    const page = await client.page();
-    assert.equal(page.records.length, 3);
-    released.recordPage.parse(page);
-    assert.deepEqual(await Array.fromAsync(client.unsafeFiles(), ({ name }) => name), unsafe);
-    for (const view of [client, operator]) {
-      released.clusterStatus.parse(await view.cluster());
-      released.whatIf.parse(await view.whatIf(["attic"]));
-    }
-  }
 });

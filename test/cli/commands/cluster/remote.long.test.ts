@@ -235,19 +235,17 @@ test("remote: remove says which files lie only there, in a dry run too", async (
   assert.match((await operate("remove vault --dry-run --accept-data-loss")).stdout, /^1 file has no other replica/);
 });
 
-test("remote: only a new backup without a count gets a history by default, and only from level 9", async () => {
-  for (const [level, flags, days] of [
-    [9, "", 30],
-    [9, " --keep-backups 3", undefined],
-    [9, " --history off", 0],
-    [8, "", undefined],
+test("remote: only a new backup without a count gets a history by default", async () => {
+  for (const [flags, days] of [
+    ["", 30],
+    [" --no-protect --keep-backups 3", undefined],
+    [" --no-protect --history off", 0],
   ] as const) {
-    const { remotes, operate } = await start({ cluster: { level } });
+    const { remotes, operate } = await start();
     assert.equal((await operate(`add offsite ${address} --backup --detach${flags}`)).code, 0);
     assert.equal((await remotes.list())[0]?.historySeconds, days && days * 86_400);
     const other = await operate(`add offsite ${address} --backup --detach --history 7d`);
-    assert.match(other.stderr, level === 8 ? /needs cluster level 9/ : /is the backup already/);
-    if (level === 8) assert.match((await operate("set offsite --history 7d")).stderr, /needs cluster level 9/);
+    assert.match(other.stderr, /is the backup already/);
   }
 });
 
@@ -269,13 +267,14 @@ test("remote: a new backup or standby is protected unless that is declined, and 
 });
 
 test("remote: an upgrade gives a backup a history, unless its operator has chosen how far back it reaches", async () => {
-  for (const [level, flags, days] of [
-    [8, "", 30],
-    [8, " --keep-backups 5", undefined],
-    [9, " --history off", 0],
+  // The default count leaves the same record as a release that had no history.
+  for (const [flags, days] of [
+    [`--keep-backups ${defaultKeepBackups}`, 30],
+    ["--keep-backups 5", undefined],
+    ["--history off", 0],
   ] as const) {
-    const { api, remotes, operate } = await start({ cluster: { level } });
-    await operate(`add offsite ${address} --backup --detach${flags}`);
+    const { api, remotes, operate } = await start({ cluster: { level: 10 } });
+    await operate(`add offsite ${address} --backup --detach --no-protect ${flags}`);
     await api.cluster.node(0).replication.propose({ type: "raise-level", level: 11 });
     assert.equal((await remotes.list())[0]?.historySeconds, days && days * 86_400);
   }

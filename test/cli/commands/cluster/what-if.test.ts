@@ -44,7 +44,7 @@ test("Command line: what-if and status agree with /stopz that the only voter wit
   assert.equal((await service.clusterStatus()).failureCost.disks[0]?.losesVoterWithKey, true);
 });
 
-test("Status: writes that lack the key are reported with a value that release 0.6.0 knows", async () => {
+test("Status: writes that lack the key are reported as blocked by the nodes", async () => {
   const { api, client } = await startCliUser();
   await announceKey(api.cluster, []);
   assert.deepEqual((await client.cluster()).writes, { blockedBy: "nodes", neededNodes: 2, usableNodes: 0 });

@@ -32,8 +32,9 @@ test("Command line: status warns of a bucket in which anyone may write, and publ
   const { code, stdout } = await runCommand(["status"], environment);
   assert.equal(code, 0);
   assert.match(stdout, /^info: Anyone can upload.* in drop\/ [^]*deposito unpublish drop\/$/m);
-  const { stderr } = await runCommand(["status", "--json"], environment);
-  assert.partialDeepStrictEqual(JSON.parse(stderr), { warning: "public-writes", folder: "drop/" });
+  const json = await runCommand(["status", "--json"], environment);
+  assert.partialDeepStrictEqual(JSON.parse(json.stdout), { problems: [{ code: "public-writes", subject: "drop/" }] });
+  assert.equal(json.stderr, "");
   assert.match(
     (await runCommand(["publish"], environment)).stdout,
     /^drop\/ .*no files, anyone may write \(in\/\*\)$/m,

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { timeText } from "../../../../client/display/format.ts";
-import { DepositoError } from "../../../../node/base/errors.ts";
 import { ManualClock } from "../../../support/manual-clock.ts";
 import { runCommand } from "../../../support/run-deposito.ts";
 import { temporaryFolder } from "../../../support/serve.ts";
@@ -116,16 +115,6 @@ test("revert: on a terminal it asks before it deletes files", async (t) => {
     terminal.enter(answer);
     assert.deepEqual([await terminal.exited, await contents()], [answer === "y" ? 0 : 5, left]);
   }
-});
-
-test("revert: --as-of of a file suggests an alternative if the node is too old to support it", async () => {
-  const { api, client, run } = await startWithVersions();
-  await client.put("a", "bytes");
-  const revertFolder = () => Promise.reject(new DepositoError("invalid-body", 'Unrecognized key: "exact"'));
-  api.service.versions = { ...api.service.versions, revertFolder };
-  const { code, stderr } = await run(["revert", "a", "--as-of", "1h"]);
-  assert.equal(code, 1);
-  assert.match(stderr, /too old .*\nhint: deposito history a /);
 });
 
 test("revert: --as-of undoes renames, and names the files without calling a rename a deletion", async () => {

@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { DepositoError } from "../../../../node/base/errors.ts";
 import { environmentOf, runCommand } from "../../../support/run-deposito.ts";
 import { setLegalHold, startCliUser } from "../../support/cli-user.ts";
 
@@ -48,19 +47,18 @@ test("rm: --forever --if-match keeps the versions of a file that does not match"
   assert.deepEqual(await versions(), ["docs/a"]);
 });
 
-for (const hasPurges of [true, false])
-  test(`rm: -r --forever names the locked versions that it keeps, ${hasPurges ? "with one purge" : "on a node without purges"}`, async () => {
-    const user = await startWithDeleted("docs/gone");
-    const { api, client, run, versions } = user;
-    for (const name of ["docs/here", "docs/held"]) for (const text of ["one", "two"]) await client.put(name, text);
-    await setLegalHold(user, "docs/held");
-    const missing = () => Promise.reject(new DepositoError("no-such-route", "there is no such route"));
-    api.service.versions = { ...api.service.versions, ...(hasPurges ? { remove: missing } : { purgeFolder: missing }) };
-    const { code, stdout, stderr } = await run(["rm", "-rf", "--forever", "docs/"]);
-    assert.deepEqual([code, await versions()], [4, ["docs/held"]], stderr);
-    assert.match(stderr, /^error: version \d+ of docs\/held was not removed: it is under legal hold\n$/);
-    assert.deepEqual(stdout.match(/docs\/\w+/g), ["docs/held", "docs/here", "docs/gone"]);
-  });
+test("rm: -r --forever names the locked versions that it keeps, with one purge", async () => {
+  const user = await startWithDeleted("docs/gone");
+  const { api, client, run, versions } = user;
+  for (const name of ["docs/here", "docs/held"]) for (const text of ["one", "two"]) await client.put(name, text);
+  await setLegalHold(user, "docs/held");
+  const remove = () => assert.fail("no file is purged on its own");
+  api.service.versions = { ...api.service.versions, remove };
+  const { code, stdout, stderr } = await run(["rm", "-rf", "--forever", "docs/"]);
+  assert.deepEqual([code, await versions()], [4, ["docs/held"]], stderr);
+  assert.match(stderr, /^error: version \d+ of docs\/held was not removed: it is under legal hold\n$/);
+  assert.deepEqual(stdout.match(/docs\/\w+/g), ["docs/held", "docs/here", "docs/gone"]);
+});
 
 test("rm: -r --forever keeps the history of a file that was replaced concurrently", async () => {
   const { api, client, run, versions } = await startWithDeleted("docs/gone");
@@ -94,26 +92,17 @@ for (const form of ["--if-match ETAG docs/here", "docs/here", "docs/gone", "-rf 
     assert.deepEqual([code, sizes], [0, [...other, "unseen text".length]], stderr);
   });
 
-for (const isOlderNode of [false, true])
-  test(`Purge: upTo keeps newer versions, and counts the locked ones among the rest${isOlderNode ? ", on an older node" : ""}`, async () => {
-    const user = await startWithDeleted("docs/a", "docs/b");
-    const { api, client, versions } = user;
-    await client.put("docs/a", "held");
-    await setLegalHold(user, "docs/a");
-    const { version: upTo } = await client.put("docs/a", "seen");
-    for (const text of ["newer", "current"]) await client.put("docs/a", text);
-    const current = api.service.versions;
-    const refuse = (code: "no-such-route" | "invalid-query") => Promise.reject(new DepositoError(code, "unknown"));
-    if (isOlderNode)
-      api.service.versions = {
-        ...current,
-        purgeFolder: () => refuse("no-such-route"),
-        remove: (request) => (request.upTo === undefined ? current.remove(request) : refuse("invalid-query")),
-      };
-    assert.deepEqual(await client.versions.purge({ prefix: "docs/", upTo }), { versions: 3, bytes: 18, locked: 1 });
-    assert.deepEqual(await versions(), ["docs/a", "docs/a"]);
-    await assert.rejects(client.versions.remove("docs/a", { upTo, version: upTo }), { slug: "invalid-query" });
-  });
+test("Purge: upTo keeps newer versions, and counts the locked ones among the rest", async () => {
+  const user = await startWithDeleted("docs/a", "docs/b");
+  const { client, versions } = user;
+  await client.put("docs/a", "held");
+  await setLegalHold(user, "docs/a");
+  const { version: upTo } = await client.put("docs/a", "seen");
+  for (const text of ["newer", "current"]) await client.put("docs/a", text);
+  assert.deepEqual(await client.versions.purge({ prefix: "docs/", upTo }), { versions: 3, bytes: 18, locked: 1 });
+  assert.deepEqual(await versions(), ["docs/a", "docs/a"]);
+  await assert.rejects(client.versions.remove("docs/a", { upTo, version: upTo }), { slug: "invalid-query" });
+});
 
 for (const target of ["unkept/a", "-rf unkept/"])
   test(`rm: --forever ${target} deletes the versions under a file's earlier name, also if its present folder has no trash`, async () => {

@@ -119,22 +119,6 @@ test("A point that the cluster does not know is named, with the export that read
   assert.match((await run("remote", "points", offsite.name)).stderr, new RegExp(`${id}.*deposito export`, "s"));
 });
 
-test("revert --from-backup: a server that cannot search still takes a time, and says that it needs one", async (t) => {
-  const { run, save, service } = await start(t);
-  const time = await save({ "far/a": "1" });
-  await save({ "far/a": undefined });
-  t.mock.method(service.versions, "searchPoints", () => {
-    throw new DepositoError("no-such-route", "no such route");
-  });
-
-  assert.match((await run("revert", "far/a", "--from-backup")).stderr, /too old.*--as-of/s);
-  assert.partialDeepStrictEqual(await run("revert", "far/a", "--from-backup", "--as-of", time), {
-    code: 0,
-    stderr: "",
-  });
-  assert.partialDeepStrictEqual(await run("history", "far/a"), { code: 0, stderr: "" });
-});
-
 test("A file in a damaged object may be damaged: the revert still tries it, and an earlier point is named", async (t) => {
   const { run, save, follow, read, dataKeys, store, pass, cluster, replication, id: remoteId } = await start(t);
   await replication.propose({ type: "set-remote", remoteId, historyMs: 30 * 86_400_000 });
