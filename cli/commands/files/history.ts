@@ -15,7 +15,6 @@ import type { Texts } from "../../texts/texts.ts";
 import { addBackupList, isMissing, listBackup } from "./search-backup.ts";
 
 interface HistoryOptions extends CommonOptions {
-  readonly authors?: boolean;
   readonly deleted?: boolean;
   readonly fromBackup?: boolean;
 }
@@ -33,15 +32,13 @@ export function addHistory(program: Command): void {
       .description(
         "Lists a file's versions, moves and deletions, newest first, also under its earlier names. --json prints only the versions.\n" +
           "A name that ends with / lists the versions of all files in that folder.\n" +
-          "In a terminal, and if you may manage the folder, it shows who made each version, deletion and move.\n" +
+          "If you may manage the folder, it shows who made each version, deletion and move.\n" +
           "An administrator also sees what the backup has, as far as it answers within 5 seconds.\n" +
-          "In a pipe, that list goes to standard error.\n" +
           "Use deposito rule to keep earlier versions, and deposito revert to restore one.",
       )
-      .option("--authors", "show who made each change, also in a pipe")
       .option("--deleted", "list only the deleted files in a folder")
       .option("--from-backup", "list only what the backup has, however long that takes"),
-    { "--authors": "always", "--deleted": "always", "--from-backup": "always" },
+    { "--deleted": "always", "--from-backup": "always" },
   ).run(history);
 }
 
@@ -78,11 +75,9 @@ async function listVersions(
   session: Session,
   name: string,
   isFolder: boolean,
-  { authors = false, deleted = false }: HistoryOptions,
+  { deleted = false }: HistoryOptions,
 ): Promise<boolean> {
   const { output, signal } = session;
-  // Scripts parse the piped table, so it grows only on request.
-  const showsAuthors = authors || output.isTerminal;
   const { versions } = session.client();
   const prefix = toPrefix(name);
   const found = isFolder
@@ -92,7 +87,7 @@ async function listVersions(
   let pending: Entry[] = [];
   const flush = async () => {
     const showsNames = isFolder || pending.some((entry) => entry.name !== name);
-    if (!output.isJson) output.result(pending, await tableOf(session, pending, { showsNames, showsAuthors }));
+    if (!output.isJson) output.result(pending, await tableOf(session, pending, showsNames));
     pending = [];
   };
   for await (const entry of found) {
@@ -106,13 +101,9 @@ async function listVersions(
   return !isEmpty;
 }
 
-function tableOf(
-  { output }: Session,
-  entries: readonly Entry[],
-  { showsNames, showsAuthors }: { readonly showsNames: boolean; readonly showsAuthors: boolean },
-): Promise<readonly string[]> {
+function tableOf({ output }: Session, entries: readonly Entry[], showsNames: boolean): Promise<readonly string[]> {
   const { texts } = output;
-  const authors = showsAuthors ? authorColumns(entries, texts) : [];
+  const authors = authorColumns(entries, texts);
   const cells = entries.map((entry, row) => [
     ...("type" in entry ? eventCells(entry, texts) : versionCells(entry, texts)),
     ...authors.map(({ cells }) => cells[row] ?? "-"),

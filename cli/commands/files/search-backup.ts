@@ -197,7 +197,7 @@ export async function listBackup(
   session: Session,
   name: string,
   scopes: readonly Scope[],
-  { asNotes = false, ...options }: Pick<PointSearchOptions, "signal" | "retry"> & { readonly asNotes?: boolean },
+  options: Pick<PointSearchOptions, "signal" | "retry">,
 ): Promise<boolean> {
   const { output } = session;
   const texts = output.texts.fromBackup;
@@ -209,11 +209,7 @@ export async function listBackup(
       if (unsearched.length === 0) unsearched = unsearchedLines(session, name, page);
       if (page.files.length === 0) continue;
       if (output.isJson) for (const file of page.files) output.result(file, "");
-      else {
-        const lines = [...(isFound ? [] : [texts.listHead]), ...(await tableOf(session, page, scope))];
-        if (asNotes) for (const line of lines) output.note(line);
-        else output.result(page.files, lines);
-      }
+      else output.result(page.files, [...(isFound ? [] : [texts.listHead]), ...(await tableOf(session, page, scope))]);
       isFound = true;
       newest = choosePoint([newest ?? [], newestChange(page.files) ?? []].flat());
     }
@@ -235,8 +231,7 @@ export async function addBackupList(
   const error = await attempt(session, async (options) => {
     // Otherwise every listing would count as a refused request of the key.
     if (hasVersions && (await session.client().account(options)).fullAccess !== true) return;
-    // Scripts take each piped row for a version.
-    isFound = await listBackup(session, name, scopes, { ...options, asNotes: !session.output.isTerminal });
+    isFound = await listBackup(session, name, scopes, options);
   });
   if (error !== undefined && !(hasVersions && slugOf(error) === "forbidden")) noteFailedSearch(session, name, error);
   return isFound;

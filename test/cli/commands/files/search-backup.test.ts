@@ -84,16 +84,13 @@ test("revert --from-backup: a time that is too early or too late says so, and na
 });
 
 test("history: it lists the backup's states after the versions, and still works while the backup is away", async (t) => {
-  const { run, save, store, environment } = await start(t);
+  const { run, save, store } = await start(t);
   await save({ "far/a": "1" });
   await save({ "far/a": "22" });
 
   const states = /in the backup:\n.*\n.* 2 B +unchanged\n.* 1 B +changed\n/;
-  assert.match((await runCommand(["history", "far/a"], environment, { isTerminal: true })).stdout, states);
+  assert.match((await run("history", "far/a")).stdout, states);
   assert.match((await run("history", "far/a", "--from-backup")).stdout, states);
-  const piped = await run("history", "far/a");
-  assert.match(piped.stdout, /^version .*\n.* 2 B .*\n$/, "a script reads only versions");
-  assert.match(piped.stderr, states);
   assert.equal(jsonLines((await run("history", "far/a", "--json")).stdout).length, 1);
 
   store.beforeCall = () => {

@@ -20,11 +20,8 @@ test("stat and history: name who made a version, and who deleted it", async () =
   await api.service.rules.set(api.cluster.grant, "", { restorableMs: 86_400_000 });
   await client.put("a", "text");
   assert.match((await run(["stat", "a"])).stdout, /made by +the client's secret\n/);
-  const inTerminal = await run(["history", "a"], { isTerminal: true });
-  assert.match(inTerminal.stdout, /kept until +made by\n.* the client's secret\n$/);
+  assert.match((await run(["history", "a"])).stdout, /kept until +made by\n.* the client's secret\n$/);
   await run(["rm", "a"]);
-  const piped = await run(["history", "/", "--deleted"]);
-  assert.match(piped.stdout, /^version +since +size +until +kept until +file\n/, "a script keeps its columns");
-  const { stdout } = await run(["history", "/", "--deleted", "--authors"]);
+  const { stdout } = await run(["history", "/", "--deleted"]);
   assert.match(stdout, /made by +deleted by +file\n.* the client's secret +the client's secret +a\n$/);
 });
