@@ -24,12 +24,12 @@ export function addDu(program: Command): void {
       .summary("show what uses the space")
       .description(
         "Shows the count and size of each folder's current files, also with their replicas. The table ends with the total.\n" +
-          "In a terminal or with --all, adds the earlier versions, the trash among them, and the unfinished uploads. " +
+          "Adds the earlier versions, the trash among them, and the unfinished uploads. " +
           "Those are counted only for whole buckets.\n" +
-          "Without a folder, also shows how much of the client's quota is used. In a terminal or with --all, the " +
-          "cluster's administrators then also see what else the disks hold.",
+          "Without a folder, also shows how much of the client's quota is used. The cluster's administrators " +
+          "then also see what else the disks hold.",
       )
-      .option("--all", "show more than current files also in a pipe, and with --json"),
+      .option("--all", "add those figures to --json too, and fail if they are not available"),
     { "--all": "always" },
   ).run((session, folder: string | undefined, options: DuOptions) => du(session, folder ?? "/", options));
 }
@@ -58,13 +58,13 @@ async function du(session: Session, typedFolder: string, { all = false }: DuOpti
   output.result({ prefix, ...totals, quotaBytes, versionBytes, space }, lines);
 }
 
-/** Undefined if only current files are shown. Scripts parse the piped table, so it grows only on request. */
+/** Undefined if only current files are shown. */
 async function readSpace(session: Session, prefix: string, isRequested: boolean): Promise<SpaceReport | undefined> {
   const { output, signal } = session;
   const isSubfolder = prefix.slice(0, -1).includes("/");
   if (isRequested && isSubfolder)
     throw new CommandError("usage", output.texts.buckets.allNeedsBucket, "deposito du --all");
-  if (!isRequested && (isSubfolder || output.isJson || !process.stdout.isTTY)) return undefined;
+  if (!isRequested && (isSubfolder || output.isJson)) return undefined;
   try {
     const space = await spaceOf(session.client(), prefix, { signal });
     if (prefix === "") return space;

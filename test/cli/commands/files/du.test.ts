@@ -11,14 +11,11 @@ test("Command line: du shows the size of each folder and the quota usage", async
   for (const name of ["a", "photos/1", "photos/2026/2"]) await client.put(name, "x".repeat(2048), { replicas: 3 });
   const whole = await run(["du"]);
   assert.deepEqual(
-    whole.stdout
-      .trimEnd()
-      .split(/\n/)
-      .map((line) => line.trim().split(/ {2,}/)),
+    whole.stdout.split("\n", 3).map((line) => line.trim().split(/ {2,}/)),
     [
-      ["files", "size", "with replicas", "folder"],
-      ["2", "4.0 KiB", "12.0 KiB", "photos/"],
-      ["3", "6.0 KiB", "18.0 KiB", "."],
+      ["files", "size", "with replicas", "earlier versions", "unfinished uploads", "folder"],
+      ["2", "4.0 KiB", "12.0 KiB", "0 B", "0 B", "photos/"],
+      ["3", "6.0 KiB", "18.0 KiB", "0 B", "0 B", "."],
     ],
   );
   await api.service.editClient(api.client.clientId as ClientId, { quotaBytes: 1 << 20 });
@@ -49,15 +46,12 @@ test("Command line: du and client ls count noncurrent S3 versions towards the qu
   assert.equal((await ofKey.account()).versionBytes, undefined, "a key for a folder learns nothing of other folders");
 });
 
-test("Command line: du --all and bucket show add earlier versions, also of a folder without files", async () => {
+test("Command line: du and bucket show add earlier versions, also of a folder without files", async () => {
   const { client, run } = await startCliUser();
   await client.rules.set({ folder: "", keepVersionsDays: 7 });
   for (const name of ["dumps/a", "gone/a"]) for (const size of [4096, 1024]) await client.put(name, "x".repeat(size));
   await client.remove("gone/a");
-  assert.match(
-    (await run(["du", "--all"])).stdout,
-    /5\.0 KiB +0 B +gone\/\n.*9\.0 KiB +Earlier versions.*10\.0 KiB +In all/s,
-  );
+  assert.match((await run(["du"])).stdout, /5\.0 KiB +0 B +gone\/\n.*9\.0 KiB +Earlier versions.*10\.0 KiB +In all/s);
   assert.match((await run(["du", "--all", "gone"])).stdout, /5\.0 KiB +Earlier versions/);
   assert.equal((await run(["du", "--all", "dumps/sub"])).code, 2);
   assert.match((await run(["bucket", "show", "dumps"])).stdout, /4\.0 KiB in earlier versions/);
