@@ -21,13 +21,12 @@ import { webhookTable } from "./webhook-table.ts";
 export async function describeCluster(status: ClusterStatusJson, output: Output): Promise<readonly string[]> {
   const { texts } = output;
   const { nodes, failureCost } = status;
-  // Scripts read the piped form, so only a person gets the short one.
-  const server = output.isTerminal && nodes.length === 1 ? nodes[0] : undefined;
+  const server = nodes.length === 1 ? nodes[0] : undefined;
   const lines = [
     ...(server === undefined ? clusterLines(status, output) : serverLines(server, status, output)),
     ...uploadsLines(status, output),
   ];
-  const labels = output.isTerminal && areOneServer(nodes) ? forOneServer(texts.failureCost) : texts.failureCost;
+  const labels = areOneServer(nodes) ? forOneServer(texts.failureCost) : texts.failureCost;
   const text = failureCostText(failureCost, status, labels, texts.locale);
   lines.push(failureCost.costsNothing ? text : output.styled("yellow", text));
   const certificateLine = certificateText(nodes, output);

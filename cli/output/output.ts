@@ -22,8 +22,6 @@ export class Output {
   readonly texts: Texts;
   readonly isJson: boolean;
   readonly isQuiet: boolean;
-  /** Whether a person reads the results, and no script. */
-  readonly isTerminal: boolean = process.stdout.isTTY === true;
   #progress: ProgressDisplay | undefined;
   /**
    * Results buffered until the next tick while progress is shown. Thousands arrive each second, and each write redraws

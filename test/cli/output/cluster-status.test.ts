@@ -30,7 +30,7 @@ test("Status: shows noncurrent versions if there are any", async () => {
   assert.equal(withVersions[2], "1 file and 3 earlier versions (2.0 KiB), 1 of 2 replicas present");
 });
 
-test("Status: on a terminal, one server speaks of its space and not of a cluster; piped, it keeps its form", async () => {
+test("Status: one server speaks of its space and not of a cluster", async () => {
   const node = {
     id: "n1",
     role: "voter",
@@ -46,17 +46,12 @@ test("Status: on a terminal, one server speaks of its space and not of a cluster
   const loss = { name: "nas", files: 1, bytes: 2048, stopsCluster: true, stopsWrites: true };
   const failureCost = { costsNothing: false, isExact: true, spareMachines: 0, machines: [loss], disks: [] };
   const one = { ...status, nodes: [node], failureCost, problems: [] };
-  const textOn = async (isTerminal: boolean) => {
-    const shown = Object.assign(new Output({ texts: english, isJson: false, isQuiet: false }), { isTerminal });
-    return stripVTControlCharacters((await describeCluster(one, shown)).join("\n"));
-  };
-  assert.deepEqual((await textOn(true)).split("\n"), [
+  assert.deepEqual((await describeCluster(one, output)).map(stripVTControlCharacters), [
     "test: one server, at nas:9001",
     "1 file, 1 of 2 replicas present",
     "2.0 KiB used, 4.0 KiB free",
     "Losing the machine nas would lose 1 file (2.0 KiB).",
   ]);
-  assert.match(await textOn(false), /^test: n1 is the leader\n1 of 1 voters up;[^]*stop the cluster[^]*\nn1 +leader/);
 });
 
 test("Status: shows a problem that only a newer node knows, with its start, steps and commands", async () => {
