@@ -24,7 +24,7 @@ export function addLs(program: Command): void {
       .summary("list files")
       .description(
         "Lists the files whose names start with the prefix: modification time, size, replicas (2/3: one is missing; lost: none is left) and name.\n" +
-          "Each subfolder is shown as a single entry, such as photos/. In a terminal, the top level " +
+          "Each subfolder is shown as a single entry, such as photos/. The top level " +
           "shows each bucket's file count and size, and marks the folders that S3 does not list.",
       )
       .option("-r, --recursive", "also list the files in subfolders")
@@ -39,8 +39,7 @@ async function ls(session: Session, prefix: string, { recursive, names }: LsOpti
   const countWidth = Math.max("2/3".length, fileStates.lost.length);
   const indent = timeWidth + sizeWidth + countWidth + 6;
   const delimiter = recursive === true ? undefined : "/";
-  // Programs get only the stored names, as they always have.
-  const isForPerson = names !== true && !output.isJson && process.stdout.isTTY;
+  const isForPerson = names !== true && !output.isJson;
   const isOverview = isForPerson && prefix === "" && recursive !== true;
   const buckets = isOverview ? await bucketsByFolder(session) : undefined;
   const topFolders: string[] = [];

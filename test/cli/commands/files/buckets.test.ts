@@ -2,8 +2,6 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { startCliUser } from "../../support/cli-user.ts";
 
-const terminal = { isTerminal: true };
-
 test("mb: a bucket has a trash only if asked, and exists while it is empty", async () => {
   const { client, run } = await startCliUser();
   const plain = await run(["mb", "s3://plain"]);
@@ -11,8 +9,8 @@ test("mb: a bucket has a trash only if asked, and exists while it is empty", asy
   assert.match((await run(["mb", "--trash", "kept/"])).stdout, /for 30 d$/m);
   assert.equal(JSON.parse((await run(["mb", "week", "--trash-days", "7", "--json"])).stdout).trashDays, 7);
   for (const name of ["m.txt", "plain/a"]) await client.put(name, "");
-  assert.deepEqual((await run(["ls"], terminal)).stdout.match(/\S+$/gm), ["kept/", "m.txt", "plain/", "week/"]);
-  assert.deepEqual([(await run(["ls", "week/"], terminal)).code, (await run(["ls", "other/"], terminal)).code], [0, 3]);
+  assert.deepEqual((await run(["ls"])).stdout.match(/\S+$/gm), ["kept/", "m.txt", "plain/", "week/"]);
+  assert.deepEqual([(await run(["ls", "week/"])).code, (await run(["ls", "other/"])).code], [0, 3]);
 });
 
 test("mb: a name that S3 would not list is refused with one that it would", async () => {
@@ -35,18 +33,15 @@ test("rb: removes only an empty bucket, and names the command that empties it", 
   assert.equal((await run(["rb", "photos"])).code, 3);
 });
 
-test("ls: a terminal shows the folders that S3 omits, with a rename that merges none, and programs see nothing new", async () => {
+test("ls: it shows the folders that S3 omits, with a rename that merges none, and --names shows only names", async () => {
   const { client, run } = await startCliUser();
   for (const name of ["Docs/a", "Photos/Sub/a"]) await client.put(name, "");
   await client.createBucket("docs");
-  const { stdout, stderr } = await run(["ls"], terminal);
+  const { stdout, stderr } = await run(["ls"]);
   assert.deepEqual(stdout.match(/\S+(?= +.*\(not in S3\))/g), ["Docs/", "Photos/"]);
   assert.deepEqual(stderr.match(/(?<=deposito )mv .*/g), ["mv Docs/ docs-2/", "mv Photos/ photos/"]);
   assert.match(stdout, /^ +0 files +0 B +\S*docs\//m);
-  const piped = await run(["ls"]);
-  assert.deepEqual([piped.stdout.trim().split(/\s+/), piped.stderr], [["Docs/", "Photos/", "docs/"], ""]);
-  for (const args of [["--json"], ["--names"], ["Photos/"]])
-    assert.deepEqual(await run(["ls", ...args], terminal), await run(["ls", ...args]));
+  assert.partialDeepStrictEqual(await run(["ls", "--names"]), { stdout: "Docs/\nPhotos/\ndocs/\n", stderr: "" });
   await run(["mv", "Photos/", "photos/"]);
   assert.deepEqual(
     (await client.buckets()).map(({ name }) => name),
