@@ -90,6 +90,7 @@ export const filesEn = {
     preview: "Preview",
     truncated: (shown: number) => `Showing the first ${bytes(shown)}`,
     noPreview: "No preview available for this file type.",
+    notUtf8: "This file is not UTF-8 text, so it has no preview. Download it instead.",
     tooLarge: "This file is too large to preview. Download it instead.",
     tooSmall: "Select View to open this document.",
     notShown: "Your browser cannot preview this file. Download it instead.",

@@ -95,6 +95,7 @@ export const filesPt: FilesText = {
     preview: "Prévia",
     truncated: (shown) => `Exibindo os primeiros ${bytes(shown)}`,
     noPreview: "Não há prévia para este tipo de arquivo.",
+    notUtf8: "Este arquivo não é texto em UTF-8, por isso não tem prévia. Faça o download.",
     tooLarge: "Este arquivo é grande demais para a prévia. Faça o download.",
     tooSmall: "Selecione Visualizar para abrir este documento.",
     notShown: "Seu navegador não consegue exibir este arquivo. Faça o download.",

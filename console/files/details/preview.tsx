@@ -25,7 +25,7 @@ type PreviewContent =
   | { readonly type: "text"; readonly content: string; readonly isComplete: boolean }
   | { readonly type: "address"; readonly url: string }
   /** The file cannot be previewed here. */
-  | { readonly type: "none"; readonly reason: "noPreview" | "tooLarge" | "tooSmall" | "noDocument" };
+  | { readonly type: "none"; readonly reason: "noPreview" | "tooLarge" | "tooSmall" | "noDocument" | "notUtf8" };
 
 type Previewed = Pick<FileRecordJson, "name" | "size" | "contentType">;
 
@@ -106,7 +106,9 @@ async function loadPreview(
   if (kind === "text") {
     const end = Math.min(size, textBytes[isFullSize ? "alone" : "beside"]);
     const bytes = await (await api.get(name, { version, range: { start: 0, end }, signal })).bytes();
-    return { type: "text", content: decodeText(bytes, contentType), isComplete: size === end };
+    const isComplete = size === end;
+    const content = decodeText(bytes, { isComplete });
+    return content === undefined ? { type: "none", reason: "notUtf8" } : { type: "text", content, isComplete };
   }
   // A presigned URL leads to the current file, and the browser shows a PDF only from such a URL.
   if (kind === "document" && version !== undefined) return { type: "none", reason: "noDocument" };
