@@ -1,9 +1,9 @@
 /** `mc admin user`, `mc admin policy` and `mc admin info`. */
 
-import { readFileSync } from "node:fs";
 import { z } from "zod";
 import { actions } from "../../client/base/rights.ts";
 import { shellQuote } from "../../client/display/shell-quote.ts";
+import { readTextFile } from "../../node/config/settings-file.ts";
 import { describeRight } from "../options/right-options.ts";
 import { callAdmin, readAdmin } from "./admin-call.ts";
 import { type Call, ignoring, type McCommand, type McCommands, McError } from "./command.ts";
@@ -29,7 +29,7 @@ const createPolicy: McCommand = {
   usage: "ALIAS POLICY FILE",
   async run(call) {
     const [, name = "", file = ""] = call.operands;
-    const body = readFileSync(file);
+    const body = Buffer.from(readTextFile(file));
     await callAdmin(call, "add-canned-policy", { method: "PUT", query: { name }, body });
     call.print(`Created policy \`${name}\` successfully.`, policyFields(name));
   },

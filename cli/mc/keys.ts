@@ -1,6 +1,7 @@
 /** Completes an access key and a secret key from standard input, where scripts pass them to keep them out of `ps`. */
 
-import { text } from "node:stream/consumers";
+import { buffer } from "node:stream/consumers";
+import { readTextFile } from "../../node/config/settings-file.ts";
 import { McError } from "./command.ts";
 
 /** A key that is missing there too is empty. */
@@ -10,6 +11,6 @@ export async function readKeys(given: readonly string[]): Promise<{ accessKey: s
     throw new McError("give the access key and the secret key as arguments, or pipe them in, one on each line");
   const [accessKey = "", secretKey = ""] = isComplete
     ? given
-    : [...given, ...(await text(process.stdin)).split(/\r?\n/)];
+    : [...given, ...readTextFile("standard input", await buffer(process.stdin)).split(/\r?\n/)];
   return { accessKey, secretKey };
 }

@@ -1,8 +1,8 @@
 /** `mc admin user svcacct`. */
 
-import { readFileSync } from "node:fs";
 import { z } from "zod";
 import { readTime } from "../../client/display/typed-time.ts";
+import { readTextFile } from "../../node/config/settings-file.ts";
 import { s3Codecs } from "../../node/server/server.ts";
 import { timeAdvice } from "../options/time.ts";
 import { callAdmin, readAdmin } from "./admin-call.ts";
@@ -113,7 +113,7 @@ async function addAccount(call: Call): Promise<void> {
 /** An account without a policy has all the rights of its user, so a file that holds none is an error. */
 async function readPolicy(file: string): Promise<object> {
   const refuse = (reason: string) => new McError(`${file} is not a policy: ${reason}`);
-  const json = (await s3Codecs()).parseStrictJson(readFileSync(file, "utf8"), refuse);
+  const json = (await s3Codecs()).parseStrictJson(readTextFile(file), refuse);
   if (typeof json === "object" && json !== null) return json;
   throw refuse("it is not a JSON object");
 }

@@ -2,7 +2,7 @@
 
 import { randomBytes } from "node:crypto";
 import { addAbortSignal } from "node:stream";
-import { text } from "node:stream/consumers";
+import { buffer } from "node:stream/consumers";
 import type { Command } from "commander";
 import { readTextFile } from "../../node/config/settings-file.ts";
 import { CommandError } from "../errors/command-error.ts";
@@ -12,13 +12,13 @@ import { withOptionRules } from "./option-rules.ts";
 /**
  * Reads a secret from a file or, for `-`, from standard input, with `question` if that is a terminal. The line break and
  * spaces around it are dropped.
- * @throws {CommandError} `usage` if the file cannot be read
+ * @throws {CommandError} `usage` if the file cannot be read, or is not UTF-8
  */
 export async function readChosenSecret(session: Session, file: string, question: string): Promise<string> {
   if (file === "-" && process.stdin.isTTY) return await ask(session, question);
-  if (file === "-") return (await text(addAbortSignal(session.signal, process.stdin))).trim();
+  const piped = file === "-" ? await buffer(addAbortSignal(session.signal, process.stdin)) : undefined;
   try {
-    return readTextFile(file).trim();
+    return readTextFile(piped === undefined ? file : "standard input", piped).trim();
   } catch (error) {
     throw new CommandError("usage", (error as Error).message);
   }

@@ -14,7 +14,7 @@ test("Command line: nodes and the command that starts them parse the secrets fil
   writeFileSync(join(folder, "cluster.json"), JSON.stringify({ cluster: "c", nodes }));
   const file = join(folder, "secrets.env");
   const text = `DEPOSITO_SECRET="${secrets.secret}" # ours\r\nDEPOSITO_ADMIN_TOKEN = '${secrets.adminToken}'\r\n`;
-  writeFileSync(file, `\ufeff${text}`, "utf16le");
+  writeFileSync(file, `\ufeff${text}`);
   assert.deepEqual(loadOrCreateSecrets(file), {
     DEPOSITO_SECRET: secrets.secret,
     DEPOSITO_ADMIN_TOKEN: secrets.adminToken,

@@ -54,6 +54,11 @@ test("mc: the older commands and keys on standard input make a bucket and a user
   assert.match((await mc("ls ana/photos")).stdout, / 0B 2026\/\n$/);
   assert.equal((await mc("mb ana/other")).code, 1, "the older `set` has detached readwrite");
   assert.match((await mc("mb -p --with-lock s/photos")).stderr, /has not turned on Object Lock/);
+
+  const accented = JSON.stringify({ Version: "2012-10-17", Statement }).replace("photos", "photos/férias");
+  writeFileSync(join(server.folder, "latin1.json"), accented, "latin1");
+  for (const line of ["admin policy add s other latin1.json", "admin user svcacct add s ana --policy latin1.json"])
+    assert.match((await mc(line)).stderr, /latin1\.json.*UTF-8/, line);
 });
 
 async function started(t: TestContext) {
