@@ -721,7 +721,7 @@ const clusterNode = z.object({
     .meta({ description: "When the node's TLS certificate expires; null without TLS" }),
   version: z.string().nullable().meta({
     description: "The release that the node runs; null if it has never reported its status",
-    example: "0.2.0",
+    example: "0.10.0",
   }),
   level: nonNegativeInt.nullable().meta({ description: "The highest cluster level that the node supports" }),
   state: nodeState,

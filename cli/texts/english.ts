@@ -283,8 +283,6 @@ export const english = {
       `the rules of ${from} stay behind, because ${to} has rules of its own: see deposito rule ls`,
     "source-has-files": (from: string, to: string) =>
       `${to} got the rules of ${from}, which keeps them while it has files or unfinished uploads: repeat the command to finish`,
-    "old-level": (from: string, to: string) =>
-      `${to} got the rules of ${from}, which keeps them to protect its earlier versions: repeat the command after the cluster's upgrade`,
     "source-has-versions": (from: string, to: string) =>
       `${to} got the rules of ${from}, which keeps them so that its S3 versions still expire: deposito rule remove ends that`,
     "too-many-rules": (from: string) =>

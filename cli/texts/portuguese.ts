@@ -283,8 +283,6 @@ export const portuguese: Texts = {
       `as regras de ${from} ficam para trás, porque ${to} tem regras próprias: veja deposito rule ls`,
     "source-has-files": (from, to) =>
       `${to} recebeu as regras de ${from}, que as mantém enquanto tiver arquivos ou envios inacabados: repita o comando para concluir`,
-    "old-level": (from, to) =>
-      `${to} recebeu as regras de ${from}, que as mantém para proteger suas versões anteriores: repita o comando após a atualização do cluster`,
     "source-has-versions": (from, to) =>
       `${to} recebeu as regras de ${from}, que as mantém para que suas versões S3 ainda expirem: deposito rule remove encerra isso`,
     "too-many-rules": (from) =>

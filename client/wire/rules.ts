@@ -241,7 +241,6 @@ export const rulesMoved = z
       .enum([
         "source-has-files",
         "source-has-versions",
-        "old-level",
         "s3-settings",
         "destination-has-files",
         "destination-has-rules",
@@ -251,7 +250,7 @@ export const rulesMoved = z
       .optional()
       .meta({
         description:
-          "Why `from` still has rules. After `source-has-files`, move the files and repeat the request. `source-has-versions`: its S3 versions need their period. `old-level`: the cluster is below level 5. `s3-settings`: versioning, a lock, default encryption or a lifecycle configuration stays with its bucket",
+          "Why `from` still has rules. After `source-has-files`, move the files and repeat the request. `source-has-versions`: its S3 versions need their period. `s3-settings`: versioning, a lock, default encryption or a lifecycle configuration stays with its bucket",
       }),
     leavesDenial: z.boolean().optional().meta({
       description: "A policy denies access to files in `from`, and lacks the same `Deny` for `to`",

@@ -61,8 +61,6 @@ export const actionsEn = {
     "destination-has-files": "The folder's rules stay with the old name, because the destination already has files.",
     "destination-has-rules": "The folder's rules stay with the old name, because the destination has rules of its own.",
     "source-has-files": "The old name keeps the folder's rules too, because files or unfinished uploads remain there.",
-    "old-level":
-      "The old name keeps the folder's rules too. Until the cluster's upgrade is finished, removing them could delete earlier versions.",
     "source-has-versions": "The old name keeps the folder's rules too, so that the S3 versions there still expire.",
     "too-many-rules":
       "The folder's rules stay with the old name, because a second set would exceed the limit on rules.",

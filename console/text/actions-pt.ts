@@ -66,8 +66,6 @@ export const actionsPt: ActionsText = {
     "destination-has-rules": "As regras da pasta ficam com o nome antigo, porque o destino tem regras próprias.",
     "source-has-files":
       "O nome antigo também mantém as regras da pasta, porque ainda há arquivos ou envios inacabados ali.",
-    "old-level":
-      "O nome antigo também mantém as regras da pasta. Até a atualização do cluster terminar, removê-las poderia excluir versões anteriores.",
     "source-has-versions": "O nome antigo também mantém as regras da pasta, para que as versões S3 ali ainda expirem.",
     "too-many-rules":
       "As regras da pasta ficam com o nome antigo, porque uma cópia delas excederia o limite de regras.",

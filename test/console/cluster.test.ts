@@ -68,6 +68,7 @@ test("Console: the replicas of unfinished uploads do not pass for spare copies o
     files: { total: 2, short: 0, atRisk: 0, unreadable: 0, lost: 0, isExact: true },
     unfinishedUploads: { count: 1, parts: 3, bytes: 30 },
     replicas: { wanted: 6, missing: 0, unplaced: 0 },
+    failureCost: { costsNothing: true, isExact: true, spareMachines: 0, machines: [], disks: [] },
   } as unknown as ClusterStatusJson;
   assert.equal(healthOf(status, text.value).headline, text.value.health.storedOnce(2));
 });
@@ -76,8 +77,9 @@ test("Console: the headline does not say that nothing needs attention while file
   await FakePage.open();
   const { healthOf } = await import("../../console/cluster/health.ts");
   const { text } = await import("../../console/text/text.ts");
+  const empty = { nodes: [], replicas: { wanted: 0 } };
   const headline = (severity: string, state: string) =>
-    healthOf({ problems: [{ severity }], nodes: [], backup: { state } } as unknown as ClusterStatusJson, text.value)
+    healthOf({ ...empty, problems: [{ severity }], backup: { state } } as unknown as ClusterStatusJson, text.value)
       .headline;
   assert.deepEqual(
     [headline("info", "partial"), headline("info", "complete"), headline("warning", "partial")],

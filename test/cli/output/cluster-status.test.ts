@@ -62,7 +62,7 @@ test("Status: shows a problem that only a newer node knows, with its start, step
   const since = new Date(2026, 2, 1, 12).toISOString();
   const problem = { code: "too-hot", subject: "n2", since, values: {}, message: "n2 is too hot.", steps };
   const lines = await describeCluster({ ...status, problems: [{ ...problem, severity: "warning" }] }, output);
-  assert.deepEqual(lines.slice(4, 11), [
+  assert.deepEqual(lines.slice(5, 12), [
     "warning: n2 is too hot.",
     "  too-hot, since 2026-03-01 12:00",
     "  Options:",

@@ -9,6 +9,7 @@ import { AuditLog } from "../../../../node/api/observability/audit-log.ts";
 import { systemClock } from "../../../../node/base/clock.ts";
 import { silentLogger } from "../../../../node/base/telemetry/logger.ts";
 import { createMetrics } from "../../../../node/base/telemetry/metrics.ts";
+import { defaultKeepBackups } from "../../../../node/catalog/remotes/backups.ts";
 import { readRemoteScanDue, readRemotes } from "../../../../node/catalog/remotes/read-remotes.ts";
 import { type ApiSettings, adminToken } from "../../../api/support/running-api.ts";
 import { PlacedFiles } from "../../../remote/support/placed-files.ts";

@@ -127,7 +127,7 @@ test("rule: ls, history and mv tell of the lifecycle rules that filter", async (
   assert.match(stdout, /box\/in\/: deletes S3 versions except the newest 2 of each name \(few\)/);
   assert.match(stdout, /box\/in\/: deletes files tagged kind=tmp, after 1 d \(tmp\)/);
   await client.put("box/in/a", "other");
-  assert.match((await run(["history", "box/in/a"])).stdout, /while among the newest 2$/m);
+  assert.match((await run(["history", "box/in/a"])).stdout, /while among the newest 2 {2}/);
   await api.service.rules.set(grant, "box/", { restorableMs: 30 * 86_400_000 });
   assert.match((await run(["history", "box/in/a"])).stdout, /while among the newest 2, at most until \d{4}-/);
   const mv = async (from: string, to: string) => (await run(["mv", from, to])).stderr;
