@@ -26,7 +26,6 @@ export const alertTexts: FeatureTexts = {
         `MinIO has written to ${path} since the import, in ${JSON.stringify(folder)}. deposito does not serve those changes.`,
       "disk-unused": ({ path, machine, reason }: Named<"path" | "machine" | "reason">) =>
         `${path} on ${machine} is not in use: ${reason}.`,
-      "node-trouble": ({ node, text }: Named<"node" | "text">) => `${node} reports: ${text}.`,
     },
     steps: {
       "merge-stores": () =>
@@ -72,7 +71,6 @@ export const alertTexts: FeatureTexts = {
         `O MinIO gravou em ${path} depois da importação, em ${JSON.stringify(folder)}. O deposito não serve essas alterações.`,
       "disk-unused": ({ path, machine, reason }: Named<"path" | "machine" | "reason">) =>
         `${path} em ${machine} não está em uso: ${reason}.`,
-      "node-trouble": ({ node, text }: Named<"node" | "text">) => `${node} informa: ${text}.`,
     },
     steps: {
       "merge-stores": () =>
