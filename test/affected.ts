@@ -11,7 +11,7 @@ import { join, matchesGlob, posix } from "node:path";
 import { filesOfTiers } from "./tiers.ts";
 
 const faults = ["simulator/**", "cluster/{failover,partition,rejoin,linearizability,snapshot-kill}.*"];
-const storedData = ["pins/**", "cluster/{released-data,upgrade}.*", "released/{backups,rolling-,unfinished-}*"];
+const storedData = ["pins/**", "migrations/**", "cluster/{released-*,upgrade}.*", "released/{rolling-,unfinished-}*"];
 const meaning = ["model/**", "{service,api}/**", "released/sequences*"];
 const disks = [
   "cluster/{*disk*,*damage*,*lost-*,log-write-failure*,data-directory-*,small-files*,large-file*}",
@@ -24,7 +24,7 @@ const backups = [
   "cluster/{*backup*,remote-*,mirrors*,standby*,disaster-recovery*}",
   "{api,cli,console}/**/*{remote,backup,cold}*",
 ];
-const requests = ["api/**", "inputs/**", "released/{requests,interfaces,older-releases}*", "bench/counts*"];
+const requests = ["api/**", "inputs/**", "released/{requests,interfaces}*", "bench/counts*"];
 const s3Programs = ["cluster/{s3-clients,rclone-*,restic-*}.*", "cli/mc/**", "model/**"];
 const commands = ["cli/**", "manual/**", "released/{interfaces*,manual/**}", "cluster/{command-line,menu,sync,tour}.*"];
 const starts = [

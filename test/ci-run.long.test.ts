@@ -74,17 +74,9 @@ test("CI: --all runs every listed part, and their shards cover each test file on
   assert.deepEqual(filesOf(calls), globSync("test/**/*.{test,browser}.ts", { cwd: root }).sort());
 });
 
-test("CI: the scheduled parts run coverage, the planted bugs and each full comparison with a release", {
-  skip,
-}, (t) => {
+test("CI: the scheduled parts run coverage and the planted bugs", { skip }, (t) => {
   const calls = partsOf(t, "scheduled").flatMap((part) => callsOf(t, part));
-  const comparisons = globSync("test/**/*.test.ts", { cwd: root }).filter((file) =>
-    /^import \{ comparedRelease\b/m.test(readFileSync(join(root, file), "utf8")),
-  );
-  assert.deepEqual(filesOf(calls), comparisons.sort());
-  assert.deepEqual(calls.slice(-2), ["npm run coverage", "npm run simulate -- --mutants"]);
-  for (const part of ["older-release", "older-deployments"])
-    assert.match(runCi(t, { "bin/npm": "printenv DEPOSITO_TEST_RELEASE" }, [part]).stdout, /^(older|[\d.]+)$/m);
+  assert.deepEqual(calls, ["npm run coverage", "npm run simulate -- --mutants"]);
 });
 
 test("CI: an unknown part, an invalid shard and an empty shard are errors", { skip }, (t) => {

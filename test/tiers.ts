@@ -23,7 +23,7 @@ const realTests: Readonly<Record<string, readonly string[]>> = {
   "adding and removing nodes": ["cluster/growth/growth.test.ts", "cluster/drain.test.ts"],
   "several disks": ["cluster/growth/several-disks.test.ts"],
   "rolling upgrade": ["cluster/upgrade.test.ts"],
-  "released data": ["cluster/released-data.test.ts"],
+  "released data": ["cluster/released-data.test.ts", "cluster/released-backup.test.ts"],
   "released programs": ["released/{interfaces,requests}.long.test.ts"],
   "backup, restore and remotes": ["cluster/remote-drill.test.ts"],
   mirrors: ["cluster/mirrors.test.ts"],

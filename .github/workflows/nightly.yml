@@ -20,7 +20,7 @@ jobs:
     uses: ./.github/workflows/ci.yml
     with:
       parts: scheduled
-      seed: ${{ github.run_number }} # consecutive seeds take the older releases in turn
+      seed: ${{ github.run_number }}
 
   s3-suite:
     runs-on: ubuntu-24.04

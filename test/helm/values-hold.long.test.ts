@@ -6,8 +6,7 @@ import { after, type TestContext, test } from "node:test";
 import { parseAllDocuments } from "yaml";
 import { buildImage, type Image, whyNoImage } from "../image/support/image.ts";
 import { createNetwork, whyNoNetwork } from "../image/support/network.ts";
-import { releases, skipWithout } from "../released/builds.ts";
-import { comparedRelease as release, skipDeployments } from "../released/choice.ts";
+import { lastRelease as release, releases, skipWithout } from "../released/builds.ts";
 import {
   ControlPlane,
   chartFolder,
@@ -138,7 +137,7 @@ for (const names of ["random", "stable"])
 
 test(
   `Chart: a release of ${release} upgrades, and then gives up a pod only once it is no member`,
-  { skip: skip || skipDeployments || skipWithout(release) },
+  { skip: skip || skipWithout(release) },
   (t) =>
     inNamespace(t, `released-${release.replaceAll(".", "-")}`, async ({ namespace, kubelet, folder, step }) => {
       const released = join(folder, "chart.tgz");

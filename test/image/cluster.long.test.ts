@@ -3,8 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { parse } from "yaml";
-import { buildRelease, skipWithout } from "../released/builds.ts";
-import { comparedRelease as release, skipDeployments } from "../released/choice.ts";
+import { buildRelease, lastRelease as release, skipWithout } from "../released/builds.ts";
 import { lacksNginx } from "../support/nginx.ts";
 import { temporaryFolder } from "../support/serve.ts";
 import { until } from "../support/until.ts";
@@ -215,7 +214,7 @@ test("Compose: nginx starts with two of three nodes, takes a large signed upload
 
 for (const file of ["one-machine.yaml", "three-nodes.yaml"])
   test(`Compose: ${file} of ${release} keeps its data with today's image, and then with today's file`, {
-    skip: skip || lacksNginx || whyNoNetwork() || skipDeployments || skipWithout(release),
+    skip: skip || lacksNginx || whyNoNetwork() || skipWithout(release),
   }, async (t) => {
     const { root, command } = buildRelease(release);
     const launcher = join(temporaryFolder(t), "deposito");

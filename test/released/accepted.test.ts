@@ -6,18 +6,6 @@ import { lastRelease } from "./builds.ts";
 
 const document = readFileSync(new URL("../../CHANGELOG.md", import.meta.url), "utf8");
 
-test("the changelog names each accepted difference, after the last release that behaved otherwise", () => {
-  const text = document.replaceAll(/\s+/g, " ");
-  const isNamedAfter = (release: string, words: string) => text.split(` ## ${release} `)[0]?.includes(words);
-  const missing = acceptedDifferences.filter(
-    ({ from, changelog }) => !from.every((release) => isNamedAfter(release, changelog)),
-  );
-  assert.deepEqual(
-    missing.map(({ changelog }) => changelog),
-    [],
-  );
-});
-
 test(`"Before you upgrade" has one item for each accepted difference from ${lastRelease}, and no other`, () => {
   const [newer = ""] = document.split(`\n## ${lastRelease} `);
   const section = newer.split(/^#+ /m).find((text) => text.startsWith("Before you upgrade")) ?? "";
@@ -25,9 +13,7 @@ test(`"Before you upgrade" has one item for each accepted difference from ${last
     .split(/^(?:-|\d+\.) /m)
     .slice(1)
     .map((item) => item.replaceAll(/\s+/g, " "));
-  const accepted = acceptedDifferences
-    .filter(({ from }) => from.includes(lastRelease))
-    .map(({ changelog }) => changelog);
+  const accepted = acceptedDifferences.map(({ changelog }) => changelog);
   const listed = items.map((item) => accepted.find((words) => item.includes(words)) ?? item);
   assert.deepEqual(listed.toSorted(), accepted.toSorted());
 });

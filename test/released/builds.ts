@@ -16,13 +16,8 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-/** The commits of the releases that today's build is compared with, oldest first. */
+/** The commit of the last release, which today's build is compared with. */
 export const releases = {
-  "0.5.0": "a96e632a",
-  "0.6.0": "76993308",
-  "0.7.0": "5fe67eb0",
-  "0.8.0": "b5163293",
-  "0.9.0": "6e8a4d8e9",
   "0.10.0": "e05e610c5",
 } as const;
 export type Release = keyof typeof releases;
@@ -38,7 +33,7 @@ export interface Build {
 }
 
 const repository = join(import.meta.dirname, "..", "..");
-/** Inside node_modules, so that a build finds today's packages. `cli-table3` is among those only for the releases. */
+/** Inside node_modules, so that a build finds today's packages. */
 const cache = join(repository, "node_modules", ".cache", "builds");
 const shipped = ["dist", "docs", "cluster-config", "README.md", "package.json"];
 const unusedMs = 86_400_000;

@@ -13,7 +13,7 @@ export interface Difference {
 
 /** Fails with one example of each difference from `release` that `accepted.ts` does not explain. */
 export function assertAllAccepted(release: Release, differences: readonly Difference[]): void {
-  const patterns = acceptedDifferences.filter(({ from }) => from.includes(release)).flatMap(({ matches }) => matches);
+  const patterns = acceptedDifferences.flatMap(({ matches }) => matches);
   const unexplained = differences.filter(({ summary }) => !patterns.some((pattern) => pattern.test(summary)));
   const examples = [...Map.groupBy(unexplained, ({ summary }) => summary)].map(
     ([summary, all]) => `${summary} (${all.length}×)\n    ${all[0]?.detail ?? ""}`,

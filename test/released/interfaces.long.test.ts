@@ -1,4 +1,4 @@
-import { comparedRelease } from "./choice.ts";
+import { lastRelease } from "./builds.ts";
 import { testInterfaces } from "./interfaces/test-interfaces.ts";
 
-testInterfaces(comparedRelease);
+testInterfaces(lastRelease);

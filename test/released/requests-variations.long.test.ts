@@ -1,4 +1,4 @@
-import { comparedRelease } from "./choice.ts";
+import { lastRelease } from "./builds.ts";
 import { testRequests } from "./requests/test-requests.ts";
 
-testRequests(comparedRelease, 4);
+testRequests(lastRelease, 4);

@@ -1,5 +1,5 @@
 import { examples } from "../support/long-form.ts";
-import { comparedRelease as release } from "./choice.ts";
+import { lastRelease as release } from "./builds.ts";
 import { accessSequence, tours } from "./sequences/access.ts";
 import { fileSequence } from "./sequences/files.ts";
 import { testSequence } from "./sequences/test-sequence.ts";

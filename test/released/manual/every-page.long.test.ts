@@ -1,7 +1,6 @@
 import { describe, test } from "node:test";
 import { filesOfManual, runnableBlocksOf } from "../../manual/script.ts";
-import { buildRelease, skipWithout } from "../builds.ts";
-import { comparedRelease as release } from "../choice.ts";
+import { buildRelease, lastRelease as release, skipWithout } from "../builds.ts";
 import { compareCommands } from "./compare.ts";
 import { pagesOf } from "./pages.ts";
 import { commandsInProse } from "./prose.ts";
@@ -12,7 +11,7 @@ describe(`The commands of the manual of ${release} still work`, {
 }, async () => {
   const { root } = buildRelease(release);
   const pages = await pagesOf(release);
-  test("in prose", (t) => compareCommands(t, release, {}, [commandsInProse[release]]));
+  test("in prose", (t) => compareCommands(t, release, {}, [commandsInProse]));
   for (const file of filesOfManual(root)) {
     const page = pages[file] ?? {};
     const blocks = runnableBlocksOf(root, file, page);

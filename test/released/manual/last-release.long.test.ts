@@ -12,5 +12,5 @@ test(`The everyday commands of the manual of ${release} still work`, { skip: ski
   const { root } = buildRelease(release);
   const blocks = files.flatMap((file) => runnableBlocksOf(root, file, {}));
   const pages = await pagesOf(release);
-  await compareCommands(t, release, { ...pages[files[0]], after: {} }, [...blocks, commandsInProse[release]]);
+  await compareCommands(t, release, { ...pages[files[0]], after: {} }, [...blocks, commandsInProse]);
 });
