@@ -1,8 +1,9 @@
 /**
- * Reads hand-edited files: JSON settings, environment files and PEM files. Accepts the encodings and line endings that
- * common editors produce, and otherwise fails with the cause. A reader that is given `bytes` uses them instead of the file.
+ * Reads hand-edited files: JSON settings, environment files and PEM files. They must be UTF-8, with any line
+ * endings. A reader that is given `bytes` uses them instead of the file.
  */
 
+import { isUtf8 } from "node:buffer";
 import { existsSync, readFileSync } from "node:fs";
 import { parseEnv } from "node:util";
 import { DepositoError } from "../base/errors.ts";
@@ -59,7 +60,8 @@ const unquotedHash = /^[^#=]+=\s*[^\s#'"`](?:[^#]*[^\s#])?#/;
  */
 export function readPemFile(path: string): string {
   const bytes = readSettingsBytes(path);
-  return new TextDecoder(detectEncoding(bytes)).decode(bytes).replaceAll("\ufeff", "");
+  if (bytes.includes(0)) throw notUtf8Error(path);
+  return bytes.toString().replaceAll("\ufeff", "");
 }
 
 /** @throws {DepositoError} `config-invalid` */
@@ -75,29 +77,15 @@ export function fileExists(path: string): boolean {
   return existsSync(path);
 }
 
-/** Reads a text file in UTF-8 or UTF-16, without its byte-order mark. @throws {DepositoError} `config-invalid` */
+/** Reads a text file, without its byte-order mark. @throws {DepositoError} `config-invalid` */
 export function readTextFile(path: string, bytes: Buffer = readSettingsBytes(path)): string {
-  const encoding = detectEncoding(bytes);
-  try {
-    return new TextDecoder(encoding, { fatal: true }).decode(bytes);
-  } catch (error) {
-    const where = `${path}, line ${firstInvalidLine(bytes)}`;
-    const cause = encoding === "utf-8" ? "is in an old code page, such as Windows-1252" : `is damaged ${encoding}`;
-    throw new DepositoError("config-invalid", `${where}: the text ${cause}; save the file as UTF-8`, { cause: error });
-  }
+  // UTF-16 without a byte-order mark can be valid UTF-8, with a NUL after each letter.
+  if (!isUtf8(bytes) || bytes.includes(0)) throw notUtf8Error(path);
+  return new TextDecoder().decode(bytes);
 }
 
-/** Detects the encoding from the byte-order mark, or from the zero bytes of ASCII characters in UTF-16. */
-function detectEncoding([first, second]: Uint8Array): "utf-8" | "utf-16le" | "utf-16be" {
-  if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return "utf-16le";
-  if ((first === 0xfe && second === 0xff) || (first === 0 && second !== 0)) return "utf-16be";
-  return "utf-8";
-}
-
-/** Returns the number of the first line that is not valid UTF-8. */
-function firstInvalidLine(bytes: Buffer): number {
-  const text = bytes.toString("utf8");
-  return lineAt(text, text.indexOf("\ufffd"));
+function notUtf8Error(path: string): DepositoError {
+  return new DepositoError("config-invalid", `${path} is not UTF-8 text: save it as UTF-8`);
 }
 
 /** Replaces comments, Unicode whitespace and trailing commas with spaces, so that parse errors keep their positions. */

@@ -185,11 +185,9 @@ describe("Certificates", { skip: lacksOpenssl }, () => {
       assert.ok((await metrics.metrics()).includes(`deposito_tls_certificate_lifetime_seconds ${days * 86_400}\n`));
     });
 
-  test("PEM files are read as Windows saves them: with byte-order marks, or in UTF-16", async (t) => {
+  test("PEM files are read as Windows saves them: with byte-order marks, but not in UTF-16", async (t) => {
     const encodings: readonly ((text: string) => Buffer)[] = [
       (pem) => Buffer.from(pem.replaceAll("-----BEGIN", "\ufeff-----BEGIN")),
-      (pem) => Buffer.from(`\ufeff${pem}`, "utf16le"),
-      (pem) => Buffer.from(`\ufeff${pem}`, "utf16le").swap16(),
       (pem) => Buffer.from(`friendlyName: Zürich\r\n${pem}`, "latin1"),
     ];
     for (const encode of encodings) {
@@ -199,6 +197,9 @@ describe("Certificates", { skip: lacksOpenssl }, () => {
       assert.match(await (await serving(t, files)).fetchSerial(), /^[0-9A-F]+$/);
       assert.equal(loadCaCertificates(files.certificate, {}, english)?.match(/BEGIN/g)?.length, 2);
     }
+    const { certificate } = issue();
+    writeFileSync(certificate, `\ufeff${readFileSync(certificate, "utf8")}`, "utf16le");
+    assert.throws(() => loadCaCertificates(certificate, {}, english), /is not UTF-8 text/);
   });
 
   test("clients reject an expired certificate, and one for other names, with the cause", async (t) => {

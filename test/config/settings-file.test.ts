@@ -13,15 +13,11 @@ function saved(t: TestContext, bytes: string | Uint8Array): string {
 
 const marked = (bytes: Buffer, ...mark: number[]) => Buffer.concat([Buffer.from(mark), bytes]);
 
-test("Settings: a file is parsed the same in any encoding, with any line endings, and with comments", (t) => {
+test("Settings: a file is parsed the same with a byte-order mark, with any line endings, and with comments", (t) => {
   const text = '{\r\n  "cluster": "São João // 2",\r\n  "nodes": ["a,]", "b"]\r\n}\r\n';
-  const utf16 = Buffer.from(text, "utf16le");
   const forms = {
     plain: text,
     "byte-order mark": marked(Buffer.from(text), 0xef, 0xbb, 0xbf),
-    "UTF-16": marked(utf16, 0xff, 0xfe),
-    "UTF-16, big-endian": marked(Buffer.from(utf16).swap16(), 0xfe, 0xff),
-    "UTF-16 without a mark": utf16,
     "line ends of old": text.replaceAll("\r\n", "\r"),
     comments: text.replace("{", "/* of\n ours, */ { // here: }").replace('"b"', '"b", // last\n'),
     "blanks of a web page": text.replaceAll("  ", "\u00a0 "),
@@ -33,7 +29,13 @@ test("Settings: a file is parsed the same in any encoding, with any line endings
 test("Settings: an unparsable or wrongly encoded file is refused with the cause and the line", (t) => {
   const refused = (bytes: string | Uint8Array, message: RegExp) =>
     assert.throws(() => readJsonFile(saved(t, bytes)), { code: "config-invalid", message });
-  refused(Buffer.from('{\n"cluster": "São João" }', "latin1"), /, line 2: .*Windows-1252; save the file as UTF-8$/);
+  const text = '{ "cluster": "São João" }';
+  for (const bytes of [
+    Buffer.from(text, "latin1"),
+    Buffer.from(`\ufeff${text}`, "utf16le"),
+    Buffer.from("{}", "utf16le"),
+  ])
+    refused(bytes, /settings is not UTF-8 text: save it as UTF-8$/);
   refused(" \n", /it is empty$/);
   refused('{\n"secret": hunter22 }', /is not JSON: unexpected text at line 2, column 11$/);
   refused('{\n  // a comment\n  "a" 1 }', /line 3 column 7/);
@@ -41,7 +43,7 @@ test("Settings: an unparsable or wrongly encoded file is refused with the cause 
 
 test("Settings: environment files are parsed as Node parses them", (t) => {
   const text = "# secrets\r\nexport A='one two' \r\n B = three\t# and why\r\n";
-  const path = saved(t, marked(Buffer.from(text, "utf16le"), 0xff, 0xfe));
+  const path = saved(t, marked(Buffer.from(text), 0xef, 0xbb, 0xbf));
   assert.deepEqual({ ...readEnvironmentFile(path) }, { A: "one two", B: "three" });
 });
 

@@ -39,7 +39,7 @@ test("backup: connects to a node whose certificate differs from the local one, g
   assert.match((await backUp(tls, ["--ca", theirs.caFile])).stdout, /read back and verified/);
   assert.match((await backUp(tls, [], { DEPOSITO_CA: theirs.caFile })).stdout, /read back and verified/);
   assert.match((await backUp({ certificate, key }, [], { DEPOSITO_CA: ours.caFile })).stdout, /read back and verified/);
-  writeFileSync(certificate, `\ufeff${readFileSync(certificate, "utf8")}`, "utf16le");
+  writeFileSync(certificate, `\ufeff${readFileSync(certificate, "utf8")}`);
   assert.match((await backUp({ certificate, key }, [])).stdout, /read back and verified/);
   assert.match((await backUp(undefined, ["--ca", theirs.caFile])).stderr, /--ca requires TLS/);
 });
