@@ -20,6 +20,7 @@ const layers = [
   "service",
   "s3-format",
   "api",
+  "migrations",
 ] as const;
 type Layer = (typeof layers)[number];
 

@@ -1,13 +1,14 @@
 /**
  * The composition root: builds one node from its parts, runs it, and shuts it down. The parts start in this order:
  *
- *   data directory ─► peer port ─► bootstrap ─► log, catalog ─► blobs, holder ─► replication ─► service ─► API ports
+ *   data directory ─► peer port ─► bootstrap ─► log, catalog ─► blobs, holder ─► replication ─► service
+ *   ─► conversion of old metadata ─► API ports
  *
  * `runOnDirectory` has these steps, and `startup/` has their details. The parts are closed in reverse order.
  */
 
 import { type DepositoError, hasCode } from "./base/errors.ts";
-import { sleep, waitForAbort } from "./base/flow/abort.ts";
+import { sleep, unlessAborted, waitForAbort } from "./base/flow/abort.ts";
 import { backoffMs } from "./base/flow/backoff.ts";
 import { Jobs } from "./base/flow/job.ts";
 import { newIncarnation } from "./base/ids.ts";
@@ -224,6 +225,8 @@ async function runOnDirectory(context: NodeContext, directory: DataDirectory, ex
     context.resources.adopt(spare, (job) => job.close());
     const built = buildService(context, { directory, peers, disk, cluster, spare });
     await waitUntilMayServe(context, cluster, built, exited);
+    if (!(await convertCatalog(context, cluster, exited))) return;
+    cluster.supervisor.start();
     const onPortsOpen = await prepareService(context, { ...built, exited });
     await openPorts(context, built, cluster, closeStartupServer);
     onPortsOpen();
@@ -261,6 +264,20 @@ async function waitUntilMayServe(
   await watchStandby(context, { replication: replicated, remotes });
   // A store that was stopped while it waited must not take over the remotes on its way out.
   stop.throwIfAborted();
+}
+
+/** Waits until the catalog is that of a served level. Returns false if the node must restart on a fetched one. */
+async function convertCatalog(
+  { stop, late }: NodeContext,
+  { conversion, replicated }: ClusterParticipation,
+  exited: Promise<void>,
+): Promise<boolean> {
+  if (conversion.isDone) return true;
+  replicated.start();
+  const converted = conversion.run((reason) => (late.waitReason = reason));
+  await unlessAborted(stop, Promise.race([converted, exited]));
+  late.waitReason = undefined;
+  return late.catalogReplacement === undefined;
 }
 
 async function openDirectory({

@@ -4,7 +4,7 @@
  */
 
 import { availableParallelism } from "node:os";
-import { currentLevel, firstLevel } from "../node/catalog/model/level.ts";
+import { currentLevel, oldestServedLevel } from "../node/catalog/model/level.ts";
 import { type CampaignReport, omittableNames, runCampaign, shrink } from "../test/simulator/campaign.ts";
 import { replayCommand, saveFinding } from "../test/simulator/findings.ts";
 import { detectMutant, maxSeeds } from "../test/simulator/mutants/hunt.ts";
@@ -37,7 +37,7 @@ const usage = `npm run simulate [-- [--seeds N] [--from S] [--seconds T] [--jobs
   --points      restores every recovery point of a store in use; --no-points: never (default: 1 in 24 seeds)
   --mirrors     restores every point from each mirror of a backup; --no-mirrors: never (default: 1 in 24 seeds)
   --duration T  injects faults for T virtual milliseconds (default: chosen by the seed)
-  --upgrade-from L  starts at level L and upgrades (default: 1 in 6 seeds, half of them from level ${currentLevel - 1})
+  --upgrade-from L  starts at level L and upgrades (default: 1 in 6 seeds)
 
 A seed that runs for five minutes counts as hung, and fails.
 `;
@@ -91,7 +91,7 @@ const overrides: PlanOverrides = {
   copiesToMirrors: values.mirrors,
   remotes: values.remotes,
   upgradesFrom: integerOption(usage, "upgrade-from", values["upgrade-from"], {
-    from: firstLevel,
+    from: oldestServedLevel,
     to: currentLevel - 1,
   }),
 };

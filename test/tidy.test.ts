@@ -4,8 +4,6 @@ import { join, posix, relative } from "node:path";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { allFilesBucket as clientBucket } from "../client/base/bucket-names.ts";
-import { featureLevels as clientLevels } from "../client/base/feature-levels.ts";
-import { featureLevels } from "../node/catalog/model/level.ts";
 import { allFilesBucket } from "../node/service/folders/object-names.ts";
 
 // Rules about the source that the linters cannot express, one test for each.
@@ -78,7 +76,7 @@ test("Tidy: no import runs in a circle, even if it is dynamic, which the linter 
   );
 });
 
-test("Tidy: a feature level is a number only in the table of features, with which the clients' copy agrees", () => {
+test("Tidy: a feature level is a number only in the table of features", () => {
   const numbered = /[lL]evel(\(\)|\([\w.]+\))?(:| [<>=]=?| [!=]==| \?\?) [1-9]\b/;
   // `console-page.ts` sets gzip's level.
   const exempt = ["node/catalog/model/level.ts", "node/startup/console-page.ts"];
@@ -86,7 +84,6 @@ test("Tidy: a feature level is a number only in the table of features, with whic
     findings(numbered, (path) => /^(node|cli|client|console)\//.test(path) && !exempt.includes(path)),
     [],
   );
-  assert.deepEqual({ ...featureLevels, ...clientLevels }, featureLevels);
 });
 
 test("Tidy: the service, which cannot import the library, has the same name for the bucket of all files", () => {

@@ -64,7 +64,7 @@ export async function measureHistoryCheck(workDir: string, files: number, points
   await untilReady();
   const stopMeasuring = measureUsage([server.pid], "anonymous");
   const startMs = performance.now();
-  const { historyFiles = 0, damagedFiles, damagedBackups } = await operator.remotes.verify(remote);
+  const { historyFiles, damagedFiles, damagedBackups } = await operator.remotes.verify(remote);
   const wallMs = performance.now() - startMs;
   assert.deepEqual([damagedFiles, damagedBackups], [0, 0]);
   assert.ok(historyFiles >= replaced, `${historyFiles} of ${replaced} replaced files were checked`);

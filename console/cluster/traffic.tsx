@@ -30,7 +30,7 @@ export function Traffic() {
 function RateChart({ kind }: { readonly kind: Kind }) {
   const { traffic: strings } = text.value;
   const rates = samples.value.map((sample) => sample[kind]);
-  const total = rates.reduce((sum, { count = 0 }) => sum + count, 0);
+  const total = rates.reduce((sum, { count }) => sum + count, 0);
   const peak = Math.max(...rates.map(({ perSecond }) => perSecond), 0);
   const medianMs = rates.findLast((rate) => rate.medianMs !== null)?.medianMs ?? null;
   const figures = [

@@ -59,14 +59,11 @@ export async function listBucketPage(
   return { buckets, next: undefined };
 }
 
-/**
- * The buckets of one client, or of all, with their stored totals; undefined while those are unknown. The caller decides
- * who may see them.
- */
+/** The buckets of one client, or of all, with their stored totals. The caller decides who may see them. */
 export function usageOfBuckets(
   service: Pick<Service, "allBucketUsage">,
   clientId?: ClientId,
-): Promise<readonly BucketUsage[] | undefined> {
+): Promise<readonly BucketUsage[]> {
   return service.allBucketUsage({ clientId, isWanted: isBucketName });
 }
 

@@ -137,6 +137,7 @@ export class ReplicatedCatalog implements Replication {
       maxProposalBatchBytes: tuning.maxProposalBatchBytes,
       onFatal,
       backpressure: () => this.#applier.backpressure,
+      // A node that waits to convert its catalog may yet return to a release that does not read the spare.
       mayPutOffFullSync: () => hasFeature(readLevel(catalog), "oneFlush"),
       onSynced: (durationMs, entries) => this.#metrics.logSynced(durationMs, entries),
       send: ({ to, message }) => options.send(to, { type: "raft", message }),
@@ -277,12 +278,10 @@ export class ReplicatedCatalog implements Replication {
   }
 
   #propose(proposal: ProposalRequest, settle: (result: ProposalResult) => void): void {
-    const level = readLevel(this.catalog);
     // A node that does not know the command could never apply it.
-    if (levelOfCommand(proposal) > level)
+    if (levelOfCommand(proposal) > readLevel(this.catalog))
       throw new DepositoError("no-quorum", "the cluster is upgrading and does not take this yet; retry the request");
-    const hasExpiryTime = hasFeature(level, "expiryTime");
-    this.#requests.propose(hasExpiryTime ? withLaterTimestamps(proposal, this.#laterClock.wallMs()) : proposal, settle);
+    this.#requests.propose(withLaterTimestamps(proposal, this.#laterClock.wallMs()), settle);
   }
 
   barrier(): Promise<void> {

@@ -4,7 +4,6 @@
  */
 
 import type { NodeId } from "../base/ids.ts";
-import { hasFeature } from "../catalog/model/level.ts";
 import type { OperatorKeyLabel, WrappedKey } from "../catalog/tables/cluster-keys.ts";
 
 export interface ReportedKeys {
@@ -15,15 +14,12 @@ export interface ReportedKeys {
 }
 
 export interface KeyFacts {
-  readonly level: number;
   /** The last one encrypts new files. */
   readonly keys: readonly WrappedKey[];
   readonly nodes: readonly ReportedKeys[];
 }
 
 export type KeyNeed =
-  /** The first key waits for the cluster's level. */
-  | { readonly type: "level" }
   /** The first key waits until `nodes` have this node's `key`. */
   | { readonly type: "same-key"; readonly key: OperatorKeyLabel; readonly nodes: readonly NodeId[] }
   /** The node cannot open `wanted`. `keep` is its own key if that opens stored files, and so must not be overwritten. */
@@ -42,7 +38,6 @@ export function keyNeed(facts: KeyFacts, operatorKeys: readonly OperatorKeyLabel
     };
   }
   if (own === undefined) return undefined;
-  if (!hasFeature(facts.level, "encryption")) return { type: "level" };
   const nodes = nodesWithout(facts.nodes, own);
   return nodes.length === 0 ? undefined : { type: "same-key", key: own, nodes };
 }

@@ -12,11 +12,9 @@
 
 import { DepositoError } from "../base/errors.ts";
 import { unlessAborted } from "../base/flow/abort.ts";
-import { hasFeature } from "../catalog/model/level.ts";
 import type { RemoteId, RemoteRecord } from "../catalog/model/remote-types.ts";
 import { readRemote, readRemotes } from "../catalog/remotes/read-remotes.ts";
 import { isStandby } from "../catalog/remotes/standby.ts";
-import { readLevel } from "../catalog/tables/read-rows.ts";
 import { eraOf, type MarkCause, type MarkLog } from "../remote/marks.ts";
 import type { OpenRemote } from "../remote/open-remote.ts";
 import type { MaintenanceOptions } from "./options.ts";
@@ -71,17 +69,8 @@ export function requireRemote({ replication }: Pick<Options, "replication">, id:
   return record;
 }
 
-/** Whether the log can record marks, inventories and the scrub's position. */
-export function storesEvidence({ replication }: Pick<Options, "replication">): boolean {
-  return hasFeature(readLevel(replication.catalog), "remoteEvidence");
-}
-
-export function needsProof({ replication }: Pick<Options, "replication">): boolean {
-  return hasFeature(readLevel(replication.catalog), "provenOwner");
-}
-
 export function lacksProof(options: Pick<Options, "replication">, id: RemoteId): boolean {
-  return needsProof(options) && requireRemote(options, id).provenInTerm !== options.replication.raft().term;
+  return requireRemote(options, id).provenInTerm !== options.replication.raft().term;
 }
 
 /** @throws {DepositoError} the errors of `propose` */
@@ -128,19 +117,17 @@ function markLogOf(options: Options, { id: remoteId, name }: RemoteRecord, signa
     wasForeign: () => record().isForeign === true,
     isStandby: () => isStandby(record()),
     async noteForeign(isForeign) {
-      if (storesEvidence(options) && isForeign !== (record().isForeign === true))
+      if (isForeign !== (record().isForeign === true))
         await unlessAborted(signal, replication.propose({ type: "note-owner", remoteId, isForeign }));
     },
     async noteObjection(own) {
       const { contestedAt, mark } = record();
       const command = { type: "note-owner", remoteId, isForeign: false, isContested: true } as const;
       // A take-over since the listing has overruled it.
-      if (needsProof(options) && contestedAt === undefined && eraOf(mark?.name) === eraOf(own?.name))
+      if (contestedAt === undefined && eraOf(mark?.name) === eraOf(own?.name))
         await unlessAborted(signal, replication.propose(command));
     },
     noteProof: () => noteProof(options, remoteId, replication.raft().term, signal),
-    excludesOldReleases: () => needsProof(options),
-    hasMarks: () => storesEvidence(options),
     current: () => record().mark,
     hasChanged() {
       // The marks of other remotes are no change, or two remotes would keep each other busy.

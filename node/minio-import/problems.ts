@@ -72,23 +72,6 @@ export const problemKinds = {
 /** A `warning` needs no consent, because no data and no protection is left out. */
 export type ProblemKind = keyof typeof problemKinds | "warning";
 
-/** The wider kinds of release 0.5.0. They accept what they did then, so never add to these lists. */
-export const releasedKinds: ReadonlyMap<string, readonly ProblemKind[]> = new Map([
-  ["unsupported", ["format", "link", "object-limit", "bucket"]],
-  ["policy", ["bucket-policy", "principal", "policy-file", "user-policy", "group", "user-rights"]],
-  ["rule", ["lifecycle", "transition"]],
-  ["user", ["local-user", "service-account", "external-user", "user-file"]],
-  [
-    "setting",
-    [
-      ...(["storage-class", "header", "checksum", "bucket-file", "bucket-setting", "bucket-encryption"] as const),
-      ...(["bucket-tags", "quota", "notification", "replication", "versioning", "retention", "config-file"] as const),
-      ...(["identity-provider", "authorization", "etcd", "audit", "lambda", "root-access", "cors"] as const),
-      ...(["max-versions", "region", "hsts", "parity"] as const),
-    ],
-  ],
-]);
-
 export interface Problem {
   readonly kind: ProblemKind;
   /** What is affected, such as `photos/a.jpg` or `user anna`. It is MinIO's text, so escape it for a terminal. */

@@ -1,21 +1,17 @@
 /** Lists the problems as they are found, and decides whether they stop the start. Its memory does not grow with them. */
 
 import { refusal } from "../server/refusal.ts";
-import { type Problem, type ProblemKind, problemKinds, releasedKinds } from "./problems.ts";
+import { type Problem, type ProblemKind, problemKinds } from "./problems.ts";
 
 /** A start lists this many of each kind, so that an encrypted volume does not flood the log at each restart. */
 export const listedAtStart = 20;
 
-/** Returns the given names, and the kinds that those of release 0.5.0 stand for. @throws {DepositoError} `config-invalid` */
+/**  @throws {DepositoError} `config-invalid` */
 export function parseSkips(text: string | undefined): ReadonlySet<ProblemKind> {
   const names = text?.match(/[^\s,"']+/g) ?? [];
-  const unknown = names.find((name) => !Object.hasOwn(problemKinds, name) && !releasedKinds.has(name));
-  if (unknown === undefined) return new Set([...(names as ProblemKind[]), ...impliedBy(names)]);
+  const unknown = names.find((name) => !Object.hasOwn(problemKinds, name));
+  if (unknown === undefined) return new Set(names as ProblemKind[]);
   throw refusal(`--import-skip has ${unknown}: the kinds are ${Object.keys(problemKinds).join(", ")}`);
-}
-
-function impliedBy(names: Iterable<string>): ReadonlySet<ProblemKind> {
-  return new Set([...names].flatMap((name) => releasedKinds.get(name) ?? []));
 }
 
 /** `problem` is set if the line lists one. */
@@ -55,11 +51,10 @@ export class Report {
     const open = [...this.#counts.keys()].filter((kind) => kind !== "warning" && !this.#skips.has(kind));
     if (open.length === 0) return undefined;
     // People paste the flag, and a running MinIO is no reason to.
-    const given = this.#skips.difference(impliedBy(this.#skips));
-    const kinds = [...given, ...open.filter((kind) => kind !== "running")];
+    const kinds = [...this.#skips, ...open.filter((kind) => kind !== "running")];
     const steps = [
       ...(open.includes("running") ? ["Stop MinIO first"] : []),
-      ...(kinds.length > given.size
+      ...(kinds.length > this.#skips.size
         ? [`To go on without what is listed, add --import-skip ${kinds.join(",")} or set DEPOSITO_IMPORT_SKIP`]
         : []),
     ];

@@ -101,21 +101,21 @@ export interface PeerClient {
   verify(node: NodeId, blobs: readonly BlobInfo[], signal: AbortSignal): Promise<readonly (boolean | null)[]>;
   /** Asks `node` to copy the blob from the node `from`. Resolves once the copy is durable. */
   requestPull(node: NodeId, from: NodeId, info: BlobInfo): Promise<WriteSequence>;
-  /** Asks `node` to create a blob from its own replica of `source`. Older releases refuse this call. */
+  /** Asks `node` to create a blob from its own replica of `source`. */
   requestCopy(node: NodeId, source: BlobId, info: BlobInfo): Promise<WriteSequence>;
-  /** Runs `LocalHolder.linkParts` on `node`. Older releases refuse this call. */
+  /** Runs `LocalHolder.linkParts` on `node`. */
   linkParts(node: NodeId, request: LinkRequest, signal: AbortSignal): Promise<LinkedParts>;
-  /** The follower of multipart uploads on `node`. Older releases refuse its calls. */
+  /** The follower of multipart uploads on `node`. */
   follower(node: NodeId): UploadFollower;
   /** Asks `node` to delete blobs that no command can refer to any more. */
   discard(node: NodeId, blobIds: readonly BlobId[]): Promise<void>;
-  /** The counters of `node`, with the traffic of `client`. Older releases refuse this call. */
+  /** The counters of `node`, with the traffic of `client`. */
   counters(node: NodeId, client: ClientId | undefined): Promise<NodeCounters>;
-  /** The background jobs of `node`. An older release has none. */
+  /** The background jobs of `node`. */
   jobs(node: NodeId): Promise<readonly JobStatus[]>;
-  /** Reads the request log of `node`. Older releases refuse this call. */
+  /** Reads the request log of `node`. */
   requests(node: NodeId, query: RequestLogQuery, signal: AbortSignal): Promise<RequestLogResponse>;
-  /** Runs `ReplicaMaintenance.prune` on `node`. Older releases refuse this call. */
+  /** Runs `ReplicaMaintenance.prune` on `node`. */
   prune(node: NodeId, isDryRun: boolean): Promise<BlobTally | undefined>;
   /** The uploads stored on `node`. Its methods throw the holder's own errors, or `peer-unreachable`. */
   uploads(node: NodeId): UploadHolder;
@@ -158,7 +158,7 @@ export interface SnapshotCursor {
   readonly session: string;
   /** The last key received. */
   readonly after: Uint8Array;
-  /** Ranges that the source can skip if its snapshot has the same rows. Older releases ignore this. */
+  /** Ranges that the source can skip if its snapshot has the same rows. */
   readonly held?: readonly HeldRange[] | undefined;
 }
 
@@ -173,7 +173,7 @@ export interface SnapshotChunk {
    * verified.
    */
   readonly rows: readonly { readonly key: Uint8Array; readonly value: Uint8Array }[];
-  /** The last key that the chunk covers. Older releases omit it. */
+  /** The last key that the chunk covers. */
   readonly through?: Uint8Array | undefined;
   /** The indexes of the cursor's `held` ranges that match the snapshot. */
   readonly same?: readonly number[] | undefined;

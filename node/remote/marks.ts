@@ -45,10 +45,6 @@ export interface MarkLog {
   noteObjection(own: Mark | undefined): Promise<void>;
   /** Records that no other cluster needs what is on the remote. */
   noteProof(): Promise<void>;
-  /** False below feature level 6. */
-  excludesOldReleases(): boolean;
-  /** False below feature level 5. */
-  hasMarks(): boolean;
   current(): Mark | undefined;
   /** Whether the catalog has changed since the current mark. */
   hasChanged(): boolean;
@@ -137,12 +133,10 @@ export async function objectToCopy(context: MarkContext, marks: Marks): Promise<
 
 /** @throws {DepositoError} `remote-foreign` if the newest mark is not this cluster's */
 export function requireOwnMark(context: MarkContext, marks: Marks): void {
-  const { log } = context;
   if (marks.listed.length === 0 || hasOwnMark(context, marks)) return;
-  const first = log.hasMarks() ? "" : "deposito node raise-level, and then ";
   throw new DepositoError(
     "remote-foreign",
-    `the remote has moved on without this cluster, which is a copy, was rolled back or was replaced, and so does not write or delete there: if the other one is gone for good, run ${first}deposito remote set NAME --take-over`,
+    `the remote has moved on without this cluster, which is a copy, was rolled back or was replaced, and so does not write or delete there: if the other one is gone for good, run deposito remote set NAME --take-over`,
   );
 }
 
@@ -160,7 +154,6 @@ export async function advanceMark(
   const { log, clusterId } = context;
   const { own, listed } = marks;
   requireOwnMark(context, marks);
-  if (!log.hasMarks()) return undefined;
   const isLost = listed.length === 0 && own?.previous !== undefined;
   const isPending = own?.clusterId === clusterId && listed.at(-1) !== own.name && !isLost;
   if (isPending) await writeMark(context);

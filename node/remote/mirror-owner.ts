@@ -37,7 +37,7 @@ export async function claimMirror(
     throw foreign();
   // Whatever has become of its `owner`, only a backup has new marks.
   if (!isOwn && (await hasLaterMark(store, unclaimedAt ?? "", signal))) throw foreign();
-  const self = { clusterId: clusterIds[0], keys, excludesOldReleases: true, mirrorId } as const;
+  const self = { clusterId: clusterIds[0], keys, mirrorId } as const;
   await claimOwner(store, { self, found }, random, signal);
   return { wasOwnerless: typeof found !== "object" };
 }

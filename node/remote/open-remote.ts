@@ -61,8 +61,6 @@ export class OpenRemote {
   readonly keys: Keyring;
   readonly #options: OpenRemoteOptions;
   #ownedAtMs = Number.NEGATIVE_INFINITY;
-  /** Whether `owner` did so at that check. */
-  #excludesOldReleases = false;
   /** The last mark that this node has seen on the remote. */
   #seenMark: string | undefined;
   /** Whether the last check found no `owner`, and this cluster could not write it again. */
@@ -140,13 +138,12 @@ export class OpenRemote {
   }
 
   /**
-   * Call this before writing or deleting. A check that began less than `maxAgeMs` ago is not repeated, unless the level
-   * has risen since: `owner` must exclude older releases before anything is written that they could destroy.
+   * Call this before writing or deleting. A check that began less than `maxAgeMs` ago is not repeated.
    * @throws {DepositoError} `remote-foreign`, and the errors of `RemoteStore` and of `log`.
    */
   async requireOwner(log: MarkLog, signal: AbortSignal, maxAgeMs = 0): Promise<void> {
     const isRecent = this.#options.clock.monotonicMs() - this.#ownedAtMs < maxAgeMs;
-    if (isRecent && (this.#excludesOldReleases || !log.excludesOldReleases())) return;
+    if (isRecent) return;
     await this.#checkOwner(log, signal, { listsOnce: false });
   }
 
@@ -160,13 +157,11 @@ export class OpenRemote {
       const found = await this.#findOwnerOrObject(context);
       const owner = found === "damaged" ? undefined : found;
       const { clusterId, takeOverFrom = noPreviousOwner } = this.#options;
-      const keepsOwner = owner !== undefined && isCurrentOwner(owner, { ...this.#claimant, excludesOldReleases: true });
+      const keepsOwner = owner !== undefined && isCurrentOwner(owner, this.#claimant);
       // The mark comes first. Once `owner` names this cluster, a foreign mark is that of a copy.
-      if (takeOverFrom !== noPreviousOwner && owner?.clusterId !== clusterId && log.hasMarks())
-        await succeedMark(context);
+      if (takeOverFrom !== noPreviousOwner && owner?.clusterId !== clusterId) await succeedMark(context);
       else await this.#advanceMark(context, found, listsOnce && keepsOwner);
-      // This node may not have applied the entry that raised the level yet.
-      await this.#claim(context, found, owner?.excludesOldReleases === true && owner.clusterId === clusterId);
+      await this.#claim(context, found);
     });
   }
 
@@ -174,9 +169,8 @@ export class OpenRemote {
   takeOver(log: MarkLog, signal: AbortSignal, cause?: MarkCause): Promise<void> {
     return this.#check(log, signal, async (context) => {
       const found = await this.findOwner(signal);
-      if (!log.hasMarks()) requireOwnMark(context, await readMarks(context));
-      await this.#claim(context, found, false);
-      if (log.hasMarks()) await takeOverMark(context, cause);
+      await this.#claim(context, found);
+      await takeOverMark(context, cause);
     });
   }
 
@@ -225,11 +219,8 @@ export class OpenRemote {
     this.#seenMark = await advanceMark(context, marks, typeof found !== "object" || isRolledBack, isListingEnough);
   }
 
-  async #claim(context: MarkContext, found: Owner | "damaged" | undefined, keepsExclusion: boolean): Promise<void> {
-    const excludesOldReleases = keepsExclusion || context.log.excludesOldReleases();
-    const self = { ...this.#claimant, excludesOldReleases: excludesOldReleases || undefined };
-    await claimOwner(this.store, { self, found }, context.random, context.signal);
-    this.#excludesOldReleases = excludesOldReleases;
+  async #claim(context: MarkContext, found: Owner | "damaged" | undefined): Promise<void> {
+    await claimOwner(this.store, { self: this.#claimant, found }, context.random, context.signal);
     this.isOwnerless = false;
   }
 

@@ -26,7 +26,8 @@ import type { RemoteStore } from "./types.ts";
 export interface Owner {
   readonly clusterId: ClusterId;
   readonly keys: Keyring;
-  readonly excludesOldReleases?: true | undefined;
+  /** Set if the object lacks `ownerId`. The owner then writes it again. */
+  readonly hasOldForm?: true;
   /** Set if the store is a mirror of the cluster's backup. */
   readonly mirrorId?: number | undefined;
 }
@@ -95,7 +96,7 @@ export async function claimOwner(
 export function isCurrentOwner(owner: Owner, self: Claimant): boolean {
   return (
     owner.clusterId === self.clusterId &&
-    owner.excludesOldReleases === self.excludesOldReleases &&
+    owner.hasOldForm !== true &&
     owner.mirrorId === self.mirrorId &&
     newestKey(owner.keys).number >= newestKey(self.keys).number
   );
@@ -160,8 +161,8 @@ async function fetchOwner(store: RemoteStore, signal: AbortSignal): Promise<Uint
 }
 
 async function encodeOwner(owner: Owner, random: RandomSource): Promise<Buffer> {
-  const { clusterId, keys, excludesOldReleases, mirrorId } = owner;
-  const ids = excludesOldReleases ? { clusterId: random.uuid(), ownerId: clusterId } : { clusterId };
+  const { clusterId, keys, mirrorId } = owner;
+  const ids = { clusterId: random.uuid(), ownerId: clusterId };
   const plain = Buffer.from(JSON.stringify({ ...ids, keys: encodeKeyring(keys), mirrorId }));
   const sealed = Buffer.concat(await Array.fromAsync(sealStream(keys, ownerKey, [plain], random)));
   return Buffer.concat([sealed, hash("sha256", sealed, "buffer")]);
@@ -177,7 +178,7 @@ async function decodeOwner(sealed: Uint8Array, keys: Keyring): Promise<Owner | u
       keys: decodeKeyring(fields.keys),
       ...(mirrorId !== undefined && { mirrorId }),
     };
-    return fields.ownerId === undefined ? owner : { ...owner, excludesOldReleases: true };
+    return fields.ownerId === undefined ? { ...owner, hasOldForm: true } : owner;
   } catch (error) {
     if (hasCode(error, "remote-damaged")) return undefined;
     throw error;

@@ -117,7 +117,7 @@ export interface Service extends FileOperations, KeyOperations, BatchOperations,
   /** The stored totals of a bucket, or undefined: see `bucketTotalsFor`. */
   bucketTotals(grant: Grant, bucket: string): BucketTotals | undefined;
   /** The buckets of one client or of all, whatever the caller's rights. Undefined while their totals are unknown. */
-  allBucketUsage(request: BucketUsageRequest): Promise<readonly BucketUsage[] | undefined>;
+  allBucketUsage(request: BucketUsageRequest): Promise<readonly BucketUsage[]>;
   readonly rules: RuleOperations;
   readonly moves: Pick<FolderMoves, keyof FolderMoves>;
   readonly remotes: RemoteOperations;

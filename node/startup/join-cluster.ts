@@ -1,6 +1,6 @@
 /**
  * The startup step that connects a node to its cluster on every start. Wires up the replicated catalog (Raft), the peer
- * streams, status gossip and the leader's supervisor, and detects a stale data directory.
+ * streams, status gossip and the leader's jobs, and detects a stale data directory.
  */
 
 import { repeatEvery } from "../base/clock.ts";
@@ -8,6 +8,7 @@ import type { NodeId } from "../base/ids.ts";
 import { memoryBudgets } from "../base/memory-budgets.ts";
 import type { MemberInfo } from "../catalog/model/types.ts";
 import { readUsedInvitations } from "../catalog/tables/invitations.ts";
+import { clusterClock } from "../consensus/cluster-clock.ts";
 import { AckWatermark } from "../consensus/membership/ack-watermark.ts";
 import { CopyDetector } from "../consensus/membership/copy-detector.ts";
 import { GossipTable } from "../consensus/membership/gossip-table.ts";
@@ -22,6 +23,7 @@ import { spaceDeficit } from "../maintenance/disk/capacity.ts";
 import { LevelBackup } from "../maintenance/disk/level-backup.ts";
 import { findReplacements, type ListView } from "../maintenance/health/listed-members.ts";
 import { Supervisor } from "../maintenance/leader/supervisor.ts";
+import { Conversion } from "../migrations/conversion.ts";
 import type { NodeAlert } from "../peers/streams/node-alert.ts";
 import type { NodeStatus } from "../peers/streams/node-status.ts";
 import type { AcceptingPeerStreams } from "../peers/streams/peer-streams.ts";
@@ -45,6 +47,9 @@ export interface ClusterParticipation {
   readonly members: MemberDirectory;
   readonly meetings: StoreMeetings;
   readonly levelBackup: LevelBackup;
+  readonly conversion: Conversion;
+  /** Not started yet, because its jobs need a converted catalog. */
+  readonly supervisor: Supervisor;
   readonly sendStatusSoon: () => void;
   /**
    * False for a moment after the start of a sole voter. It needs no other node to serve, but those that are running
@@ -90,7 +95,10 @@ export async function joinCluster(
       replicated.quorumAlerts(),
       context.machineAlerts?.(),
     ].flatMap((found) => found ?? []);
-  const currentStatus = () => buildLocalStatus(context, replicated, disk, startedAtMs, alerts());
+  const currentStatus = (): NodeStatus => ({
+    ...buildLocalStatus(context, replicated, disk, startedAtMs, alerts()),
+    ...(conversion.progress !== undefined && { conversion: conversion.progress }),
+  });
   const levelBackup = await LevelBackup.open({
     dataDir: nodeConfig.dataDir,
     disk: environment.disk,
@@ -161,6 +169,16 @@ export async function joinCluster(
   if (listed !== undefined) late.greet = (caller) => listed.greet(caller);
   const isReplaced = (node: NodeId) =>
     findReplacements(replicated.members(), listView).some(({ replaced }) => replaced.id === node);
+  const conversion: Conversion = new Conversion({
+    ...listView,
+    cluster: replicated,
+    levelBackup,
+    defaultReplicas: config.defaultReplicas,
+    limits: config.limits,
+    clock: clusterClock({ ...listView, self: self.id, cluster: replicated, clock }),
+    jobs: context.jobs,
+    logger,
+  });
   const streams = network.peerStreams({
     directory: members,
     ...secretsOf(config),
@@ -247,19 +265,17 @@ export async function joinCluster(
     onEvicted: (count) => disk.incidents.add("evictedVersions", count),
     ...listView,
     graceMs: config.repair.graceMs,
-    defaultReplicas: config.defaultReplicas,
     limits: config.limits,
     clock,
     logger,
     jobs: context.jobs,
   });
-  // Stopped concurrently: the supervisor waits for requests that only stopping the replicated catalog aborts.
+  // Stopped concurrently: the first two wait for requests that only stopping the replicated catalog aborts.
   resources.defer(async () => {
     await levelBackup.close();
-    await Promise.all([supervisor.stop(), replicated.stop()]);
+    await Promise.all([conversion.stop(), supervisor.stop(), replicated.stop()]);
   });
   resources.defer(() => rosters.stop());
-  supervisor.start();
   rosters.start();
   let cancelEarlyStatus: (() => void) | undefined;
   const sendStatusSoon = () => {
@@ -275,5 +291,16 @@ export async function joinCluster(
       .members()
       .every(({ id, state }) => state === "lost" || gossip.of(id) !== undefined || gossip.isSilent(id));
   const mayLead = () => !isSoleVoter(replicated.raft().configuration, nodeConfig.id) || hasHeardOthers();
-  return { replicated, gossip, streams, members, meetings, levelBackup, sendStatusSoon, mayLead };
+  return {
+    replicated,
+    gossip,
+    streams,
+    members,
+    meetings,
+    levelBackup,
+    conversion,
+    supervisor,
+    sendStatusSoon,
+    mayLead,
+  };
 }

@@ -119,7 +119,7 @@ export class ListWatch {
   }
 
   /**
-   * A member refuses introductions too, if it has an older release, no list, or a newer root password. `hello` announces
+   * A member refuses introductions too, if it has no list or a newer root password. `hello` announces
    * this node's address, so only a node that a leader has accepted may use it to find out.
    */
   async #isOutsider(peer: Address): Promise<boolean> {

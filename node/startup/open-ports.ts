@@ -3,7 +3,6 @@
 import { SessionTokens } from "../api/admission/session-tokens.ts";
 import { defaultApiLimits } from "../api/options.ts";
 import { ShareLinks } from "../api/server/share-links.ts";
-import { readLevel } from "../catalog/tables/read-rows.ts";
 import { advertisedAddress, listenAddress } from "../config/port-settings.ts";
 import { SealedCursors } from "../service/access/sealed-cursors.ts";
 import { endpointOf } from "../service/cluster/node-endpoint.ts";
@@ -95,7 +94,6 @@ function apiOptionsOf(context: NodeContext, built: BuiltService, gossip: Cluster
     cursors: new SealedCursors({
       ...config,
       clusterId: replicated.roster().clusterId,
-      level: () => readLevel(replicated.catalog),
       random,
     }),
     sessions: new SessionTokens({ ...config, clusterId: replicated.roster().clusterId, random }),

@@ -172,15 +172,12 @@ export class StoreMeetings {
   }
 
   async #answer(socket: Parameters<Guest["serve"]>[0]): Promise<void> {
-    const { config, environment, fatal } = this.#context;
+    const { environment } = this.#context;
     const mine = this.#standing();
     const notice = await receiveNotice(socket, mine, environment.clock);
     if (notice === undefined || notice.isLost === true) return;
     const role = notice.incarnation === this.#self.incarnation ? "member" : "stranger";
-    if (notice.standing !== undefined) return await this.#decide({ mine, theirs: notice.standing, role }, notice);
-    // Release 0.5 sends no standing, so only a new store can tell that the caller is not of its own.
-    if (mine.origin === "blank" && notice.cluster !== config.cluster) fatal(new FormerMemberError(notice));
-    if (mine.origin === "restored" && role === "stranger") this.#noteRival({ mine, theirs: mine, role }, notice);
+    await this.#decide({ mine, theirs: notice.standing, role }, notice);
   }
 
   async #decide(exchanged: Meeting, notice: MemberNotice): Promise<void> {

@@ -12,7 +12,7 @@ const rotationIntervalMs = { from: 5000, to: 25_000 };
 /**
  * The client must learn its new secret, so the rotation is retried until a node responds, however long the faults last.
  */
-const retryPolicy = { limitMs: 600_000 };
+const retryPolicy = { timeoutMs: 600_000 };
 const probeTimeoutMs = 5000;
 
 export interface RotatingSecretClientOptions {

@@ -8,9 +8,8 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { OperatorClient } from "../../client/index.ts";
 import { readServerDirectory } from "../../node/server/directory/server-directory.ts";
-import { markFolder, noFolderKey } from "../../node/storage/system/folder-marker.ts";
+import { markFolder } from "../../node/storage/system/folder-marker.ts";
 import { InProcessServer, root, rootVariables } from "../server/in-process-server.ts";
-import { InProcessCluster } from "../support/in-process-cluster.ts";
 import { environmentOf, runDeposito } from "../support/run-deposito.ts";
 import { until } from "../support/until.ts";
 
@@ -131,10 +130,4 @@ test("Backup to a folder: it and a second machine exclude each other", async (t)
   await until("it is removed", async () => (await operator.remotes.list()).length === 0);
   await other.start({}, { join: token, machine: "second" });
   await assert.rejects(operator.remotes.add(request), /several machines/);
-});
-
-test("Backup to a folder: it needs level 9", async (t) => {
-  const cluster = await InProcessCluster.start({ nodes: 1, level: 8 }, t);
-  const folder = { name: "usb", url: "file:", bucket: "/usb", prefix: "", credentials: noFolderKey };
-  await assert.rejects(cluster.node(0).service.remotes.add({ ...folder, isBackup: true }), /level 9/);
 });

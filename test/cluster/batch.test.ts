@@ -10,7 +10,7 @@ test("Batch operations: putMany, getMany and removeMany each handle every file a
   const cluster = await startCluster(t, { nodes: 3 });
   const endpoints = cluster.members.map(({ api }) => api);
   const { clientId, secret } = await DepositoClient.register({ endpoints });
-  const client = new DepositoClient({ endpoints, clientId, secret, retry: { limitMs: 60_000 } });
+  const client = new DepositoClient({ endpoints, clientId, secret, retry: { timeoutMs: 60_000 } });
 
   /** Collects all results. After a third of them, kills the leader, which gets most of the requests. */
   async function withKilledLeader<T extends object>(results: AsyncIterable<T>): Promise<readonly T[]> {

@@ -150,7 +150,7 @@ describe("Command line", () => {
       [3, ["put", "missing-here.txt"], /^error: missing-here\.txt does not exist on this machine\n$/],
       [4, ["node", "drain", "n3"], /^error: this command requires the cluster's admin token/],
       [5, ["put", "-", "--name", "there.txt", "--new"], /^error: .*\nhint: deposito stat /],
-      [6, ["ls", "--patience", "0", "--endpoint", `127.0.0.1:${closed}`], /error: no node responded: .*\nhint: /],
+      [6, ["ls", "--retry-timeout", "0", "--endpoint", `127.0.0.1:${closed}`], /error: no node responded: .*\nhint: /],
     ];
     const ran = await Promise.all(cases.map(([, args]) => run(args, { input: "other bytes" })));
     for (const [index, { code, stdout, stderr }] of ran.entries()) {

@@ -130,7 +130,7 @@ test("Library: killed nodes, broken connections and corrupted bytes", async (t) 
       seen.push(retry);
       for (const member of cluster.members) if (retry.pauseMs > 0 && !member.isRunning) member.start();
     };
-    const retryingClient = new DepositoClient({ endpoints, ...credentials, retry: { limitMs: 60_000, onRetry } });
+    const retryingClient = new DepositoClient({ endpoints, ...credentials, retry: { timeoutMs: 60_000, onRetry } });
     assert.equal((await retryingClient.put("quorum", "x")).size, 1);
     const refusal = seen.map(({ error }) => error).find((error) => error instanceof DepositoProblem);
     assert.deepEqual([refusal?.slug, refusal?.status, refusal?.retryAfterSeconds], ["no-quorum", 503, 1]);
@@ -141,7 +141,7 @@ test("Library: killed nodes, broken connections and corrupted bytes", async (t) 
   await t.test("when no node responds, the error lists each node with its reason", async () => {
     await Promise.all(cluster.members.map((member) => member.kill()));
     await assert.rejects(
-      new DepositoClient({ endpoints, ...credentials, retry: { limitMs: 500 } }).cluster(),
+      new DepositoClient({ endpoints, ...credentials, retry: { timeoutMs: 500 } }).cluster(),
       (error) => {
         assert.ok(error instanceof NodesUnreachable);
         const refused = endpoints.map((endpoint) => ({ endpoint, reason: "ECONNREFUSED" }));

@@ -37,7 +37,7 @@ test("Proxies: everyday requests work through nginx as the manual configures it"
   });
 
   await t.test("an upload in parts", async () => {
-    const { sha256 } = await client.put("films/parts.mov", new Blob([bytes]), { inParts: true });
+    const { sha256 } = await client.put("films/parts.mov", new Blob([bytes]), { resumable: true });
     assert.equal(sha256, createHash("sha256").update(bytes).digest("hex"));
   });
 

@@ -7,17 +7,18 @@
  */
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { request } from "undici";
+import { readiness } from "../../cli/local/cluster-api.ts";
 import { currentLevel } from "../../node/catalog/model/level.ts";
+import { layoutOf } from "../../node/storage/disk/layout.ts";
 import { signRequest } from "../api/s3/support/sign-request.ts";
 import { type Cluster, startCluster } from "../support/cluster.ts";
-import type { ClusterMember } from "../support/cluster-member.ts";
-import { testTimings } from "../support/cluster-options.ts";
 import { freePorts } from "../support/free-ports.ts";
+import { preloading } from "../support/preloads.ts";
 import { sha256Of } from "../support/sha256.ts";
 
 interface KeptFile {
@@ -62,36 +63,45 @@ interface Expected {
 const archive = (level: number) => fileURLToPath(new URL(`released-data/format-${level}.tar.gz`, import.meta.url));
 const secrets = { DEPOSITO_SECRET: "fixture-secret-0123456789", DEPOSITO_ADMIN_TOKEN: "fixture-admin-0123456789" };
 
-test("Upgrade: every node opens the first release's data intact, and an unfinished upload resumes", async (t) => {
-  const cluster = await startCluster(
-    t,
-    {
-      config: { cluster: "format-1", repair: { ...testTimings.repair, graceMs: 2_000 } },
-      secrets,
-    },
-    async ({ folder }) =>
-      void execFileSync("tar", ["-xzf", archive(1), "-C", folder, "./n1", "./n2", "./n3", "./expected.json"]),
-  );
-  const isRaised = async () => ((await cluster.status())?.level === currentLevel ? true : undefined);
-  await cluster.eventually("the cluster reaches the current level", isRaised);
+test("Upgrade: the first release's data opens with one node absent, which then catches up", async (t) => {
+  const cluster = await startCluster(t, { config: { cluster: "format-1" }, secrets }, async (stopped) => {
+    execFileSync("tar", ["-xzf", archive(1), "-C", stopped.folder, "./n1", "./n2", "./n3", "./expected.json"]);
+    const [first, second] = [stopped.node("n1"), stopped.node("n2")];
+    first.start();
+    await stopped.eventually("a lone node says why it does not serve", async () =>
+      /converting the metadata.*no leader/.test((await readiness(first.api)).reasons) ? true : undefined,
+    );
+    second.start();
+    await stopped.waitReady();
+    assert.equal((await stopped.status())?.level, currentLevel);
+    assert.ok(stopped.members.some(({ dataDir }) => existsSync(layoutOf(dataDir).levelBackup)));
+  });
   const expected = JSON.parse(readFileSync(join(cluster.folder, "expected.json"), "utf8")) as Expected;
   await assertFiles(cluster, expected);
   await assertWritable(cluster, expected);
 });
 
-test("Upgrade: level 3 data gives the same responses before the level is raised and after the migration", async (t) => {
+test("Upgrade: level 3 data gives its release's responses, although the leader is killed in each step of the conversion", async (t) => {
   const ports = await freePorts(3);
   const members = ["n1", "n2", "n3", "expected.json"].map((name) => `format-3/${name}`);
   const cluster = await startCluster(
     t,
     {
       config: { cluster: "fixture" },
+      environment: preloading("die-in-conversion"),
       secrets,
       mapNodes: (nodes) =>
         nodes.map((node, at) => ({ ...node, zone: "abc".charAt(at), s3: { host: "127.0.0.1", port: ports[at] ?? 0 } })),
     },
-    async ({ folder }) =>
-      void execFileSync("tar", ["-xzf", archive(3), "-C", folder, "--strip-components=1", ...members]),
+    async (stopped) => {
+      execFileSync("tar", ["-xzf", archive(3), "-C", stopped.folder, "--strip-components=1", ...members]);
+      let kills = 0;
+      await stopped.eventually("five leaders are killed", async () => {
+        kills += stopped.members.flatMap((member) => member.takeCrashes()).length;
+        for (const member of stopped.members) if (!member.isRunning) member.start();
+        return kills === 5 || undefined;
+      });
+    },
   );
   const expected = JSON.parse(readFileSync(join(cluster.folder, "expected.json"), "utf8")) as Expected;
   const { answers = [], objects = {}, clients } = expected;
@@ -106,27 +116,16 @@ test("Upgrade: level 3 data gives the same responses before the level is raised 
     const { statusCode, body } = await request(`http://127.0.0.1:${port}${url}`, { method, headers, reset: true });
     return { status: statusCode, bytes: Buffer.from(await body.arrayBuffer()) };
   };
-  const assertResponses = async () => {
-    await assertFiles(cluster, expected);
-    for (const [name, { sha256 }] of Object.entries(objects)) {
-      const as: KeptRequest["as"] = { id: owner.clientId, secret: owner.secret };
-      assert.equal(sha256Of((await send({ door: "s3", as, path: encodeURI(`/${name}`) }, 0)).bytes), sha256, name);
-    }
-    for (const [at, { request: kept, status, sha256, has = [] }] of answers.entries()) {
-      const { status: found, bytes } = await send(kept, at);
-      const missing = has.filter((text) => !bytes.includes(text));
-      assert.deepEqual([found, sha256 && sha256Of(bytes), missing], [status, sha256, []], kept.path);
-    }
-  };
-  await assertResponses();
-  assert.equal((await cluster.status())?.level, 3);
-  await cluster.eventually("the level is raised", async () => {
-    await cluster.adminRequest("n1", "POST", "/v1/cluster/level");
-    return (await cluster.status())?.level === currentLevel ? true : undefined;
-  });
-  const hasFinished = ({ logFile }: ClusterMember) => readFileSync(logFile, "utf8").includes("level 4 is finished");
-  await cluster.eventually("the migration is finished", async () => cluster.members.some(hasFinished) || undefined);
-  await assertResponses();
+  await assertFiles(cluster, expected);
+  for (const [name, { sha256 }] of Object.entries(objects)) {
+    const as: KeptRequest["as"] = { id: owner.clientId, secret: owner.secret };
+    assert.equal(sha256Of((await send({ door: "s3", as, path: encodeURI(`/${name}`) }, 0)).bytes), sha256, name);
+  }
+  for (const [at, { request: kept, status, sha256, has = [] }] of answers.entries()) {
+    const { status: found, bytes } = await send(kept, at);
+    const missing = has.filter((text) => !bytes.includes(text));
+    assert.deepEqual([found, sha256 && sha256Of(bytes), missing], [status, sha256, []], kept.path);
+  }
   await assertWritable(cluster, expected);
 });
 

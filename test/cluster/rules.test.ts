@@ -18,7 +18,7 @@ test(`Rules: the dry run's plan for ${count} files is applied exactly once, alth
   const cluster = await startCluster(t, { nodes: 3, environment: preloading("moved-clock"), config });
   const endpoints = cluster.members.map(({ api }) => api);
   const { clientId, secret } = await DepositoClient.register({ endpoints });
-  const client = new DepositoClient({ endpoints, clientId, secret, retry: { limitMs: hangTimeoutMs } });
+  const client = new DepositoClient({ endpoints, clientId, secret, retry: { timeoutMs: hangTimeoutMs } });
   const records = () => Array.fromAsync(client.list({ prefix: "kept/" }));
   const bytesIn = (files: readonly FileRecordJson[]) => files.reduce((sum, { size }) => sum + size, 0);
 
@@ -27,7 +27,7 @@ test(`Rules: the dry run's plan for ${count} files is applied exactly once, alth
     await Promise.all(cluster.members.map((member) => member.stop()));
     await cluster.start();
     const files = Array.from({ length: perAge }, (_, at) => ({ name: `kept/${age}/${at}`, source: `${age} ${at}` }));
-    for await (const result of client.putMany(files, { isAskedFirst: false }))
+    for await (const result of client.putMany(files, { checkExisting: false }))
       if ("error" in result) throw result.error;
   }
   await cluster.waitFullyReplicated();

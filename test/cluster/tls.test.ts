@@ -91,8 +91,8 @@ test("TLS: curl, the library and the command line work with a private CA, also a
   const { folder, configFile, secrets, authority, use, endpoints, run, s3Port } = await startSecured(t);
   const [first = ""] = endpoints;
   trusting(t, authority);
-  const { clientId, secret } = await DepositoClient.register({ endpoints, retry: { limitMs: 120_000 } });
-  const client = new DepositoClient({ endpoints, clientId, secret, retry: { limitMs: 0 } });
+  const { clientId, secret } = await DepositoClient.register({ endpoints, retry: { timeoutMs: 120_000 } });
+  const client = new DepositoClient({ endpoints, clientId, secret, retry: { timeoutMs: 0 } });
 
   await client.put("from/library", "by the library", { replicas: 3 });
   const curl = promisify(execFile);

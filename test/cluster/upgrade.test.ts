@@ -1,7 +1,6 @@
-import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { test } from "node:test";
-import { firstLevel } from "../../node/catalog/model/level.ts";
+import { oldestServedLevel } from "../../node/catalog/model/level.ts";
 import { startCluster } from "../support/cluster.ts";
 import { preloading } from "../support/preloads.ts";
 import { upgradeConfig, upgradeUnderLoad } from "../support/rolling-upgrade.ts";
@@ -14,15 +13,11 @@ test("Upgrade: five nodes are upgraded one by one; clients notice nothing, and t
     config: upgradeConfig,
   });
   const client = await cluster.registerClient();
-  const early = await client.deposit("n1", "folder/", "");
-  assert.deepEqual([early.status, early.slug], [503, "no-quorum"], "the older release does not support this name");
 
   await upgradeUnderLoad(t, {
     cluster,
     client,
-    fromLevel: firstLevel,
+    fromLevel: oldestServedLevel,
     install: ({ id }) => writeFileSync(upgradeMarkerFile(cluster.configFile, id), ""),
   });
-
-  assert.equal((await client.deposit("n1", "folder/", "")).status, 201);
 });

@@ -39,7 +39,7 @@ test("Command line: a file and a folder can be reverted while a rule keeps their
     history.map(({ ended }) => ended),
     [null, "replaced"],
   );
-  assert.equal(await runOk("cat", "--former", String(history[1]?.version), "docs/a"), "one");
+  assert.equal(await runOk("cat", "--file-version", String(history[1]?.version), "docs/a"), "one");
   await runOk("revert", "docs/a");
   assert.equal(await runOk("cat", "docs/a"), "one");
 

@@ -16,20 +16,6 @@ test("Import report: consent for one kind waives no other, and a warning needs n
   assert.equal(askedFor("notification", "notification", "warning"), undefined);
 });
 
-test("Import report: a kind of release 0.5.0 accepts what it did then, and nothing that is reported since", () => {
-  const released = "setting,user,policy,rule,unsupported";
-  assert.equal(askedFor(released, "notification", "external-user", "bucket-policy", "transition", "bucket"), undefined);
-  for (const kind of [
-    "replica",
-    "shut-out-user",
-    "site-replication",
-    "batch-job",
-    "upload-expiry",
-    "log-target",
-  ] as const)
-    assert.equal(askedFor(released, "replication", kind), `${released},${kind}`);
-});
-
 test("Import report: the manual lists every kind, with the consequence that the report prints", () => {
   const page = readFileSync(new URL("../../docs/reference/import-problems.md", import.meta.url), "utf8");
   const section = page.split(/^#+ /m).find((text) => text.startsWith("Kinds of problems")) ?? "";

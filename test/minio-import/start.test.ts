@@ -20,7 +20,7 @@ import {
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { silentLogger } from "../../node/base/telemetry/logger.ts";
-import { currentLevel } from "../../node/catalog/model/level.ts";
+import { currentLevel, oldestServedLevel } from "../../node/catalog/model/level.ts";
 import { dryRun } from "../../node/minio-import/dry-run.ts";
 import { openJob } from "../../node/minio-import/job.ts";
 import { Progress } from "../../node/minio-import/progress.ts";
@@ -274,9 +274,9 @@ test("Import: a resumed one copies again if a kind is no longer skipped, or if i
   }
 });
 
-test("Import: one that release 0.5.0 began goes on at once, and its buckets get MinIO's keys", async (t) => {
+test("Import: one that an older release began goes on at once, and its buckets get MinIO's keys", async (t) => {
   const server = await InProcessServer.create(t);
-  server.environment = { ...server.environment, level: 5 };
+  server.environment = { ...server.environment, level: oldestServedLevel };
   await server.start();
   await server.s3("PUT", "/photos");
   await server.stop();

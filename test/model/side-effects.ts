@@ -137,7 +137,7 @@ export class SideEffects {
 
   async #checkLosses(change: Change): Promise<void> {
     const { step, asked, before, after, gone, now } = change;
-    const { buckets: configured = [] } = await this.#json<AllRules>("rules");
+    const { buckets: configured } = await this.#json<AllRules>("rules");
     const isDue = (item: Stored, at = now) =>
       isDueByFilter(configured, change, item, at) ||
       (item.kind !== "version" && asked.operation === "rule" && asked.accept === true) ||

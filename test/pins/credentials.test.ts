@@ -81,7 +81,7 @@ test("Pins: the cookie of a pending sign-in", async (t) => {
 
 test("Pins: the cursors of listings", async (t) => {
   useFixedCrypto(t);
-  const cursors = new SealedCursors({ ...options, adminToken: "", level: () => 6 });
+  const cursors = new SealedCursors(options);
   const cursor = { clientId: ann, name: parseFileName("b/c") };
   assert.deepEqual(await cursors.open(pins.text("operator's cursor", await cursors.seal(cursor))), cursor);
   pins.text("continuation token", encodeContinuationToken("b/é"));

@@ -75,6 +75,7 @@ test("Pins: a node's status, with each role", () => {
         | "coverage"
         | "overhead"
         | "diskName"
+        | "conversion"
       >
     > = {
       node: n1,

@@ -74,7 +74,7 @@ test("Pins: the cover of a backup on a remote", async () => {
 
 test("Pins: a remote's owner, in the form of level 6", async () => {
   const store = new MemoryRemote();
-  const self: Owner = { clusterId, keys, excludesOldReleases: true };
+  const self: Owner = { clusterId, keys };
   await claimOwner(store, { self, found: undefined }, fixedRandom, signal);
 
   pins.bytes("owner object", await bytesOf(store.get(ownerKey, undefined, signal)));
@@ -145,7 +145,7 @@ test("Pins: the names of a standby's newest point and of a folder's marker", () 
 
 test("Pins: a mirror's owner", async () => {
   const store = new MemoryRemote();
-  const self: Owner = { clusterId, keys, excludesOldReleases: true, mirrorId: 12 };
+  const self: Owner = { clusterId, keys, mirrorId: 12 };
   await claimOwner(store, { self, found: undefined }, fixedRandom, signal);
 
   pins.bytes("owner of a mirror", await bytesOf(store.get(ownerKey, undefined, signal)));

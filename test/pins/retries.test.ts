@@ -9,15 +9,13 @@ import { parseArchiveEntry } from "../../node/api/http/batch/parse-archive-entry
 import { systemClock } from "../../node/base/clock.ts";
 import { linkIdOf } from "../../node/catalog/model/key-names.ts";
 import { parseFileName } from "../../node/catalog/model/names.ts";
+import { contextForFile } from "../../node/service/batch/items.ts";
 import type { BatchContext } from "../../node/service/batch/types.ts";
-import { contextForFile } from "../../node/service/batch/unbatched.ts";
-import { createMarkedBucket } from "../../node/service/folders/legacy-buckets.ts";
 import { BatchIdempotency } from "../../node/service/request/batch-idempotency.ts";
 import { hashSecret } from "../../node/service/request/grant.ts";
-import type { RequestIdempotency } from "../../node/service/request/idempotency.ts";
 import { type DepositUploadOptions, depositUpload } from "../../node/service/uploads/deposit-upload.ts";
 import { uploadInfo as uploadInfoSchema } from "../../node/storage/uploads/upload-record.ts";
-import { ann, bob, founding, nodes, TestCatalog } from "../catalog/support/fixture.ts";
+import { ann, bob } from "../catalog/support/fixture.ts";
 import { fixedRandom } from "./support/fixed-crypto.ts";
 import { lifecycleXml } from "./support/lifecycle-xml.ts";
 import { Pins } from "./support/pins.ts";
@@ -172,11 +170,12 @@ test("Pins: the ids of S3's changes to objects", () =>
     ],
   ]));
 
-test("Pins: the ids of the files of a batch that are proposed one by one", async () => {
+test("Pins: the id of a large file in an archive", async () => {
   const batch = { grant, idempotency: new BatchIdempotency({ grant, key: "key" }) } as BatchContext;
-  const file = { name: parseFileName("c"), preconditions, newName: parseFileName("d") };
-  for (const [at, operation] of (["deposit", "edit", "remove", "remove"] as const).entries())
-    pins.text(`file ${at} of a batch`, await idOfContext(contextForFile(batch, operation, file)));
+  pins.text(
+    "large file of an archive",
+    await idOfContext(contextForFile(batch, { name: parseFileName("c"), preconditions })),
+  );
 });
 
 const parsedConditions = parsePreconditions({ "if-match": '"t"', "if-none-match": "*" });
@@ -203,21 +202,6 @@ test("Pins: the id of a resumable upload's deposit, on the node that created it 
     const lease = { hasNoClient: () => false, signal: new AbortController().signal };
     pins.text("resumable upload", await idLookedUpBy(depositUpload(options, file as never, Buffer.alloc(0), lease)));
   }
-});
-
-test("Pins: the steps of creating a bucket at level 3, whose ids hash the types of their commands", async () => {
-  const steps: string[] = [];
-  const step = (name: string) => {
-    steps.push(name);
-    return { idempotency: { storedResponse: () => ({ type: "done" }) } as unknown as RequestIdempotency };
-  };
-  // The last step runs only if the level was raised meanwhile.
-  const catalog = new TestCatalog({ ...founding(nodes(1)), level: 6 });
-  const options = { replication: { catalog }, clock: systemClock, files: { deposit: async () => undefined } };
-
-  await createMarkedBucket(options as never, grant, "b/", { hasLocks: true, listedAs: "b" as never }, { step });
-
-  pins.text("steps of a bucket", steps.join(" "));
 });
 
 test("Pins: the ids of changes to policies, administrators and a bucket's configuration through the HTTP API", () => {

@@ -1,10 +1,11 @@
 import assert from "node:assert/strict";
+import { hash } from "node:crypto";
 import { test } from "node:test";
 import { systemClock } from "../../node/base/clock.ts";
 import type { ClusterId } from "../../node/base/ids.ts";
 import { systemRandom } from "../../node/base/random-source.ts";
 import { encodeKeyring, newestKey, newKeyring } from "../../node/remote/format/keyring.ts";
-import { openStream } from "../../node/remote/format/sealed-stream.ts";
+import { openStream, sealStream } from "../../node/remote/format/sealed-stream.ts";
 import { OpenRemote } from "../../node/remote/open-remote.ts";
 import { readOwner } from "../../node/remote/owner.ts";
 import { RemoteTraffic } from "../../node/remote/traffic.ts";
@@ -145,7 +146,7 @@ test("Marks: another owner neither hides that the remote is down, nor is forgott
   assert.equal(original.traffic.failure, "remote-foreign");
 });
 
-test("Marks: from level 6 on, releases 0.4 and 0.5 find another cluster in `owner` before the first write", async () => {
+test("Marks: releases 0.4 and 0.5 find another cluster in `owner` before the first write", async () => {
   const { store, keys, id, original } = await start();
   const asTheyReadIt = async () => {
     const sealed = store.objects.get("owner")?.subarray(0, -32) ?? assert.fail();
@@ -153,17 +154,13 @@ test("Marks: from level 6 on, releases 0.4 and 0.5 find another cluster in `owne
     assert.equal(text, encodeKeyring(keys));
     return clusterId === id ? "own" : "foreign";
   };
+  const plain = Buffer.from(JSON.stringify({ clusterId: id, keys: encodeKeyring(keys) }));
+  const theirs = await bytesOf(sealStream(keys, "owner", [plain], systemRandom));
+  store.objects.set("owner", Buffer.concat([theirs, hash("sha256", theirs, "buffer")]));
   assert.equal(await asTheyReadIt(), "own");
-  original.log.level = 6;
-  await original.remote.requireOwner(original.log, signal, Number.POSITIVE_INFINITY);
-  assert.equal(await asTheyReadIt(), "foreign");
-  assert.equal((await readOwner(store, newestKey(keys), signal))?.clusterId, id);
-  // A node that lags behind the level leaves it. A cluster that was rolled back to level 5 may have older nodes.
-  original.log.level = 5;
   await original.check();
   assert.equal(await asTheyReadIt(), "foreign");
-  await original.takeOver();
-  assert.equal(await asTheyReadIt(), "own");
+  assert.equal((await readOwner(store, newestKey(keys), signal))?.clusterId, id);
 });
 
 test("Marks: of two copies that advance at once, one remains", async () => {
@@ -251,8 +248,8 @@ test("Marks: a restored cluster replaces its predecessor once, and its own copy 
 
 test("Marks: one from before the marks only objects, and a read-only cluster writes nothing", async () => {
   const { store, cluster, original, writes } = await start();
-  const old = cluster(Object.assign(new MemoryMarkLog(), { level: 4 }));
-  assert.equal(await writes(() => assert.rejects(old.check(), { ...foreign, message: /raise-level/ })), 1);
+  const old = cluster(new MemoryMarkLog());
+  assert.equal(await writes(() => assert.rejects(old.check(), { ...foreign, message: /--take-over/ })), 1);
   store.objects.clear();
   original.log.readOnly = true;
   assert.equal(await writes(() => assert.rejects(original.check(), { ...foreign, message: /--read-only/ })), 0);
@@ -260,7 +257,6 @@ test("Marks: one from before the marks only objects, and a read-only cluster wri
 
 test("Marks: of two copies that probe at once, each lists once, and the loser objects at its next probe", async () => {
   const { store, cluster, original } = await start();
-  original.log.level = 6;
   await original.check();
   const both = [original, cluster(original.log.copy())];
   const probe = () => Promise.allSettled(both.map(({ remote, log }) => remote.probeOwner(log, signal)));

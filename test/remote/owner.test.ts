@@ -26,7 +26,7 @@ test("Owner: the stored format is fixed", async () => {
     "PH+bCOUtyfbgn7R+p/+DFvUbmQzUyKqufTeO2kPdGhPHNqJfM1D0XDd3JWDKA0Xy+4BtMHUnsDNPIOTuG4BYsxCkUsKl475617VvJL6J3Gc=";
   store.objects.set("owner", Buffer.from(stored, "base64"));
   const master = { number: 258, key: countingBytes(32) };
-  assert.deepEqual(await readOwner(store, master, signal), { clusterId: "c", keys: [master] });
+  assert.deepEqual(await readOwner(store, master, signal), { clusterId: "c", keys: [master], hasOldForm: true });
 });
 
 test("Owner: a claim shows nothing in clear, and later checks only read", async () => {

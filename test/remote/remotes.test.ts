@@ -71,10 +71,10 @@ test("Remotes: a check of the owner is cached on request, and another owner is r
   const remotes = createTestRemotes({ connect: async () => store, clock });
   const others = createTestRemotes({ connect: async () => store });
   const [remote, other] = [await remotes.open(await rowOf(remotes)), await others.open(await rowOf(others))];
-  const log = Object.assign(new MemoryMarkLog(), { level: 4 });
+  const log = new MemoryMarkLog();
   await remote.requireOwner(log, signal);
   store.objects.clear();
-  await other.requireOwner(log, signal);
+  await other.requireOwner(new MemoryMarkLog(), signal);
 
   await remote.requireOwner(log, signal, 1000);
   clock.advance(1000);
@@ -83,6 +83,6 @@ test("Remotes: a check of the owner is cached on request, and another owner is r
   assert.equal(remotes.states()[0]?.failure, "remote-foreign");
 
   await other.releaseOwner(signal);
-  await remote.requireOwner(log, signal, 1000);
+  await remote.takeOver(log, signal);
   assert.equal(remotes.states()[0]?.failure, undefined);
 });

@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { DepositoError } from "../../node/base/errors.ts";
 import { silentLogger as logger } from "../../node/base/telemetry/logger.ts";
-import { currentLevel } from "../../node/catalog/model/level.ts";
 import { defineWebhooks } from "../../node/server/define-webhooks.ts";
 import { InProcessCluster } from "../support/in-process-cluster.ts";
 
@@ -12,8 +11,8 @@ const on = { ...none, webhooks: [hook] };
 const off = { ...none, switchedOffWebhooks: ["hook", "unknown"] };
 
 /** Two nodes, and a webhook that variables have defined. `restart` returns the pause that it leaves. */
-async function start(t: TestContext, level = currentLevel) {
-  const cluster = await InProcessCluster.start({ nodes: 2, level }, t);
+async function start(t: TestContext) {
+  const cluster = await InProcessCluster.start({ nodes: 2 }, t);
   const { service, replication } = cluster.node(0);
   const { webhooks } = service;
   await webhooks.set({ ...hook, clientId: cluster.client, isByConfig: true });
@@ -40,23 +39,15 @@ test("Defined webhooks: the latest start that names one decides, and only change
   assert.deepEqual(changes, ["pause-webhook", "set-webhook"]);
 });
 
-for (const level of [6, currentLevel])
-  test(`Defined webhooks: at level ${level}, switching off and on ends no pause from before or between`, async (t) => {
-    const { restart, replication, webhooks } = await start(t, level);
-    for (const pausedFor of ["operator", "restored", "copied"] as const)
-      for (const first of [on, off]) {
-        await restart(0, first);
-        await replication.propose({ type: "set-webhook", name: "hook", pausedFor });
-        assert.deepEqual([await restart(0, off), await restart(1, on)], [pausedFor, pausedFor]);
-        await webhooks.resume("hook");
-      }
-  });
-
-test("Defined webhooks: at level 6, one that was switched off stays paused until it is resumed", async (t) => {
-  const { restart, webhooks } = await start(t, 6);
-  assert.deepEqual([await restart(0, off), await restart(0, on)], ["operator", "operator"]);
-  await webhooks.resume("hook");
-  assert.equal(await restart(0, on), undefined);
+test("Defined webhooks: switching off and on ends no pause from before or between", async (t) => {
+  const { restart, replication, webhooks } = await start(t);
+  for (const pausedFor of ["operator", "restored", "copied"] as const)
+    for (const first of [on, off]) {
+      await restart(0, first);
+      await replication.propose({ type: "set-webhook", name: "hook", pausedFor });
+      assert.deepEqual([await restart(0, off), await restart(1, on)], [pausedFor, pausedFor]);
+      await webhooks.resume("hook");
+    }
 });
 
 test("Defined webhooks: resuming outlasts the restart of a disk, and adding that of a machine too", async (t) => {

@@ -1,11 +1,11 @@
 /** Counts how often each fault, interesting state and disk event was reached, and reports those that never were. */
 
-import { currentLevel, firstLevel } from "../../node/catalog/model/level.ts";
+import { currentLevel, oldestServedLevel } from "../../node/catalog/model/level.ts";
 import { memberSteps, repairSteps } from "./claims/step-codes.ts";
 import { type DiskEvent, diskEvents } from "./disk/disk-events.ts";
 import { faultNames, receiverFaultNames } from "./faults/fault-names.ts";
 
-const olderLevels = Array.from({ length: currentLevel - firstLevel }, (_, at) => firstLevel + at);
+const olderLevels = Array.from({ length: currentLevel - oldestServedLevel }, (_, at) => oldestServedLevel + at);
 
 /** The states that a run of many seeds should reach. */
 const states = [
@@ -46,7 +46,6 @@ const states = [
   ...olderLevels.map((level) => `upgrades from level ${level}` as const),
   "levels raised",
   "levels raised under load",
-  "catalogs of the first release",
   "upgrades without lost nodes",
   "retries deduplicated",
   "commands expired",
@@ -58,7 +57,6 @@ const states = [
   "versions reverted",
   "versions locked",
   "S3 version listings compared",
-  "versions migrated",
   "public names taken",
   "public files shown",
   "private files hidden",

@@ -1,7 +1,7 @@
 /** Derives the plan of a run from its seed: cluster size, tuning, network, faults and clients. */
 
 import type { GcSettings, RaftSettings } from "../../node/base/settings.ts";
-import { currentLevel, firstLevel, hasFeature } from "../../node/catalog/model/level.ts";
+import { currentLevel, oldestServedLevel } from "../../node/catalog/model/level.ts";
 import { defaultTuning, type ReplicationTuning } from "../../node/consensus/options.ts";
 import type { RemoteTuning } from "../../node/maintenance/remote-tuning.ts";
 import type { SegmentTuning } from "../../node/storage/blobs/segments/segment-tuning.ts";
@@ -101,7 +101,7 @@ export interface PlanOverrides {
   readonly hurtsCopies?: boolean | undefined;
   /** Whether to run a rolling upgrade. By default, one in four seeds does. Never combined with membership changes. */
   readonly upgrades?: boolean | undefined;
-  /** Forces an upgrade from this level. By default, `drawOlderLevel` chooses. */
+  /** Forces an upgrade from this level. */
   readonly upgradesFrom?: number | undefined;
   /**
    * Whether to restore from a backup; requires `hurtsCopies`. By default, two in five such seeds do, unless the
@@ -346,11 +346,9 @@ function drawLoadPlan(seed: number, overrides: PlanOverrides): Plan {
   const unlessOmitted = (name: string, value: number) => (without.has(name) ? 0 : value);
   const upgrades = overrides.upgradesFrom !== undefined || (overrides.upgrades ?? upgrade.happens(0.25));
   const upgradesAfter = !changesMembers && upgrades ? upgrade.between(0, 0.6) : undefined;
-  const startLevel = upgradesAfter === undefined ? currentLevel : (overrides.upgradesFrom ?? drawOlderLevel(upgrade));
-  const migratesVersions = upgradesAfter !== undefined && hasFeature(startLevel, "versions");
+  const startLevel = upgradesAfter === undefined ? currentLevel : (overrides.upgradesFrom ?? oldestServedLevel);
   const isEnabled = (name: OptionalClientName) =>
-    overrides.others?.includes(name) ??
-    (new SeededRandom(seed, name).happens(0.25) || (name === "versioner" && migratesVersions));
+    overrides.others?.includes(name) ?? new SeededRandom(seed, name).happens(0.25);
   const drawnFork = new SeededRandom(seed, "kind of fork").pick(forkKinds);
   return {
     seed,
@@ -431,12 +429,6 @@ function drawLoadPlan(seed: number, overrides: PlanOverrides): Plan {
     remoteTuning: drawRemoteTuning(seed),
     fork: remotes === 0 || without.has("fork") ? undefined : (overrides.fork ?? (count === 3 ? drawnFork : undefined)),
   };
-}
-
-/** Most users upgrade from the previous level, so half of the upgrades start there. Older levels share the rest. */
-function drawOlderLevel(random: SeededRandom): number {
-  const previousLevel = currentLevel - 1;
-  return random.happens(0.5) ? previousLevel : firstLevel + random.int(previousLevel - firstLevel);
 }
 
 function drawRemotes(

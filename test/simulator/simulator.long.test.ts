@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { currentLevel, firstLevel } from "../../node/catalog/model/level.ts";
 import { runCampaign } from "./campaign.ts";
 import { forkKinds } from "./plan.ts";
 import { runSeed } from "./run-seed.ts";
@@ -16,13 +15,6 @@ for (let first = 11; first < 23; first += 2)
       [],
     );
     assert.deepEqual(report.finished, seeds);
-  });
-
-for (let level = firstLevel; level < currentLevel - 1; level++)
-  test(`Simulator: an upgrade from level ${level} passes all checks`, async () => {
-    const { violation, coverage } = await runSeed(6, { upgradesFrom: level, durationMs: 10_000, remotes: false });
-    assert.equal(violation, undefined);
-    assert.ok(new Map(coverage).has(`state upgrades from level ${level}`));
   });
 
 for (const [at, fork] of forkKinds.entries())

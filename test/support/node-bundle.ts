@@ -19,6 +19,7 @@ const entries = {
   "short-log": "test/support/short-log.ts",
   "moved-clock": "test/support/moved-clock.ts",
   "small-capacity": "test/support/small-capacity.ts",
+  "die-in-conversion": "test/support/die-in-conversion.ts",
   "older-release": "test/support/older-release.ts",
   "inputs-probe": "test/inputs/support/probe.ts",
   "counts-probe": "bench/counts/probe.ts",

@@ -5,7 +5,14 @@ import { bundled } from "./node-bundle.ts";
 
 /** Returns the cluster `environment` that preloads `module`. */
 export function preloading(
-  module: "quick-collection" | "short-log" | "small-capacity" | "older-release" | "moved-clock" | "inputs-probe",
+  module:
+    | "quick-collection"
+    | "short-log"
+    | "small-capacity"
+    | "older-release"
+    | "die-in-conversion"
+    | "moved-clock"
+    | "inputs-probe",
 ): Readonly<Record<string, string>> {
   return { NODE_OPTIONS: `--import=${pathToFileURL(bundled(module)).href}` };
 }

@@ -3,7 +3,6 @@
 import assert from "node:assert/strict";
 import type { TestContext } from "node:test";
 import { isDeepStrictEqual } from "node:util";
-import { problemsOf } from "../../client/display/problem-list.ts";
 import { currentLevel } from "../../node/catalog/model/level.ts";
 import { auditHistory } from "../campaign/audits/history-audit.ts";
 import { LogReader } from "../campaign/audits/log-audit.ts";
@@ -74,7 +73,7 @@ export async function upgradeUnderLoad(t: TestContext, upgrade: RollingUpgrade):
     const older = cluster.members.slice(at + 1).map(({ id }) => id);
     await cluster.eventually("the status lists the nodes that are not upgraded yet", async () => {
       const status = await cluster.statusOf(member);
-      const pending = status && problemsOf(status).find(({ code }) => code === "upgrade-pending");
+      const pending = status?.problems.find(({ code }) => code === "upgrade-pending");
       return status !== undefined && isDeepStrictEqual(pending?.values["nodes"] ?? [], older) ? true : undefined;
     });
   }

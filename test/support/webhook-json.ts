@@ -10,6 +10,7 @@ export const idleWebhook: WebhookJson = {
   clientId: "00000000-0000-4000-8000-000000000000",
   limit: 100_000,
   isByConfig: false,
+  state: "ok",
   pausedFor: null,
   backlog: 0,
   oldestAgeMs: null,

@@ -57,7 +57,6 @@ const en = {
       `If you find the key ${keys.join(" or ")}, restart one node with it in DEPOSITO_OTHER_ENCRYPTION_KEY.`,
     "start-over": () =>
       "If the key is lost for good, restart every node with the same new key, and start over. Keep a copy of any key that it replaces. The encrypted files stay unreadable, and the remotes must be replaced.",
-    "upgrade-for-encryption": () => "Upgrade all nodes, give them the same key, and raise the level.",
   },
 };
 
@@ -107,7 +106,6 @@ const pt: typeof en = {
       `Se encontrar a chave ${keys.join(" ou ")}, reinicie um nó com ela em DEPOSITO_OTHER_ENCRYPTION_KEY.`,
     "start-over": () =>
       "Se a chave se perdeu de vez, reinicie todos os nós com a mesma chave nova e recomece. Guarde uma cópia de qualquer chave que ela substitua. Os arquivos criptografados continuam ilegíveis, e os remotos precisam ser substituídos.",
-    "upgrade-for-encryption": () => "Atualize todos os nós, dê a eles a mesma chave e eleve o nível.",
   },
 };
 

@@ -60,7 +60,6 @@ export class SessionTokens {
   }
 
   async issue(owner: SessionOwner, { fingerprint, expiresAtMs, limits }: Session): Promise<string> {
-    // Earlier releases read the first form, and refuse the second, whose limits they would not apply.
     const text =
       limits === undefined ? `${expiresAtMs} ${fingerprint}` : JSON.stringify({ fingerprint, expiresAtMs, limits });
     return await this.#seal(sessionTokenPrefix, text.padEnd(maxSecretLength), associatedData(owner));
@@ -74,7 +73,6 @@ export class SessionTokens {
     throw new DepositoError("unauthenticated", "the session has expired: sign in again");
   }
 
-  /** The caller checks that the cluster's level has temporary keys. */
   async issueKey({ id, fingerprint, expiresAtMs, limits }: KeySession): Promise<TemporaryKey> {
     const { random } = this.#options;
     const accessKeyId = keyIdPrefix + random.secret(10).toString("hex").toUpperCase();

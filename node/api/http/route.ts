@@ -73,15 +73,9 @@ export type Route = RouteBase &
     | { readonly auth: "none" | "operator"; readonly handle: (exchange: Exchange) => Promise<void> | void }
   );
 
-/**
- * Whether a route refuses conditional headers. Writes that do not evaluate them refuse them, except under `/v1/clients`
- * and `/v1/cluster`, where released versions accept and ignore them.
- */
+/** A write that does not evaluate conditional headers refuses them, so that no guard is ignored. */
 export function refusesConditions(route: Route): boolean {
-  const { path, readsConditions } = route;
-  return (
-    isChange(route) && readsConditions !== true && !path.startsWith("/v1/clients") && !path.startsWith("/v1/cluster")
-  );
+  return isChange(route) && route.readsConditions !== true;
 }
 
 export function isChange({ method }: Route): boolean {

@@ -4,6 +4,7 @@ export const jobNames = [
   "backup",
   "blob-count",
   "compaction",
+  "conversion",
   "copy-check",
   "deletion",
   "deletion-large",

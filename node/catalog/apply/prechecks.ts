@@ -17,11 +17,9 @@ export { canBeParent, madeLike } from "./access/service-accounts.ts";
 export { refuseUncheckedRemote } from "./decide-backups.ts";
 export { refuseByNewName, refuseMove } from "./decide-edit.ts";
 export { copiesToEncrypt, refuseLeavingRemote, refuseWeakerCopies } from "./decide-encrypt.ts";
-export { refuseByVersioning } from "./decide-folders.ts";
 export { refuseInvitation } from "./decide-invitations.ts";
 export { wantedReplicaCount } from "./decide-raise-counts.ts";
 export { isEvictable } from "./destruction-guards.ts";
-export { refuseOverLegacyQuota } from "./legacy/decide-deposit.ts";
 export {
   initialReplicaCount,
   keepsCountOnMove,

@@ -82,17 +82,6 @@ export function hasOnly(attributes: FileAttributes, names: readonly (keyof FileA
   return present.length > 0 && present.every((name) => names.includes(name) && !isEmpty(attributes[name]));
 }
 
-/**
- * Drops the changes that a cluster at `level` does not support and can safely ignore: removals of attributes that no
- * file can have yet, and the `source…` attributes, which older releases also ignore.
- */
-export function withoutUnsupported(changes: FileAttributes, level: number): FileAttributes {
-  if (fileAttributes.levelOf(changes) <= level) return changes;
-  const isKept = ([name, value]: readonly [string, unknown]) =>
-    fileAttributes.levelOf({ [name]: value }) <= level || !(isEmpty(value) || name.startsWith("source"));
-  return Object.fromEntries(Object.entries(changes).filter(isKept));
-}
-
 const managementAttributes: readonly (keyof FileAttributes)[] = [
   "tags",
   "isPublic",

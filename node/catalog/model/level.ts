@@ -19,10 +19,15 @@ export const firstLevel = 1;
  * leader raises older clusters to it.
  */
 export const currentLevel = 11;
+/**
+ * A node serves only at this level or above, and first converts an older catalog (`node/migrations/`). So code outside
+ * the catalog checks only for the features of later levels.
+ */
+export const oldestServedLevel = 10;
 
 /**
- * The level at which each rule or feature takes effect. Code asks `hasFeature`, and the layouts of commands and rows
- * take their levels from here. `client/base/feature-levels.ts` repeats those that clients need.
+ * The level at which each rule or feature takes effect. Code asks `hasFeature`,  and the layouts of commands and rows
+ * take their levels from here.
  */
 export const featureLevels = {
   /** Each secret is also stored sealed, so that S3's signatures can be verified. */

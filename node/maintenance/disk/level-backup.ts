@@ -66,6 +66,11 @@ export class LevelBackup {
     return false;
   }
 
+  /** Whether the last attempt to save found too little space. */
+  get lacksRoom(): boolean {
+    return this.#waitsForSpace;
+  }
+
   /** Starts to delete the backup. Returns true once there is none. */
   erase(): boolean {
     const wasErasing = this.#isErasing;

@@ -8,10 +8,9 @@
  */
 
 import type { Clock } from "../../base/clock.ts";
-import { parseReplicaCount, type ReplicaCount } from "../../base/ids.ts";
-import { wantedReplicaCount } from "../../catalog/apply/prechecks.ts";
+import { type ReplicaCount } from "../../base/ids.ts";
 import type { FileRecord } from "../../catalog/model/types.ts";
-import { placementMembers, storingMembers } from "../../catalog/placement/members.ts";
+import { placementMembers } from "../../catalog/placement/members.ts";
 import { countFilesToRaise, dueReplicaCount } from "../../catalog/placement/replica-count.ts";
 import { allFilesRange, parseFileKey } from "../../catalog/tables/keys.ts";
 import { listedFile } from "../../catalog/tables/listed-file.ts";
@@ -28,8 +27,6 @@ export interface CountGrowthOptions extends DiskFillOptions {
 
 /** Kept small: every node applies a command in one step, and clients wait meanwhile. */
 const batchFiles = 64;
-/** A second pass finds the files that were moved behind the first pass's cursor. */
-const upgradePasses = 2;
 
 export function countGrowth(options: CountGrowthOptions): ScanStep {
   const { cluster } = options;
@@ -39,28 +36,8 @@ export function countGrowth(options: CountGrowthOptions): ScanStep {
   });
 }
 
-/**
- * Finds the capped counts among records from before level 4, which do not store that fact. A count is taken as capped if
- * it is a default, is below what a new file would get, and the cluster was founded with no more nodes than that count.
- * The last condition leaves alone the files of a cluster whose operator has only raised `defaultReplicas`.
- */
-export async function* markCappedCounts(
-  options: CountGrowthOptions & { readonly defaultReplicas: number },
-): AsyncGenerator<void, void> {
-  const { cluster, clock } = options;
-  const assumedDefault = parseReplicaCount(options.defaultReplicas);
-  const epochs = storingMembers(cluster.members()).map(({ membershipEpoch }) => membershipEpoch);
-  const founders = epochs.filter((membershipEpoch) => membershipEpoch === Math.min(...epochs)).length;
-  if (options.defaultReplicas <= founders) return;
-  const isUnmarked = (file: FileRecord) =>
-    file.cappedFrom === undefined &&
-    file.replicas >= founders &&
-    file.replicas < (wantedReplicaCount(cluster.catalog, file, { at: clock.wallMs(), assumedDefault }) ?? 0);
-  for (let pass = 0; pass < upgradePasses; pass += 1) yield* raiseFiles(options, isUnmarked, assumedDefault);
-}
-
 /** Scans all records, including noncurrent versions and the parts of uploads. Yields after each page and each batch. */
-async function* raiseFiles(
+export async function* raiseFiles(
   options: CountGrowthOptions,
   isChosen: (file: FileRecord) => boolean,
   assumedDefault?: ReplicaCount,

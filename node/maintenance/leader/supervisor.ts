@@ -7,9 +7,6 @@
  *   a node is silent for too long      ──► AwayDetector                    ──► note-away
  *   files need different holders       ──► PlacementScanner                ──► reassign-replicas, move-replicas
  *   nodes have joined a small cluster  ──► countGrowth                     ──► raise-counts
- *   rows have the format of level 3    ──► migration                       ──► migrate
- *   files are in no bucket's totals    ──► bucketCount                     ──► count-files
- *   keys are in no index               ──► accessIndexing                  ──► index-access
  *   a rule names another remote        ──► remoteAssignment                ──► assign-remote
  *   folder rules are due               ──► LifecycleScanner, VersionExpiry ──► edit, remove
  *   a multipart upload has expired     ──► UploadExpiry                    ──► remove
@@ -33,17 +30,14 @@ import { clusterClock } from "../../consensus/cluster-clock.ts";
 import type { Replication } from "../../consensus/types.ts";
 import type { DesiredMembers, MembershipRefusal } from "../../raft/types.ts";
 import { findReplacements, type ListView } from "../health/listed-members.ts";
-import { accessIndexing } from "./access-indexing.ts";
 import { AwayDetector } from "./away-detector.ts";
-import { bucketCount } from "./bucket-count.ts";
 import { LevelWatch } from "./cluster-level.ts";
-import { countGrowth, markCappedCounts } from "./count-growth.ts";
+import { countGrowth } from "./count-growth.ts";
 import type { ScanStep } from "./in-steps.ts";
 import { lapsedPeople } from "./lapsed-people.ts";
 import { LifecycleScanner } from "./lifecycle-scanner.ts";
 import { MemberRemoval } from "./member-removal.ts";
 import { planMembershipChange } from "./membership-planner.ts";
-import { migration } from "./migration.ts";
 import { PlacementScanner } from "./placement-scanner.ts";
 import { remoteAssignment } from "./remote-assignment.ts";
 import { UploadExpiry, type UploadExpiryOptions } from "./upload-expiry.ts";
@@ -68,7 +62,6 @@ export interface SupervisorOptions
   readonly graceMs: number;
   /** As `LevelBackup.save`. */
   readonly saveLevelBackup: () => boolean;
-  readonly defaultReplicas: number;
   readonly limits: Pick<Limits, "minFreeBytes">;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -106,15 +99,11 @@ function createScans(options: SupervisorOptions): Scans {
     steps: [
       ["placement", () => placement.step()],
       ["count-growth", countGrowth(withClusterClock)],
-      ["migration", migration({ ...options, markCappedCounts: () => markCappedCounts(withClusterClock) })],
-      ["access-indexing", accessIndexing(options)],
       ["version-expiry", unlessPaused(versions.step)],
       ["remote-assignment", remoteAssignment(options)],
       ["upload-expiry", unlessPaused(new UploadExpiry(withClusterClock).step)],
       ["lapsed-people", unlessPaused(lapsedPeople(withClusterClock))],
       ["lifecycle", unlessPaused(lifecycle.step)],
-      // Last, because it reads every file, and writes may be waiting for an eviction.
-      ["bucket-count", bucketCount(options)],
     ],
   };
 }

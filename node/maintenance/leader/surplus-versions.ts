@@ -6,7 +6,6 @@ import type { ClientId } from "../../base/ids.ts";
 import type { FileCommand } from "../../catalog/commands/command-types.ts";
 import { isLocked } from "../../catalog/model/locks.ts";
 import type { DeleteMarker, VersionEnd, WallMs } from "../../catalog/model/types.ts";
-import { migrationKey } from "../../catalog/tables/keys.ts";
 import { rangePages } from "../../catalog/tables/range-pages.ts";
 import type { FolderRules } from "../../catalog/tables/rules.ts";
 import { expiresAt, periodOf } from "../../catalog/versions/expiry.ts";
@@ -28,8 +27,6 @@ const entriesPerStep = 64;
 
 export async function* expireSurplusVersions(cluster: ClusterView, scan: SurplusScan): AsyncGenerator<void, void> {
   const { clientId, folder, rules, nowMs } = scan;
-  // Until then the delete markers are incomplete.
-  if (cluster.catalog.get(migrationKey) !== undefined) return;
   const newer = new NewerEntries(cluster.catalog, clientId, rules);
   const removals = new Removals(cluster, nowMs);
   const preconditions = { ifMatch: undefined, ifNoneMatch: undefined };

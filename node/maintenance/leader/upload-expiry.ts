@@ -10,14 +10,13 @@ import { unthrottled } from "../../base/flow/background-throttle.ts";
 import type { BlobId, ClientId } from "../../base/ids.ts";
 import type { FileCommand } from "../../catalog/commands/command-types.ts";
 import { isUploadExpired } from "../../catalog/folders/idle-uploads.ts";
-import { hasFeature } from "../../catalog/model/level.ts";
 import { allPartsPrefix, allUploadsPrefix, partsFolderOf, uploadOfPart } from "../../catalog/model/multipart-names.ts";
 import { ageStartOf } from "../../catalog/model/record-updates.ts";
 import type { CatalogView, FileRecord, WallMs } from "../../catalog/model/types.ts";
 import { afterFilePrefix, clientRange, fileRange, rangeFrom } from "../../catalog/tables/keys.ts";
 import { listedFile } from "../../catalog/tables/listed-file.ts";
 import { rangePages } from "../../catalog/tables/range-pages.ts";
-import { clientOfRow, readFile, readLevel } from "../../catalog/tables/read-rows.ts";
+import { clientOfRow, readFile } from "../../catalog/tables/read-rows.ts";
 import type { AgeClock } from "../../consensus/cluster-clock.ts";
 import type { Replication } from "../../consensus/types.ts";
 import { type ConfirmOptions, confirmUnused, maxSuspects } from "../confirm-unused.ts";
@@ -123,8 +122,11 @@ export class UploadExpiry {
 
   #remove(files: readonly FileRecord[]): AsyncGenerator<void, void> {
     const { cluster, clock } = this.#options;
-    const isExpiry = hasFeature(readLevel(cluster.catalog), "uploadsByBucket") || undefined;
-    const common = { preconditions: { ifMatch: undefined, ifNoneMatch: undefined }, at: clock.wallMs(), isExpiry };
+    const common = {
+      preconditions: { ifMatch: undefined, ifNoneMatch: undefined },
+      at: clock.wallMs(),
+      isExpiry: true as const,
+    };
     const removals = files.map(({ clientId, name }): FileCommand => ({ type: "remove", clientId, name, ...common }));
     return proposeInBatches(cluster, removals);
   }

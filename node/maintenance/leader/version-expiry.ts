@@ -6,8 +6,7 @@
  *
  * When the rules of a folder change, only its entries are visited, by name.
  *
- * The job persists no state. It pauses during the migration to level 4, because the counters and delete markers are
- * incomplete until that finishes.
+ * The job persists no state.
  */
 
 import type { BlobId, ClientId, LogIndex } from "../../base/ids.ts";
@@ -16,17 +15,16 @@ import type { FileCommand } from "../../catalog/commands/command-types.ts";
 import { type KeptPeriod, readKeptPeriods } from "../../catalog/folders/kept-periods.ts";
 import { folderPages, rulesIn, rulesOf } from "../../catalog/folders/read-folders.ts";
 import { dueAt, importedAgeStart } from "../../catalog/folders/rule-actions.ts";
-import { hasFeature, hasFolderAndVersionRows } from "../../catalog/model/level.ts";
 import { isLocked, lockedUntil } from "../../catalog/model/locks.ts";
 import { type FileName, noncurrentPrefixOf } from "../../catalog/model/names.ts";
 import { sizeOf } from "../../catalog/model/seal.ts";
 import type { ClientRecord, FileRecord, WallMs } from "../../catalog/model/types.ts";
 import { nodeReplicaCount } from "../../catalog/placement/remote-replica.ts";
 import { shortestVersionPeriodMs } from "../../catalog/tables/filtered-rules.ts";
-import { fileRange, keptPeriodsRange, migrationKey, parseKeptPeriodsKey } from "../../catalog/tables/keys.ts";
+import { fileRange, keptPeriodsRange, parseKeptPeriodsKey } from "../../catalog/tables/keys.ts";
 import { listedFile } from "../../catalog/tables/listed-file.ts";
 import { rangePages } from "../../catalog/tables/range-pages.ts";
-import { type Row, readClient, readFileByBlob, readLevel } from "../../catalog/tables/read-rows.ts";
+import { type Row, readClient, readFileByBlob } from "../../catalog/tables/read-rows.ts";
 import { type FolderRules, type Rules, trashPeriodMs } from "../../catalog/tables/rules.ts";
 import { eventRange, expiryRange, expiryRangeAfter, parseExpiryKey } from "../../catalog/tables/version-keys.ts";
 import { endedBy, expiresAt, periodOf } from "../../catalog/versions/expiry.ts";
@@ -86,7 +84,6 @@ export class VersionExpiry {
     this.#changes = new RuleChanges(options.cluster);
     this.step = inSteps({
       pass: () => this.#runPass(),
-      isWanted: () => options.cluster.catalog.get(migrationKey) === undefined,
       pause: { clock: options.clock, ms: passIntervalMs },
     });
   }
@@ -270,9 +267,7 @@ class ClientScan {
     }
     this.#excessBytes -= sizeOf(record);
     shortage.noteFreed(record);
-    const level = readLevel(cluster.catalog);
-    const isEviction = (isEvicted && hasFolderAndVersionRows(level)) || undefined;
-    const isExpiry = (isExpired && hasFeature(level, "guardedPeriods")) || undefined;
+    const [isEviction, isExpiry] = [isEvicted || undefined, isExpired || undefined];
     const preconditions = { ifMatch: undefined, ifNoneMatch: undefined };
     return { type: "remove", clientId, name, preconditions, at: nowMs, isEviction, isExpiry };
   }

@@ -10,7 +10,6 @@
 import { asExpectedError, DepositoError } from "../../base/errors.ts";
 import { refuseUncheckedRemote } from "../../catalog/apply/prechecks.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
-import { hasFeature } from "../../catalog/model/level.ts";
 import {
   maxRemoteBackups,
   type RemoteId,
@@ -20,16 +19,14 @@ import {
 import type { CatalogView } from "../../catalog/model/types.ts";
 import { type FinishedBackup, isPoint, overtakenBackups } from "../../catalog/remotes/backups.ts";
 import { readRemote, readRemoteScanDue, readRemotes } from "../../catalog/remotes/read-remotes.ts";
-import { lostKeyIds, readClusterKeys } from "../../catalog/tables/cluster-keys.ts";
 import { readMeta } from "../../catalog/tables/meta.ts";
-import { readFileByBlob, readLevel } from "../../catalog/tables/read-rows.ts";
+import { readFileByBlob } from "../../catalog/tables/read-rows.ts";
 import { copiesOf } from "../../remote/backups/runs.ts";
 import { openProbed, requireRemote } from "../remote-ownership.ts";
 import { defaultRemoteTuning } from "../remote-tuning.ts";
 import { AwaitedBlobs } from "./awaited-blobs.ts";
 import { Chain } from "./chain.ts";
 import { ComingPoint } from "./coming-point.ts";
-import { ContentsCounter } from "./count-contents.ts";
 import { expireBackups, noteBackup } from "./expire.ts";
 import { fingerprintOf } from "./fingerprint.ts";
 import { supersededBackups } from "./retention.ts";
@@ -40,7 +37,6 @@ import {
   listedBackup,
   saveCover,
   saveRun,
-  saveWhole,
   summarize,
 } from "./write-backup.ts";
 
@@ -88,7 +84,7 @@ export function backUp(
     // Those that had to stay for a copy may have filled the list, which then takes no new backup.
     if (record.backups.length >= maxRemoteBackups) await expireSuperseded();
     const job = { ...options, remoteId, name: record.name, remote, signal, id: random.uuid(), at: clock.wallMs() };
-    const made = await (hasPoints(options) ? backUpChanges(job, awaitsUploads) : backUpWhole(job));
+    const made = await backUpChanges(job, awaitsUploads);
     logger.info(
       { remote: record.name, backup: job.id, sizeBytes: made.sentBytes },
       "backed up the metadata to a remote",
@@ -96,14 +92,6 @@ export function backUp(
     await expireSuperseded();
     return made;
   });
-}
-
-export function storesContents({ replication }: BackupOptions): boolean {
-  return hasFeature(readLevel(replication.catalog), "backupContents");
-}
-
-export function hasPoints({ replication }: BackupOptions): boolean {
-  return hasFeature(readLevel(replication.catalog), "recoveryPoints");
 }
 
 /** Whether a new backup's first scan has yet to mark the existing files for their upload. */
@@ -179,22 +167,4 @@ function chainFor({ replication, backupMemory }: BackupJob, record: RemoteRecord
   const chain = new Chain(replication, record);
   backupMemory.chains.set(record.id, chain);
   return chain;
-}
-
-async function backUpWhole(job: BackupJob): Promise<MadeBackup> {
-  const { id, at, remoteId, replication } = job;
-  const fingerprint = fingerprintOf(replication.catalog, requireRemote(job, remoteId));
-  await noteBackup(job, remoteId, { begin: { id, at } });
-  const view = await job.snapshotCatalog();
-  try {
-    const counts = new ContentsCounter(readRemotes(view).length, lostKeyIds(readClusterKeys(view)));
-    const sizeBytes = await saveWhole(job, view, counts);
-    await noteBackup(job, remoteId, {
-      finish: { id, sizeBytes, fingerprint },
-      ...(storesContents(job) && { contents: counts.contents(job) }),
-    });
-    return { backup: { ...listedBackup(job), sizeBytes }, sentBytes: sizeBytes };
-  } finally {
-    await view.close();
-  }
 }

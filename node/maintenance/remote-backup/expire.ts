@@ -6,10 +6,8 @@
 import { unlessAborted } from "../../base/flow/abort.ts";
 import type { CommandOf } from "../../catalog/commands/command-types.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
-import { hasFeature } from "../../catalog/model/level.ts";
 import type { RemoteBackup, RemoteId, RemoteRecord } from "../../catalog/model/remote-types.ts";
 import { isFinished } from "../../catalog/remotes/backups.ts";
-import { readLevel } from "../../catalog/tables/read-rows.ts";
 import { backupKey } from "../../remote/backups/backup-object.ts";
 import type { RemoteStore } from "../../remote/types.ts";
 import { abortUploads } from "../../remote/upload-stream.ts";
@@ -34,8 +32,7 @@ export async function notePointRead(
 ): Promise<void> {
   const at = options.clock.wallMs();
   if (lastRead !== undefined && Math.abs(at - lastRead.at) < readRenewalMs) return;
-  if (hasFeature(readLevel(options.replication.catalog), "historyEvidence"))
-    await noteBackup(options, remoteId, { read: { id, at } });
+  await noteBackup(options, remoteId, { read: { id, at } });
 }
 
 /**

@@ -9,10 +9,8 @@
  * protected backup waits, the leader never counts as idle, so that the change comes on time.
  */
 
-import { hasFeature } from "../../catalog/model/level.ts";
 import type { RemoteRecord } from "../../catalog/model/remote-types.ts";
 import { isOver, waitsOf } from "../../catalog/remotes/protection.ts";
-import { readLevel } from "../../catalog/tables/read-rows.ts";
 import { noteBackup } from "./expire.ts";
 import { unprovenMs } from "./retention.ts";
 import type { BackupOptions } from "./write-backup.ts";
@@ -38,7 +36,7 @@ export class HistoryClock {
 
   /** @throws {DepositoError} as `noteBackup` */
   async advance(record: RemoteRecord, { isIdle }: { readonly isIdle: boolean }): Promise<void> {
-    const { replication, clock } = this.#options;
+    const { clock } = this.#options;
     const waits = waitsOf(record);
     const waitedUntil = clock.wallMs();
     if (waits.some((since) => isOver(since, record, waitedUntil)))
@@ -48,7 +46,7 @@ export class HistoryClock {
     const lagMs = unprovenMs(record, clock.wallMs());
     const agedByMs = Math.floor(Math.min(this.#rate * ranMs, Math.max(ranMs, lagMs ?? 0)));
     const idleStepMs = Math.min(this.#recordedMs - this.#startedMs, maxStepMs / this.#rate, maxRanMs);
-    const isNeeded = lagMs !== undefined && hasFeature(readLevel(replication.catalog), "historyEvidence");
+    const isNeeded = lagMs !== undefined;
     if (isNeeded && (agedByMs < minStepMs || (isIdle && waits.length === 0 && ranMs < idleStepMs))) return;
     // First, so that a command whose outcome is lost does not count twice.
     this.#recordedMs = nowMs;

@@ -19,7 +19,7 @@ import { noPreviousOwner } from "../../remote/owner.ts";
 import type { MaintenanceOptions } from "../options.ts";
 import { openOwned, requireRemote } from "../remote-ownership.ts";
 import { defaultRemoteTuning, type RemoteTuning } from "../remote-tuning.ts";
-import { backUp, hasPoints, isAssigningFiles, storesContents } from "./back-up.ts";
+import { backUp, isAssigningFiles } from "./back-up.ts";
 import type { ComingPoint } from "./coming-point.ts";
 import { expireBackups, noteBackup } from "./expire.ts";
 import { fingerprintOf } from "./fingerprint.ts";
@@ -168,7 +168,7 @@ export class BackupSchedule {
       this.#early = { count: 0, nextMs: Number.NEGATIVE_INFINITY };
       return false;
     }
-    const maxBacklog = hasPoints(this.#options) ? memoryBudgets().awaitedBlobs : 0;
+    const maxBacklog = memoryBudgets().awaitedBlobs;
     const isReady =
       readRemoteTotals(catalog, record.id).missingFiles <= maxBacklog && !isAssigningFiles(catalog, record);
     return isReady && clock.monotonicMs() >= this.#early.nextMs;
@@ -180,13 +180,13 @@ export class BackupSchedule {
     if (newest === undefined) return false;
     // Also without an interval: an operator has asked for that backup.
     if (isPartial(newest)) return true;
-    if (record.settings.backupEveryMs === 0 || !storesContents(this.#options)) return false;
+    if (record.settings.backupEveryMs === 0) return false;
     const isAllUploaded = () =>
       readRemotes(catalog).every(({ id }) => readRemoteTotals(catalog, id).missingFiles === 0);
     if (newest.summary?.hasGaps && isAllUploaded()) return true;
     const counted = readCountedBackup(catalog, record);
     if (typeof counted === "string") return true;
-    // Below level 9, only the count shows that a backup was partial.
+    // Of a backup from below level 9, only the count shows that it was partial.
     const hasWaiting = counted.contents.scopes.some(({ waiting }) => waiting > 0);
     if (newest.summary === undefined && hasWaiting && this.#hasChangedSince(newest)) return true;
     // The first files do not wait for the interval. By bytes, because the markers of empty folders are uploaded too.

@@ -1,8 +1,8 @@
 /** Writes the objects of one backup, and reads each back. `back-up.ts` records them in the catalog. */
 
 import { runRow } from "../../backup/merge.ts";
-import { readBackup, verifyRows } from "../../backup/read.ts";
-import { headerOf, writeBackup, writeRows } from "../../backup/write.ts";
+import { verifyRows } from "../../backup/read.ts";
+import { headerOf, writeRows } from "../../backup/write.ts";
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import { Pacer } from "../../base/flow/pacer.ts";
 import type { BackupSummary, RemoteBackup, RemoteId, RemoteRecord } from "../../catalog/model/remote-types.ts";
@@ -17,7 +17,6 @@ import {
   type BackupObject,
   backupKey,
   lateRowPrefix,
-  readBackupObject,
   writeBackupObject,
 } from "../../remote/backups/backup-object.ts";
 import { openRemoteBackup } from "../../remote/backups/open-backup.ts";
@@ -118,13 +117,6 @@ export async function saveCover(
   const found = await openRemoteBackup(objectOf(job), job.signal);
   if (isPoint(found.cover) !== isPoint(cover))
     throw new DepositoError("remote-damaged", `the remote still returns the earlier form of backup ${job.id}`);
-  return sizeBytes;
-}
-
-/** Writes all rows into the backup's own object, which the releases below level 9 can read. Returns its size. */
-export async function saveWhole(job: BackupJob, view: CatalogReader, counts: ContentsCounter): Promise<number> {
-  const sizeBytes = await saveObject(job, await coverOf(job, view), () => writeBackup(view, new Date(job.at)));
-  await readBackupObject(objectOf(job), job.signal, (_, file) => readBackup(file, async (rows) => counts.add(rows)));
   return sizeBytes;
 }
 

@@ -16,7 +16,6 @@ import { openRemoteBackup } from "../../remote/backups/open-backup.ts";
 import { copiesOf, type Run, repairCopy, verifyCopy } from "../../remote/backups/runs.ts";
 import { unlessForeign } from "../../remote/owner.ts";
 import { keptBackups, reasonsToKeep } from "../remote-backup/retention.ts";
-import { storesEvidence } from "../remote-ownership.ts";
 import type { RemoteContext } from "./context.ts";
 import { isAbsent, isDeletedByOwner, mayBeThinned } from "./rehearsal.ts";
 import { repairBackup } from "./repair-from-mirrors.ts";
@@ -60,13 +59,12 @@ export async function checkBackup(
       return true;
     }
     context.logger.warn({ backup: id, error: error.message }, "a backup on the remote is damaged or gone");
-    const damaged = storesEvidence(context.options) ? id : undefined;
     // The object may return, and then its point needs its files.
     const stays = reasonsToKeep(context.record(), context.clock.wallMs())
       .entries()
       .some(([each, reasons]) => each.id === id && each.summary && reasons.some((reason) => reason !== "recent"));
-    if (isGone && !stays) await context.propose({ ...note, damaged, expire: [id] });
-    else if (damaged !== undefined) await context.propose({ ...note, damaged });
+    if (isGone && !stays) await context.propose({ ...note, damaged: id, expire: [id] });
+    else await context.propose({ ...note, damaged: id });
     return false;
   }
 }

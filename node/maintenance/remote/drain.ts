@@ -18,7 +18,7 @@ import { freeReserve } from "../../remote/reserve-objects.ts";
 import { backUp } from "../remote-backup/back-up.ts";
 import { deleteBackups } from "../remote-backup/expire.ts";
 import type { BackupOptions } from "../remote-backup/write-backup.ts";
-import { sharedUpTo, storesEvidence } from "../remote-ownership.ts";
+import { sharedUpTo } from "../remote-ownership.ts";
 import type { RemoteContext } from "./context.ts";
 import type { ObjectCollector } from "./object-collector.ts";
 import { idInKey } from "./unknown.ts";
@@ -68,7 +68,7 @@ export class Drain {
       return;
     }
     // The record shows another owner before the removal ends, so that the operator learns that the objects stay.
-    const isKnownForeign = context.record().isForeign === true || !storesEvidence(context.options);
+    const isKnownForeign = context.record().isForeign === true;
     const owned = await (isKnownForeign ? unlessForeign(context.openForEmptying()) : context.openForEmptying());
     await context.barrier();
     const { backups } = context.record();

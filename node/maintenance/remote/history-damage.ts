@@ -1,9 +1,7 @@
 /** Finds out which backups a damaged object costs which files, and keeps the marks of those backups up to date. */
 
 import type { BlobId } from "../../base/ids.ts";
-import { hasFeature } from "../../catalog/model/level.ts";
 import type { RemoteObject } from "../../catalog/model/remote-types.ts";
-import { readLevel } from "../../catalog/tables/read-rows.ts";
 import type { RemoteContext } from "./context.ts";
 import { backupsNeeding, type HistoryReader, type PlacedBackup } from "./history-reader.ts";
 import { unlessThinned } from "./rehearsal.ts";
@@ -52,9 +50,7 @@ export async function reportHistory(
     await context.propose({
       type: "note-backup",
       remoteId: context.id,
-      ...(hasFeature(readLevel(context.options.replication.catalog), "checkedHistory")
-        ? { checked: { objectId, damagedIn: [...newlyCosted], intactIn } }
-        : { lostObject: objectId }),
+      checked: { objectId, damagedIn: [...newlyCosted], intactIn },
     });
   return losses;
 }

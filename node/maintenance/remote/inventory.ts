@@ -12,7 +12,6 @@ import { listBackupObjects } from "../../remote/backups/backup-object.ts";
 import type { Run } from "../../remote/backups/runs.ts";
 import { dataKey } from "../../remote/layout.ts";
 import type { RemoteStore } from "../../remote/types.ts";
-import { storesEvidence } from "../remote-ownership.ts";
 import { checkBackup, checkRun, isKeptRun, retryUnreadable } from "./check-backup.ts";
 import { checkObject, liveBlobsOf } from "./check-object.ts";
 import type { RemoteContext } from "./context.ts";
@@ -34,7 +33,7 @@ export function inventoryJob(context: RemoteContext): () => Promise<number> {
     const hasDamage = context.totals().damagedFiles > 0;
     const { isOwnerless } = await context.open();
     const now = {
-      cause: JSON.stringify([url, bucket, prefix, doubtedAt, hasDamage, isOwnerless, storesEvidence(context.options)]),
+      cause: JSON.stringify([url, bucket, prefix, doubtedAt, hasDamage, isOwnerless]),
       atMs: clock.monotonicMs(),
     };
     if (context.isActive && (now.cause !== last.cause || now.atMs - last.atMs >= tuning.listEveryMs)) {
@@ -107,8 +106,7 @@ export async function noteUnknown(
 ): Promise<void> {
   const { unknown: before = { objects: 0, bytes: 0, backups: 0 }, heldUpTo } = context.record();
   const isSame = isDeepStrictEqual({ ...before }, unknown) && unknown.backups > 0 === (heldUpTo !== undefined);
-  if (!isSame && storesEvidence(context.options))
-    await context.propose({ type: "note-unknown", remoteId: context.id, since, unknown });
+  if (!isSame) await context.propose({ type: "note-unknown", remoteId: context.id, since, unknown });
 }
 
 interface Comparison extends Pick<DataPage, "unknown"> {

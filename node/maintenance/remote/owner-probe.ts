@@ -3,13 +3,13 @@
  * proof that deleting needs (`../remote-ownership.ts`).
  */
 
-import { lacksProof, needsProof, noteProof, openProbed } from "../remote-ownership.ts";
+import { lacksProof, noteProof, openProbed } from "../remote-ownership.ts";
 import type { RemoteContext } from "./context.ts";
 
 export class OwnerProbe {
   readonly #context: RemoteContext;
-  /** The latest checks, if they all succeeded in one term and at one level: when the first ended and the last began. */
-  #run: { readonly key: string; readonly firstMs: number; readonly lastMs: number } | undefined;
+  /** The latest checks, if they all succeeded in one term: when the first ended and the last began. */
+  #run: { readonly term: number; readonly firstMs: number; readonly lastMs: number } | undefined;
 
   constructor(context: RemoteContext) {
     this.#context = context;
@@ -20,8 +20,7 @@ export class OwnerProbe {
     const context = this.#context;
     const { options, id, clock, tuning, signal } = context;
     const { term } = options.replication.raft();
-    const key = `${term} ${needsProof(options)}`;
-    const run = this.#run?.key === key ? this.#run : undefined;
+    const run = this.#run?.term === term ? this.#run : undefined;
     const lastMs = clock.monotonicMs();
     const hasWaited = run !== undefined && lastMs - run.firstMs >= tuning.objectionMs && lacksProof(options, id);
     if (run !== undefined && !hasWaited && lastMs - run.lastMs < tuning.probeEveryMs) return;
@@ -31,6 +30,6 @@ export class OwnerProbe {
     if (run === undefined) await context.barrier();
     await openProbed(options, id, signal);
     if (hasWaited) await noteProof(options, id, term, signal);
-    this.#run = { key, firstMs: run?.firstMs ?? clock.monotonicMs(), lastMs };
+    this.#run = { term, firstMs: run?.firstMs ?? clock.monotonicMs(), lastMs };
   }
 }

@@ -8,7 +8,6 @@
 import type { ObjectId, RemoteObject } from "../../catalog/model/remote-types.ts";
 import { isRun } from "../../catalog/remotes/backups.ts";
 import type { PackedBlob } from "../../remote/format/sealed-blob.ts";
-import { storesEvidence } from "../remote-ownership.ts";
 import { checkRun, isKeptRun } from "./check-backup.ts";
 import { finishCheck, neededBlobsOf, slicesOf } from "./check-object.ts";
 import type { RemoteContext } from "./context.ts";
@@ -121,7 +120,7 @@ export class RemoteScrub {
   /** Returns whether the budget covers the read now. */
   async #pay(slice: Slice, slices: number): Promise<boolean> {
     const context = this.#context;
-    const { clock, tuning, options, id: remoteId } = context;
+    const { clock, tuning, id: remoteId } = context;
     const costMs = this.#budgetMs(slice);
     const isSpent = this.#creditMs < costMs;
     const savingMs = this.#savingMs(slice);
@@ -135,8 +134,7 @@ export class RemoteScrub {
     const { scrub: stored } = context.record();
     const isStored =
       stored?.objectId === position.objectId && stored.slices === slices && stored.since === position.since;
-    if (isWorthStoring && !isStored && storesEvidence(options))
-      await context.propose({ type: "note-scrub", remoteId, position });
+    if (isWorthStoring && !isStored) await context.propose({ type: "note-scrub", remoteId, position });
     if (this.#creditMs < costMs) return false;
     this.#creditMs -= costMs;
     this.#owed = noTraffic;

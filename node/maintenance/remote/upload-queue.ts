@@ -14,10 +14,8 @@ import { sleep } from "../../base/flow/abort.ts";
 import { backoffMs } from "../../base/flow/backoff.ts";
 import type { Job } from "../../base/flow/job.ts";
 import type { BlobId } from "../../base/ids.ts";
-import { hasFeature } from "../../catalog/model/level.ts";
 import { isFinished, isPoint, stateOf } from "../../catalog/remotes/backups.ts";
 import { isStandby } from "../../catalog/remotes/standby.ts";
-import { readLevel } from "../../catalog/tables/read-rows.ts";
 import { type BlobIdentity, sealedSize } from "../../remote/format/sealed-blob.ts";
 import { reservePrefix } from "../../remote/layout.ts";
 import type { RemoteContext } from "./context.ts";
@@ -225,7 +223,6 @@ export class UploadQueue {
     const record = this.#context.record();
     const { isBackup, backups, settings } = record;
     if (isBackup !== true || isStandby(record) || settings.backupEveryMs === 0) return false;
-    if (!hasFeature(readLevel(this.#context.options.replication.catalog), "recoveryPoints")) return false;
     const newest = backups.findLast(isFinished);
     // The first files make a point at once. After a partial backup that is not awaited, the backlog must shrink.
     const hasFiles = (backups.findLast(isPoint)?.summary?.files ?? 0) > 0;

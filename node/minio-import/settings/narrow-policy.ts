@@ -5,7 +5,6 @@
 
 import { z } from "zod";
 import { PatternSet } from "../../base/pattern-set.ts";
-import { currentLevel } from "../../catalog/model/level.ts";
 import { readEmbeddedPolicy } from "../../s3-format/admin/policy.ts";
 import { adminActions, createKeyAction } from "../../service/policy/actions.ts";
 import { storedPolicy } from "../../service/policy/stored-policy.ts";
@@ -68,7 +67,7 @@ function covers(pattern: string, action: string): boolean {
 }
 
 function compile(json: unknown): string {
-  return storedPolicy(readEmbeddedPolicy(json), currentLevel).document;
+  return storedPolicy(readEmbeddedPolicy(json)).document;
 }
 
 function tryCompile(json: unknown): Promise<string | undefined> {

@@ -154,7 +154,7 @@ async function parseLifecycle(xml: string, bucket: string, report: ReportProblem
   }
   if (accepted.length === 0) return undefined;
   const lifecycle = { rules: parse(accepted) };
-  checkRulesSize(withConfiguration([], prefixOf(bucket), lifecycle), [], "the bucket");
+  checkRulesSize(withConfiguration([], prefixOf(bucket), lifecycle), []);
   return lifecycle;
 }
 

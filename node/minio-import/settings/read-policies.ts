@@ -1,7 +1,6 @@
 /** Compiles MinIO's canned policies, reads its groups, and works out which of both each user has. */
 
 import { z } from "zod";
-import { currentLevel } from "../../catalog/model/level.ts";
 import { maxGroupsOfUser } from "../../catalog/tables/groups.ts";
 import { builtInRights, isPolicyName, maxAttachedPolicies } from "../../catalog/tables/policies.ts";
 import { checkGroupName } from "../../service/access/groups.ts";
@@ -169,7 +168,7 @@ async function compileAll(
   for (const [name, json] of documents) {
     const [kind, subject] = ["user-policy", `policy ${name}`] as const;
     await attempt(report, surplus.has(name) && denying.has(name) ? "lost-denial" : kind, subject, async () => {
-      checkPolicyName(name, currentLevel);
+      checkPolicyName(name);
       if (surplus.has(name)) throw new Refusal(`deposito can have at most ${accessLimits.policies} policies`);
       // A file that could not be read has been reported.
       const document = await importedPolicy(json, { kind, subject }, json === undefined ? () => undefined : report);

@@ -1,6 +1,6 @@
 /**
  * The `ask-to-join` call: a blank node that knows the cluster secret asks a member to add it. Like `hello`, it runs on a
- * connection of its own, because the caller is no member yet. Older releases refuse this call.
+ * connection of its own, because the caller is no member yet.
  */
 
 import { z } from "zod";

@@ -1,7 +1,6 @@
 /** Both sides of the peer call `jobs`, which lists a node's background jobs when an operator asks for them. */
 
 import { z } from "zod";
-import { hasCode } from "../../base/errors.ts";
 import { type JobStatus, jobStates } from "../../base/flow/job.ts";
 import type { ConnectionPool } from "../rpc/connection-pool.ts";
 import type { CallHandler } from "../rpc/serve-calls.ts";
@@ -24,11 +23,7 @@ const jobList = z.array(
 );
 
 export async function listJobs(pool: ConnectionPool): Promise<readonly JobStatus[]> {
-  const { args } = await pool.call("shared", "jobs", null).catch((error: unknown) => {
-    // Older releases do not know the call.
-    if (hasCode(error, "peer-refused")) return { args: [] };
-    throw error;
-  });
+  const { args } = await pool.call("shared", "jobs", null);
   const { data } = jobList.safeParse(args);
   if (data === undefined) throw malformedResponse(pool.peer, "list of jobs");
   return data;

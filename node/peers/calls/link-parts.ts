@@ -23,7 +23,7 @@ import { awaitCommit } from "./remote-sink.ts";
 const checksumBytes = 4;
 
 /**
- * Asks a peer to link its parts into one blob. Older releases refuse this call.
+ * Asks a peer to link its parts into one blob.
  *
  *   caller   blob id, parts, whether to hash ─────────────────────────► blob info, checksum
  *   peer                      verifies and links ─► checksum, sha256 ───────────────────────► commits ─► staged

@@ -120,7 +120,6 @@ function encodeSinkHeader({ expectedBytes, hasChecksum }: SinkHeader): readonly 
   return [size, Buffer.alloc(hasChecksum ? 1 : 0)];
 }
 
-/** Older nodes send an empty header. */
 function decodeSinkHeader(bytes: Buffer): SinkHeader {
   const hasChecksum = bytes.length % sizeLength === 1;
   if (bytes.length < sizeLength) return { expectedBytes: undefined, hasChecksum };

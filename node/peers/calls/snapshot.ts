@@ -25,8 +25,7 @@ export async function pullSnapshot(pool: ConnectionPool, cursor: SnapshotCursor 
  * Serves `[session, last key received, held ranges]`, or null to start a transfer. Each held range is
  * `[last key, digest]` and describes rows that the caller already has after the cursor.
  *
- * The response is the chunk and `[last key covered, indexes of the held ranges that match]`. Older nodes neither send
- * nor read the held ranges and this pair.
+ * The response is the chunk and `[last key covered, indexes of the held ranges that match]`.
  */
 export const serveSnapshot: CallHandler = async ({ caller, args, services }) => {
   const [session, after, held] = Array.isArray(args) ? (args as readonly unknown[]) : [];

@@ -55,7 +55,6 @@ interface Greeter {
 
 const saltKey: PresharedKey = { identity: "inquiry-salt", psk: Buffer.alloc(32) };
 const identity = "inquiry";
-/** Release 0.6 refuses it. */
 const introductionIdentity = "introduction";
 const cost = { N: 2 ** 15, r: 8, p: 3, maxmem: 64 * 1024 * 1024 };
 /** Leaves a member the time to wait for a leader. */

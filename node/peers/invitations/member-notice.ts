@@ -45,9 +45,8 @@ const noticeSchema = z.object({
   node: idSchema(parseNodeId),
   /** Whether the voters on other machines are a majority. */
   hasMajority: z.boolean(),
-  /** Release 0.5 sends none of the rest, and does not reply. */
-  incarnation: idSchema(parseIncarnation).optional(),
-  standing: standingSchema.optional(),
+  incarnation: idSchema(parseIncarnation),
+  standing: standingSchema,
   /** The sender has given the member up, and only asks what runs there. */
   isLost: z.boolean().optional(),
 });

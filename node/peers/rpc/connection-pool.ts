@@ -217,7 +217,7 @@ export class ConnectionPool {
 /** Data sent with a call in addition to its arguments. */
 export interface CallAttachments {
   readonly bytes?: EncodedFrame;
-  /** Additional arguments, which older nodes ignore. */
+  /** Additional arguments, which a release that does not know them ignores. */
   readonly extra?: unknown;
 }
 

@@ -50,7 +50,6 @@ export interface PeerServices {
 export interface CallRequest {
   readonly caller: Caller;
   readonly args: unknown;
-  /** Older nodes do not send this. */
   readonly extra?: unknown;
   readonly bytes: Buffer;
   readonly exchange: Exchange;

@@ -94,7 +94,7 @@ const remoteReport = z.object({
   id: nonNegativeInt,
   /** Why the remote does not work at the moment. */
   failure: z.string().optional(),
-  /** When this node last found nothing to add to the newest backup there, or 0. Older nodes omit it. */
+  /** When this node last found nothing to add to the newest backup there, or 0. */
   backupCurrentAt: nonNegativeInt.optional(),
   /** A recovery point is overdue, and comes no closer. */
   isPointStalled: z.boolean().optional(),
@@ -124,17 +124,20 @@ const repeatedSetting = z.object({
 
 const address = z.object({ host: z.string().min(1).max(255), port: z.number().int().min(0).max(65_535) });
 
-/** A node's status. msgpackr preserves undefined, so fields may be present with that value. */
+/**
+ * A node's status. msgpackr preserves undefined, so fields may be present with that value. A field that some release
+ * lacks stays optional, because a node reads that release's status while it waits to convert the store (`migrations/`).
+ */
 const status = z.object({
   node,
-  /** The node's release, and the highest cluster level that it supports. Older nodes omit it. */
+  /** The node's release, and the highest cluster level that it supports. */
   build: lenient(z.object({ version: z.string().max(64), level: nonNegativeInt })).optional(),
   api: address,
-  /** Omitted without an S3 port, and by older nodes. */
+  /** Omitted without an S3 port. */
   s3: lenient(address).optional(),
   /** When the API's TLS certificate expires; omitted if the API serves plain HTTP. */
   certificateEndsMs: lenient(nonNegativeInt).optional(),
-  /** When that certificate should have been renewed. Older nodes omit it, and the next four fields. */
+  /** When that certificate should have been renewed. */
   certificateRenewByMs: lenient(nonNegativeInt).optional(),
   /** Why the certificate's files cannot be used, while the node serves an earlier one. */
   certificateFailure: lenient(z.string()).optional(),
@@ -143,27 +146,27 @@ const status = z.object({
   /** See `IdentityProvider.failure`. */
   providerFailure: lenient(failure).optional(),
   failingJobs: lenient(z.array(failingJob).readonly()).optional(),
-  /** See `providerDigestOf`. Older nodes omit it. */
+  /** See `providerDigestOf`. */
   providerDigest: lenient(z.string()).optional(),
-  /** See `UntrustedProxies.latest`. Older nodes omit it. */
+  /** See `UntrustedProxies.latest`. */
   untrustedProxy: lenient(z.object({ address: z.string(), isLocal: z.boolean() })).optional(),
-  /** See `NodeOptions.repeatedSettings`. Omitted if there are none, and by older nodes. */
+  /** See `NodeOptions.repeatedSettings`. Omitted if there are none. */
   repeatedSettings: lenient(z.array(repeatedSetting).readonly()).optional(),
-  /** See `Repairs.recent`. Omitted if there are none, and by older nodes. */
+  /** See `Repairs.recent`. Omitted if there are none. */
   repairs: lenient(z.array(z.object({ path: z.string(), at: nonNegativeInt })).readonly()).optional(),
-  /** See `Notifier.report`. Omitted without targets, and by older nodes. */
+  /** See `Notifier.report`. Omitted without targets. */
   notifications: lenient(
     z.object({ targets: z.array(targetState).readonly(), isUnreadable: z.boolean(), pausedFor: z.string().optional() }),
   ).optional(),
-  /** See `StopAnnouncement`. Omitted unless it is true, and by older nodes. */
+  /** See `StopAnnouncement`. Omitted unless it is true. */
   isWaitingToStop: lenient(z.boolean()).optional(),
-  /** The sender's wall clock. Older nodes omit it. */
+  /** The sender's wall clock. */
   wallMs: lenient(nonNegativeInt).optional(),
   term: nonNegativeInt.transform(term),
   /** The last log index that the node has synced. */
   match: index,
   applied: index,
-  /** The term of the entry at `applied`. Older nodes omit it, and the next two fields. */
+  /** The term of the entry at `applied`. */
   appliedTerm: nonNegativeInt.transform(term).optional(),
   /** The catalog's count of changes by clients. */
   changes: nonNegativeInt.optional(),
@@ -176,27 +179,26 @@ const status = z.object({
   files: nonNegativeInt,
   bytes: nonNegativeInt,
   /**
-   * Whether `files` is complete: false until the files are counted, and while part of the disk is unreadable. Older
-   * nodes omit it.
+   * Whether `files` is complete: false until the files are counted, and while part of the disk is unreadable.
    */
   isCounted: z.boolean().optional(),
   /**
    * False after a restore from a backup, until the node has compared the catalog with its disk to find missing
-   * replicas. Older nodes omit it.
+   * replicas.
    */
   isCompared: z.boolean().optional(),
-  /** The blobs that a restore has set aside. Omitted until they are counted, and by older nodes. */
+  /** The blobs that a restore has set aside. Omitted until they are counted. */
   setAside: lenient(blobTally).optional(),
-  /** See `SetAside.repairedAtMs`. Older nodes omit it. */
+  /** See `SetAside.repairedAtMs`. */
   catalogReplacedAtMs: lenient(nonNegativeInt).optional(),
   /** Set while the sender's restore pauses the folder rules. */
   rulesResumeAtMs: lenient(nonNegativeInt).optional(),
-  /** Omitted until the encryption job has rewritten a file, and by older nodes. */
+  /** Omitted until the encryption job has rewritten a file. */
   coverage: lenient(coverageSchema).optional(),
   freeBytes: nonNegativeInt,
-  /** What `bytes` was when `freeBytes` was measured. Omitted until the replicas are counted, and by older nodes. */
+  /** What `bytes` was when `freeBytes` was measured. Omitted until the replicas are counted. */
   measuredReplicaBytes: lenient(nonNegativeInt).optional(),
-  /** What background work and recent deletions add to `freeBytes`. Older nodes omit it, and the next three fields. */
+  /** What background work and recent deletions add to `freeBytes`. */
   reclaimableBytes: lenient(nonNegativeInt).optional(),
   /** Set while deletions are pending. The leader can learn of their end before it gets the next status. */
   isDeleting: lenient(z.boolean()).optional(),
@@ -206,13 +208,13 @@ const status = z.object({
   waitingForSpace: lenient(z.array(z.string()).readonly()).optional(),
   /** When a repair last took space that eviction must free. */
   evictionCausedAt: lenient(nonNegativeInt).optional(),
-  /** `freeBytes` plus what is used on that file system. Older nodes omit it. */
+  /** `freeBytes` plus what is used on that file system. */
   totalBytes: lenient(nonNegativeInt).optional(),
-  /** See `DiskSpace.inodesPercent`. Older nodes omit it. */
+  /** See `DiskSpace.inodesPercent`. */
   inodesPercent: lenient(nonNegativeInt).optional(),
-  /** Omitted if there are none, and by older nodes. */
+  /** Omitted if there are none. */
   incidents: lenient(incidentsSchema).optional(),
-  /** What the data directory holds besides replicas. Omitted until it is measured, and by older nodes. */
+  /** What the data directory holds besides replicas. Omitted until it is measured. */
   overhead: lenient(
     z.object({
       metadataBytes: nonNegativeInt,
@@ -250,22 +252,24 @@ const status = z.object({
    * directory is a stale copy.
    */
   heardPromises: lenient(promises).optional(),
-  /** The disk of the data directory, by its name on that machine. Omitted by older nodes. */
+  /** The disk of the data directory, by its name on that machine. */
   diskName: lenient(z.string()).optional(),
-  /** The remotes that the sender has called. Omitted if there are none, and by older nodes. */
+  /** The remotes that the sender has called. Omitted if there are none. */
   remotes: lenient(z.array(remoteReport).readonly()).optional(),
-  /** See `GuessLimit.trustedPrograms`. Omitted if there are none, and by older nodes. */
+  /** See `GuessLimit.trustedPrograms`. Omitted if there are none. */
   trustedPrograms: lenient(z.array(z.string()).readonly()).optional(),
-  /** Omitted by older nodes. An alert that only a newer release knows is dropped. */
+  /** An alert that only a newer release knows is dropped. */
   alerts: lenient(alerts).optional(),
-  /** What older nodes show of the sender's key and of a MinIO that still writes. Omitted if there is none. */
+  /** A problem with the sender's key, or a MinIO that still writes. Omitted if there is none. */
   trouble: lenient(z.string()).optional(),
-  /** Names the operator's keys that the sender has, its own first. Omitted without a key, and by older nodes. */
+  /** Names the operator's keys that the sender has, its own first. Omitted without a key. */
   encryptionKeys: lenient(z.array(z.object({ name: z.string(), fingerprint: z.string() })).readonly()).optional(),
-  /** See `ErasureFile.erased`. Older nodes omit it. */
+  /** See `ErasureFile.erased`. */
   erased: lenient(erasureMarks).optional(),
-  /** See `NodeOptions.listedHosts`. Omitted without a list, and by older nodes. */
+  /** See `NodeOptions.listedHosts`. Omitted without a list. */
   listedHosts: lenient(z.array(z.string()).readonly()).optional(),
+  /** See `Conversion.progress`. */
+  conversion: lenient(z.string()).optional(),
   consensus,
 });
 

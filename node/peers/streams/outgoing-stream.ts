@@ -13,13 +13,7 @@ import type { PeerDirectory } from "../peer-directory.ts";
 import { SocketConnection } from "../transport/connection.ts";
 import type { ClusterSecrets } from "../transport/encryption.ts";
 import { frameTypes } from "../transport/frames.ts";
-import {
-  type AuthenticatedSocket,
-  type DialTarget,
-  socketErrorCode,
-  supportsParts,
-  supportsStatusUpdates,
-} from "../transport/handshake.ts";
+import { type AuthenticatedSocket, type DialTarget, socketErrorCode } from "../transport/handshake.ts";
 import { SendWindow } from "../transport/send-window.ts";
 import type { PeerFrame, PeerStreamEvents } from "../types.ts";
 import type { NodeStatus } from "./node-status.ts";
@@ -57,7 +51,6 @@ export interface StreamTiming {
 interface StreamSession {
   readonly connection: SocketConnection;
   readonly sinceMs: number;
-  readonly version: number;
   /** The fingerprint of the last full status queued on this connection. */
   statusFingerprint: string | undefined;
 }
@@ -103,8 +96,7 @@ export class OutgoingStream {
     const session = this.#session;
     if (session === undefined) return false;
     if (!isIdleTraffic(frame)) this.#pings.noteTraffic();
-    const mayUpdate = frame.type === "status" && supportsStatusUpdates(session.version);
-    return mayUpdate ? offerStatus(session, frame.status) : offer(session, frame);
+    return frame.type === "status" ? offerStatus(session, frame.status) : offer(session, frame);
   }
 
   /** Records that a frame arrived on the peer's stream to this node. */
@@ -130,17 +122,17 @@ export class OutgoingStream {
     );
   }
 
-  #onConnected({ socket, version }: AuthenticatedSocket, address: Address): void {
+  #onConnected({ socket }: AuthenticatedSocket, address: Address): void {
     const { events, clock, logger, timing, maxQueuedBytes } = this.#context;
     if (this.#closing.signal.aborted) return void socket.destroy();
     const window = new SendWindow(clock, timing.maxBulkDelayMs);
     const connection = new SocketConnection(socket, {
       maxQueuedBytes,
       window,
-      supportsParts: supportsParts(version),
+      splitsBulk: true,
       isFireAndForget: true,
     });
-    this.#session = { connection, sinceMs: clock.monotonicMs(), version, statusFingerprint: undefined };
+    this.#session = { connection, sinceMs: clock.monotonicMs(), statusFingerprint: undefined };
     this.#lastAddress = address;
     this.#pings = new PingSchedule(timing.maxUnansweredPings);
     this.#refusals = 0;

@@ -98,8 +98,7 @@ export class SocketPeerStreams implements AcceptingPeerStreams {
       if (clock.monotonicMs() - lastReceivedMs >= idleTimeoutMs) end("idle timeout");
     });
     connection.listen({
-      // An older release sends large frames unsplit, and a ping queued behind one could time out. Send keep-alives
-      // while such a frame arrives.
+      // On a very slow link, a ping that is queued behind a frame could time out. Send keep-alives while one arrives.
       receiving: () => {
         lastReceivedMs = clock.monotonicMs();
         if (clock.monotonicMs() - lastKeepAliveMs < timing.pingMs) return;

@@ -16,8 +16,8 @@ export interface FrameQueueOptions {
    * Limits the bulk bytes in flight; requires a receiver that answers pings. If omitted, only the kernel limits them.
    */
   readonly window?: SendWindow | undefined;
-  /** Whether the other end can reassemble frames that are split into parts. */
-  readonly supportsParts?: boolean | undefined;
+  /** Whether bulk frames are sent in parts, between which urgent ones can pass. */
+  readonly splitsBulk?: boolean | undefined;
   /** Set if `written` is never called. Writes then need no callback, which would cost a tick each. */
   readonly isFireAndForget?: boolean | undefined;
   /** Called when the socket drains while frames are waiting. */
@@ -83,8 +83,7 @@ export class FrameQueue {
    */
   add(frame: EncodedFrame, lane: Lane): void {
     const queue = this.#lanes[lane];
-    const shouldSplit = lane === "bulk" && this.#options.supportsParts === true;
-    for (const part of shouldSplit ? splitFrame(frame) : [frame]) {
+    for (const part of lane === "bulk" && this.#options.splitsBulk === true ? splitFrame(frame) : [frame]) {
       queue.frames.push(part);
       queue.sizeBytes += totalLength(part);
     }

@@ -31,26 +31,14 @@ import { type AddressBook, type Caller, PeerAuthenticator, proofBytes } from "./
 import { errorOfRefusal, isUnknownRefusal, type Refusal, refusalSchema, secretMismatchError } from "./refusal.ts";
 
 /**
- * The highest protocol version of this release. The acceptor responds with the highest version that both sides support.
- * Version 2 added split frames, and version 3 added status updates.
+ * The protocol version since release 0.4. The acceptor responds with the highest version that both sides support, so a
+ * later release can add one.
  */
 export const wireVersion = 3;
-
-/** Whether a peer of this protocol version can reassemble split frames. */
-export function supportsParts(version: number): boolean {
-  return version >= 2;
-}
-
-/** Whether a peer of this protocol version understands status updates. */
-export function supportsStatusUpdates(version: number): boolean {
-  return version >= 3;
-}
 
 /** A connection whose two ends have authenticated each other. */
 export interface AuthenticatedSocket {
   readonly socket: Duplex;
-  /** The highest version that both ends speak. */
-  readonly version: number;
 }
 
 /**
@@ -138,9 +126,10 @@ export async function dial(
         throw authenticationError();
       if (to !== undefined && (welcome.nodeId !== to || !directory.isMember(to, welcome.incarnation)))
         throw authenticationError();
+      if (welcome.version < wireVersion) throw protocolMismatchError(name);
       send(socket, authenticator.prove(["dialed", hex(proof)]), "");
       if (to !== undefined) directory.learnAddresses?.(to, welcome.places);
-      return { socket, version: Math.min(wireVersion, welcome.version) };
+      return { socket };
     });
   } catch (error) {
     if (to !== undefined && !signal.aborted) directory.reportUnreachable(to, address);
@@ -176,12 +165,13 @@ export async function accept(
       const detail = `this node's release does not support connections for ${JSON.stringify(requestedPurpose)}`;
       throw refuse(socket, { code: "invalid-request", detail });
     }
+    if (version < wireVersion)
+      throw refuse(socket, { code: "invalid-request", detail: "your release is too old for this node: upgrade it" });
     const refusal = admit(caller, purpose);
     if (refusal !== undefined) throw refuse(socket, refusal);
     const { nodeId, incarnation } = directory.self;
-    const agreedVersion = Math.min(wireVersion, version);
     const welcome = JSON.stringify({
-      version: agreedVersion,
+      version: wireVersion,
       nodeId,
       incarnation,
       places: directory.announcedAddresses?.(),
@@ -204,8 +194,7 @@ export function refuse(socket: Socket, refused: Refusal): Error {
 }
 
 function protocolMismatchError(name: string, cause?: unknown): DepositoError {
-  const causes =
-    "does it still run 0.1.0, from which all nodes must be upgraded at once, or does another program use this port?";
+  const causes = "does it run a release before 0.4, or does another program use this port?";
   return new DepositoError("not-a-member", `${name} does not speak this release's protocol (${causes})`, { cause });
 }
 
@@ -301,7 +290,7 @@ const hex = (bytes: Buffer) => bytes.toString("hex");
 
 const address = z.object({ host: z.string().min(1).max(255), port: z.int().min(1).max(65_535) });
 /**
- * The node addresses that the sender announces (see `AddressBook`); `places` is their wire name. Older nodes send none.
+ * The node addresses that the sender announces (see `AddressBook`); `places` is their wire name.
  */
 const places = z
   .array(z.object({ id: idSchema(parseNodeId), address }))

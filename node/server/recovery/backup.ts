@@ -18,8 +18,8 @@ import type { Logger } from "../../base/telemetry/logger.ts";
 import { readMeta } from "../../catalog/apply/apply.ts";
 import type { CatalogView } from "../../catalog/model/types.ts";
 import type { NodeConfig } from "../../config/config.ts";
+import { migrateCatalogFormat } from "../../migrations/format-migration.ts";
 import { openBackupCoverage } from "../../storage/backup-coverage.ts";
-import { migrateCatalogFormat } from "../../storage/catalog/format-migration.ts";
 import { openDataDirectory } from "../../storage/data-directory.ts";
 import type { Outdated } from "../../storage/log/hard-state-slot.ts";
 import { replaceFile } from "../../storage/system/atomic-file.ts";
@@ -105,8 +105,7 @@ async function confirmToNode(options: BackupOptions, { applied: { index } }: Bac
       signal: options.stop ?? null,
     });
     const text = await body.text();
-    // Release 0.6.0 lacks the route.
-    if (statusCode !== 204 && statusCode !== 404) throw refusalError(options.self, statusCode, text);
+    if (statusCode !== 204) throw refusalError(options.self, statusCode, text);
   } catch (error) {
     options.logger.warn({ error: String(error) }, "the backup is saved, but the node may still report backup-outdated");
   } finally {

@@ -11,7 +11,6 @@ import { type ClientId, newClientId, parseClientId } from "../../base/ids.ts";
 import { type KeyList, positionOfKey } from "../../catalog/access/access-index.ts";
 import { canBeParent, madeLike } from "../../catalog/apply/prechecks.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
-import { hasFeature } from "../../catalog/model/level.ts";
 import { type Action, presetActions, type Rights } from "../../catalog/model/rights.ts";
 import type { CatalogView, ClientRecord } from "../../catalog/model/types.ts";
 import {
@@ -25,7 +24,7 @@ import {
   readRootKey,
 } from "../../catalog/tables/access-keys.ts";
 import { attachedPolicies, readRights } from "../../catalog/tables/key-rights.ts";
-import { isClientIdTaken, readClient, readLevel } from "../../catalog/tables/read-rows.ts";
+import { isClientIdTaken, readClient } from "../../catalog/tables/read-rows.ts";
 import type { ServiceOptions } from "../options.ts";
 import { createKeyAction } from "../policy/actions.ts";
 import { documentOfFolders, foldersOfDocument, type PolicyFolders } from "../policy/folder-policy.ts";
@@ -42,7 +41,7 @@ import type { RequestContext } from "../types.ts";
 import { clientOfId, newSecret, type RegisterClientContext, whyInactive } from "./authentication.ts";
 import { clientNotFound } from "./client-admin.ts";
 import type { KeyUseRecorder } from "./key-use-recorder.ts";
-import { hasReached, limitOf } from "./limits.ts";
+import { accessLimits, hasReached } from "./limits.ts";
 import { AccessLists, type ListingOptions } from "./lists.ts";
 import {
   type ChosenCredentials,
@@ -55,7 +54,7 @@ import { maxPageBytes, type Page, type PageRequest, pageOf, searchFor } from "./
 import { expiryOfKey, requireRoomForExternal } from "./people.ts";
 import { type RemoveClientContext, removeClient } from "./remove-client.ts";
 import { ensureRootKey, type RootCredentials } from "./root-key.ts";
-import { checkFolders, checkRights, requireAccountsLevel } from "./user-input.ts";
+import { checkFolders, checkRights } from "./user-input.ts";
 
 /** Users cannot take the last places, so that the owner can still add users and keys. */
 const keysKeptForOwner = 100;
@@ -310,10 +309,10 @@ async function removeOneExpired(options: RoomOptions, grant: Grant, keys: readon
 
 /** @throws {DepositoError} `limit-reached` */
 export async function requireRoomForKey(options: RoomOptions, grant: Grant): Promise<void> {
-  const { limit: maxKeys, orRaise } = limitOf(options.replication.catalog, "keys");
+  const maxKeys = accessLimits.keys;
   const limit = grant.hasFullAccess ? maxKeys : maxKeys - keysKeptForOwner;
-  const hasRoom = async () => !(await hasReached(options.replication.catalog, grant.clientId, "keys", limit));
-  if (await hasRoom()) return;
+  const hasRoom = () => !hasReached(options.replication.catalog, grant.clientId, "keys", limit);
+  if (hasRoom()) return;
   const candidates: AccessKey[] = [];
   const lists = new AccessLists(options, grant.clientId);
   for await (const key of lists.keys(grant.hasFullAccess ? "expiring" : managedList(grant))) {
@@ -321,11 +320,11 @@ export async function requireRoomForKey(options: RoomOptions, grant: Grant): Pro
     if (grant.hasFullAccess) break;
   }
   await removeOneExpired(options, grant, candidates);
-  if (await hasRoom()) return;
+  if (hasRoom()) return;
   throw new DepositoError(
     "limit-reached",
     grant.hasFullAccess
-      ? `the client has reached the limit of ${maxKeys} keys: remove some first${orRaise}`
+      ? `the client has reached the limit of ${maxKeys} keys: remove some first`
       : "the remaining keys are kept for the owner: remove one of yours, or ask the owner for a key",
   );
 }
@@ -353,7 +352,6 @@ function fieldsOfNewKey(
       "invalid-body",
       "an administrator's key could lift its own limits: let it write all files without an expiry, or do not make it an administrator",
     );
-  requireAccountsLevel(catalog, "keys that write all files for ever without being administrators");
   return { ...key, isNotAdmin: true };
 }
 
@@ -364,10 +362,9 @@ export function ownParentId(catalog: CatalogView, { key, clientId }: Grant): Key
 
 /** Only a policy can deny, but plain rights can tell adding from replacing. So a policy is used only for denials. */
 function accountFields(catalog: CatalogView, grant: Grant, folders: PolicyFolders): ServiceAccountFields {
-  requireAccountsLevel(catalog, "keys whose rights differ by folder");
   const parent = ownParentId(catalog, grant);
   if (folders.denied.length === 0) return { parent, rights: folders.rights };
-  const { document, rights, isExact } = storedPolicy(documentOfFolders(folders), readLevel(catalog));
+  const { document, rights, isExact } = storedPolicy(documentOfFolders(folders));
   return { parent, rights, policyDocument: document, isPolicyExact: isExact };
 }
 
@@ -380,7 +377,6 @@ export async function addKey(
 ): Promise<{ readonly key: AccessKey; readonly secret: string }> {
   const { replication, clock, random } = options;
   if (grant.key?.isUser) {
-    requireAccountsLevel(replication.catalog, "keys that users make");
     if (attachedPolicies(replication.catalog, grant.key) === undefined)
       throw forbidden("not create keys while its rights are suspended: ask the owner");
     const denial = grant.access.denial(createKeyAction, "");
@@ -407,7 +403,7 @@ export async function addKey(
   const stored = key.link
     ? { secretHash: hashSecret(secret) }
     : await secretFields(options, { keyId, clientId }, { secret, isChosen: chosenSecret !== undefined });
-  const fields = { ...key, keyId, clientId, ...stored, madeBy: makerOf(replication.catalog, grant) };
+  const fields = { ...key, keyId, clientId, ...stored, madeBy: makerOf(grant) };
   const outcome = await proposeAs(grant, replication, {
     type: "add-key",
     ...fields,
@@ -431,9 +427,9 @@ export async function addKey(
 }
 
 /** A key passes its own maker on, so that replacing a key with a second one does not hide who holds it. */
-function makerOf(catalog: CatalogView, grant: Grant): AccessKey["madeBy"] {
+function makerOf(grant: Grant): AccessKey["madeBy"] {
   const isNodeItself = grant.provenBy === undefined;
-  if (isNodeItself || !hasFeature(readLevel(catalog), "keyMakers")) return undefined;
+  if (isNodeItself) return undefined;
   return grant.key?.madeBy ?? { keyId: grant.keyId, name: grant.publicId };
 }
 
@@ -449,10 +445,7 @@ async function removeKey(options: Options, grant: Grant, id: string, context: Se
   const { catalog } = options.replication;
   if (context.idempotency?.storedResponse(catalog)?.type === "done") return;
   const key = readKeyByPublicId(catalog, id);
-  if (!grant.hasFullAccess) {
-    if (key?.parent !== grant.keyId) throw notOwnKey(id);
-    requireAccountsLevel(catalog, "keys that users remove");
-  }
+  if (!grant.hasFullAccess && key?.parent !== grant.keyId) throw notOwnKey(id);
   if (key?.clientId !== grant.clientId || key.link !== undefined)
     throw new DepositoError("key-not-found", `the client has no key ${id}`);
   if (key.isUser) throw new DepositoError("key-not-found", `${id} is a user: run \`deposito user remove ${id}\``);

@@ -4,7 +4,6 @@ import { DepositoError } from "../../base/errors.ts";
 import { hasOperators, operatorsOnly } from "../../catalog/apply/prechecks.ts";
 import type { CatalogView } from "../../catalog/model/types.ts";
 import type { Grant } from "../request/grant.ts";
-import { requireAccountsLevel } from "./user-input.ts";
 
 /**
  * For a grant with full access that makes, changes or removes an administrator. The log has the same rule
@@ -12,7 +11,6 @@ import { requireAccountsLevel } from "./user-input.ts";
  * @throws {DepositoError} `forbidden`
  */
 export function requireManagesAdministrators(catalog: CatalogView, grant: Grant): void {
-  requireAccountsLevel(catalog, "administrators other than root", "administrators");
   const isNodeItself = grant.provenBy === undefined;
   if (hasOperators(catalog, grant.clientId) && !grant.isOperator && !isNodeItself)
     throw new DepositoError("forbidden", operatorsOnly);

@@ -9,13 +9,12 @@ import { type ClientId, type CommandId, newClientId, parseClientId } from "../..
 import { invariant } from "../../base/invariant.ts";
 import type { RandomSource } from "../../base/random-source.ts";
 import { uuidFrom } from "../../catalog/codec/uuid-bytes.ts";
-import { levelOfCommand } from "../../catalog/commands/command-layouts.ts";
 import { readPolicyBuckets } from "../../catalog/folders/bucket-policies.ts";
 import { isRecentCommand } from "../../catalog/journal/recent-commands.ts";
 import type { ClientRecord } from "../../catalog/model/types.ts";
 import { readKeyByPublicId } from "../../catalog/tables/access-keys.ts";
 import { readRights } from "../../catalog/tables/key-rights.ts";
-import { readClient, readLevel } from "../../catalog/tables/read-rows.ts";
+import { readClient } from "../../catalog/tables/read-rows.ts";
 import type { ServiceOptions } from "../options.ts";
 import { type Credentials, Grant, hashSecret, type Proof, readSecretRow, type SecretRow } from "../request/grant.ts";
 import type { SharedBarrier } from "../request/shared-barrier.ts";
@@ -63,10 +62,8 @@ export async function registerClient(
   // On a retry the id is already taken, so compare the secret instead of checking the outcome.
   if (client?.secretHash === secretHash) {
     const rules = { type: "set-rules", clientId, folder: "", restorableMs: newClientTrashMs } as const;
-    const isSupported = levelOfCommand(rules) <= readLevel(replication.catalog);
     const hasSettings = client.hasRules === true || client.folders !== undefined;
-    if (newClientTrashMs > 0 && isSupported && !hasSettings)
-      await replication.propose({ ...rules, requester: { isAborted } });
+    if (newClientTrashMs > 0 && !hasSettings) await replication.propose({ ...rules, requester: { isAborted } });
     return { client, secret };
   }
   throw new DepositoError(

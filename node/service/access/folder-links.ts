@@ -38,7 +38,6 @@ import { AccessLists, type ListingOptions } from "./lists.ts";
 import type { KeySecretOptions } from "./new-key.ts";
 import { type Page, type PageRequest, pageOf, searchFor } from "./pages.ts";
 import { parentNameOf } from "./service-accounts.ts";
-import { requireAccountsLevel } from "./user-input.ts";
 
 type LinkKind = LinkKey["link"]["kind"];
 
@@ -125,7 +124,6 @@ async function createLink(
   const { replication, clock, random } = options;
   const { catalog } = replication;
   requireManagesLinks(grant);
-  requireAccountsLevel(catalog, "links to folders", "folderLinks");
   if (kind === "view" && limitBytes !== undefined)
     throw new DepositoError("invalid-body", "only a link that receives files has a limit in bytes: leave it out");
   invariant(kind === "view" || limitBytes !== undefined, () => "a link that receives files has no limit");

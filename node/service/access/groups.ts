@@ -7,18 +7,16 @@ import type { SetGroupCommand } from "../../catalog/commands/user-commands.ts";
 import { type AccessKey, publicIdOf, readAccessKey } from "../../catalog/tables/access-keys.ts";
 import { groupNameRule, isGroupName, readGroup, type StoredGroup } from "../../catalog/tables/groups.ts";
 import { maxAttachedPolicies } from "../../catalog/tables/policies.ts";
-import { readLevel } from "../../catalog/tables/read-rows.ts";
 import type { ServiceOptions } from "../options.ts";
 import type { Grant } from "../request/grant.ts";
 import { requireFullAccess } from "../request/permissions.ts";
 import { proposeOnce, proposeSetting, type SettingContext } from "../request/propose-once.ts";
 import { requireManagesAdministrators } from "./administrators.ts";
 import { logLastingKeys } from "./lasting-keys.ts";
-import { hasReached, limitOf } from "./limits.ts";
+import { accessLimits, hasReached } from "./limits.ts";
 import { AccessLists, type ListingOptions } from "./lists.ts";
 import { type Page, type PageRequest, pageOf, searchFor } from "./pages.ts";
 import { checkPolicyName } from "./policies.ts";
-import { requireAccountsLevel } from "./user-input.ts";
 import { requireDone, requireUser, wasDone } from "./users.ts";
 
 export interface Group extends StoredGroup {
@@ -97,15 +95,14 @@ async function setGroup(
   const { catalog } = replication;
   const { clientId } = grant;
   const { ifExists, isDisabled } = change;
-  requireAccountsLevel(catalog, "groups");
   if (wasDone(catalog, context)) return;
   if (ifExists === true) requireGroup(options, grant, name);
   const exists = readGroup(catalog, clientId, checkGroupName(name)) !== undefined;
   if (exists && ifExists === false)
     throw new DepositoError("name-taken", `the group ${name} exists: change it, or choose another name`);
-  const { limit, orRaise } = limitOf(catalog, "groups");
-  if (!exists && (await hasReached(catalog, clientId, "groups", limit)))
-    throw new DepositoError("limit-reached", `the client has ${limit} groups, the limit: remove some first${orRaise}`);
+  const limit = accessLimits.groups;
+  if (!exists && hasReached(catalog, clientId, "groups"))
+    throw new DepositoError("limit-reached", `the client has ${limit} groups, the limit: remove some first`);
   refuseBoth(change.addMembers, change.removeMembers, "added and removed");
   refuseBoth(change.attach, change.detach, "attached and detached");
   const idsOf = (users: readonly string[] | undefined) =>
@@ -118,9 +115,9 @@ async function setGroup(
     at: clock.wallMs(),
     ifExists,
     isDisabled,
-    policies: checkPolicies(change.policies, readLevel(catalog)),
-    attach: checkPolicies(change.attach, readLevel(catalog)),
-    detach: checkPolicies(change.detach, readLevel(catalog)),
+    policies: checkPolicies(change.policies),
+    attach: checkPolicies(change.attach),
+    detach: checkPolicies(change.detach),
     addMembers: idsOf(change.addMembers),
     removeMembers: idsOf(change.removeMembers),
     endsPromotions: promoted.length === 0 ? undefined : promoted.map(({ keyId }) => keyId),
@@ -169,10 +166,10 @@ export function checkGroupName(name: string): string {
   return name;
 }
 
-function checkPolicies(names: readonly string[] | undefined, level: number): readonly string[] | undefined {
+function checkPolicies(names: readonly string[] | undefined): readonly string[] | undefined {
   if (names !== undefined && names.length > maxAttachedPolicies)
     throw new DepositoError("invalid-body", `a group can have at most ${maxAttachedPolicies} policies`);
-  return names?.map((name) => checkPolicyName(name, level));
+  return names?.map(checkPolicyName);
 }
 
 function refuseBoth(given: readonly string[] | undefined, taken: readonly string[] | undefined, what: string): void {

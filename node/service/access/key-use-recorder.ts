@@ -11,10 +11,9 @@ import type { Job, Jobs } from "../../base/flow/job.ts";
 import { Pacer } from "../../base/flow/pacer.ts";
 import type { ClientId } from "../../base/ids.ts";
 import type { PendingUse, RequestScope } from "../../base/telemetry/request-record.ts";
-import { levelOfCommand } from "../../catalog/commands/command-layouts.ts";
 import type { CatalogView, WallMs } from "../../catalog/model/types.ts";
 import { type KeyId, readAccessKey } from "../../catalog/tables/access-keys.ts";
-import { readClient, readLevel } from "../../catalog/tables/read-rows.ts";
+import { readClient } from "../../catalog/tables/read-rows.ts";
 import type { Replication } from "../../consensus/types.ts";
 import type { Grant } from "../request/grant.ts";
 
@@ -107,7 +106,6 @@ export class KeyUseRecorder {
   async #flush(staleBefore: WallMs): Promise<void> {
     const { replication, clock, closing } = this.#options;
     const { catalog } = replication;
-    if (levelOfCommand({ type: "note-uses", uses: [] }) > readLevel(catalog)) return;
     const pending = Array.from(this.#pending, ([keyId, { at }]) => ({ keyId, at }));
     const pacer = new Pacer(clock);
     for (let from = 0; from < pending.length && !closing.aborted; from += maxUsesPerCommand) {

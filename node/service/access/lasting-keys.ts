@@ -4,14 +4,12 @@
  */
 
 import { DepositoError } from "../../base/errors.ts";
-import type { CatalogView } from "../../catalog/model/types.ts";
 import { type AccessKey, publicIdOf } from "../../catalog/tables/access-keys.ts";
 import type { ServiceOptions } from "../options.ts";
 import { type Consent, consequence, requireConsent } from "../request/consent.ts";
 import type { Grant } from "../request/grant.ts";
 import { removeWithAccounts } from "./access-keys.ts";
 import { AccessLists, type ListingOptions } from "./lists.ts";
-import { requireAccountsLevel } from "./user-input.ts";
 
 const maxPasses = 5;
 
@@ -38,8 +36,7 @@ export async function requireConsentToKeep(
 }
 
 /** A caller that ended its own credentials halfway would leave the other keys. @throws {DepositoError} `forbidden` */
-export function requireMayRemoveLastingKeys(catalog: CatalogView, grant: Grant, user: AccessKey): void {
-  requireAccountsLevel(catalog, "record of who made a key", "keyMakers");
+export function requireMayRemoveLastingKeys(grant: Grant, user: AccessKey): void {
   if (grant.keyId !== user.keyId && grant.key?.madeBy?.keyId !== user.keyId) return;
   throw new DepositoError(
     "forbidden",

@@ -14,12 +14,10 @@ import { DepositoError } from "../../base/errors.ts";
 import type { ClientId } from "../../base/ids.ts";
 import type { CommandOf } from "../../catalog/commands/command-types.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
-import { hasFeature } from "../../catalog/model/level.ts";
 import { isOlderToken, maxClaimValueBytes, type Person, personIdOf } from "../../catalog/model/people.ts";
 import type { CatalogReader, WallMs } from "../../catalog/model/types.ts";
 import { readAccessKey, readRootKey } from "../../catalog/tables/access-keys.ts";
 import { isPolicyName, readPolicyRights } from "../../catalog/tables/policies.ts";
-import { readLevel } from "../../catalog/tables/read-rows.ts";
 import type { ServiceOptions } from "../options.ts";
 import { carryClaims, knownClaims } from "../policy/claims.ts";
 import { authorityOf, type ProviderRules, policyClaimOf, roleFailure } from "../policy/provider-rules.ts";
@@ -27,8 +25,7 @@ import type { SessionLimits } from "../policy/session-limits.ts";
 import { Grant, hashSecret, readSecretRow } from "../request/grant.ts";
 import { requireLatestPolicies } from "../request/permissions.ts";
 import { newSecret } from "./authentication.ts";
-import { hasReached, limitOf } from "./limits.ts";
-import { requireAccountsLevel } from "./user-input.ts";
+import { accessLimits, hasReached } from "./limits.ts";
 
 /** What a provider has vouched for. */
 export interface ExternalSignIn {
@@ -65,7 +62,6 @@ export async function signInExternal(options: ServiceOptions, signIn: ExternalSi
   const { replication, clock, openid } = options;
   const { catalog } = replication;
   await replication.barrier();
-  requireAccountsLevel(catalog, "people from an identity provider");
   const clientId = readRootKey(catalog)?.clientId;
   if (clientId === undefined)
     throw refusal("the cluster has no root key, whose files people from a provider share: start a node with one");
@@ -79,7 +75,7 @@ export async function signInExternal(options: ServiceOptions, signIn: ExternalSi
   const policies = fits ? named : [];
   // The row's expiry is rounded up to whole days, so that signing in again with the same token seldom changes the row.
   const endsAt = policies.length === 0 ? 0 : (Math.ceil(signIn.untilMs / dayMs) + keptDays) * dayMs;
-  const origin = hasFeature(readLevel(catalog), "datedSignIns") && {
+  const origin = {
     issuedAt: issueTimeOf(signIn, clock.wallMs()),
     authority: authorityOf(openid),
   };
@@ -191,11 +187,10 @@ export function expiryOfKey(grant: Grant, wanted: WallMs | undefined, nowMs: Wal
 
 /** Concurrent requests may pass the limit by a few. @throws {DepositoError} `limit-reached` */
 export async function requireRoomForExternal(catalog: CatalogReader, clientId: ClientId): Promise<void> {
-  const { limit, orRaise } = limitOf(catalog, "external");
-  if (!(await hasReached(catalog, clientId, "external", limit))) return;
+  if (!hasReached(catalog, clientId, "external")) return;
   throw new DepositoError(
     "limit-reached",
-    `there are ${limit} people from the provider and keys of theirs: ask the operator to remove some with \`deposito user remove\`${orRaise}`,
+    `there are ${accessLimits.external} people from the provider and keys of theirs: ask the operator to remove some with \`deposito user remove\``,
   );
 }
 

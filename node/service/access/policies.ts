@@ -8,13 +8,7 @@ import { bucketOf, type Folder } from "../../catalog/folders/folder.ts";
 import { allRights, type Rights } from "../../catalog/model/rights.ts";
 import type { CatalogView, WallMs } from "../../catalog/model/types.ts";
 import { readRootKey } from "../../catalog/tables/access-keys.ts";
-import {
-  builtInRights,
-  isPolicyName,
-  levelOfPolicyNames,
-  policyNameRule,
-  readPolicy,
-} from "../../catalog/tables/policies.ts";
+import { builtInRights, isPolicyName, policyNameRule, readPolicy } from "../../catalog/tables/policies.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
 import { type FolderPage, type FoldersQuery, listFolders } from "../folders/folder-list.ts";
 import type { ServiceOptions } from "../options.ts";
@@ -23,15 +17,14 @@ import { closesFolders, foldersOfDocument } from "../policy/folder-policy.ts";
 import { anyVariable, type PolicyStatement, parsePolicy } from "../policy/parse-policy.ts";
 import { Principal } from "../policy/principal.ts";
 import { isSameDocument } from "../policy/same-document.ts";
-import { requireHarmless, requireKnownActions, storedPolicy, withoutPrincipals } from "../policy/stored-policy.ts";
+import { requireHarmless, storedPolicy, withoutPrincipals } from "../policy/stored-policy.ts";
 import { summaryOfPolicy } from "../policy/summary.ts";
 import type { Grant } from "../request/grant.ts";
 import { requireFullAccess } from "../request/permissions.ts";
 import { proposeSetting, type SettingContext } from "../request/propose-once.ts";
-import { hasReached, limitOf } from "./limits.ts";
+import { accessLimits, hasReached } from "./limits.ts";
 import { AccessLists, type ListingOptions } from "./lists.ts";
 import { type Page, type PageRequest, pageOf, searchFor } from "./pages.ts";
-import { requireAccountsLevel, requireUserLevel } from "./user-input.ts";
 
 export interface Policy {
   readonly name: string;
@@ -73,7 +66,6 @@ export function policyOperations(options: ServiceOptions & ListingOptions) {
   /** Returns the fields of the command, or undefined if the policy stays as it is. */
   const checkSet = async (grant: Grant, name: string, document: string) => {
     requireFullAccess(grant, "manage policies");
-    requireUserLevel(catalog);
     const { clientId } = grant;
     const existing = findPolicy(catalog, clientId, name);
     // Set-up jobs send the same document at every deployment. Storing it again would make a translated policy exact,
@@ -81,15 +73,14 @@ export function policyOperations(options: ServiceOptions & ListingOptions) {
     if (existing?.isTranslated && !existing.isBuiltIn && isSameDocument(existing.document, document)) return undefined;
     const fields = {
       clientId,
-      policy: checkPolicyName(name, readLevel(catalog)),
-      ...storedPolicy(document, readLevel(catalog)),
+      policy: checkPolicyName(name),
+      ...storedPolicy(document),
       at: clock.wallMs(),
     };
-    const { limit, orRaise } = limitOf(catalog, "policies");
-    if (existing === undefined && (await hasReached(catalog, clientId, "policies", limit)))
+    if (existing === undefined && hasReached(catalog, clientId, "policies"))
       throw new DepositoError(
         "limit-reached",
-        `the client has ${limit} policies, the limit: remove some first${orRaise}`,
+        `the client has ${accessLimits.policies} policies, the limit: remove some first`,
       );
     return fields;
   };
@@ -103,7 +94,6 @@ export function policyOperations(options: ServiceOptions & ListingOptions) {
         "precondition-failed",
         `ROLE_POLICY gives the policy ${name} to everybody from the identity provider: take it out of that setting first`,
       );
-    requireUserLevel(catalog);
     return true;
   };
   return {
@@ -183,16 +173,14 @@ export function policyOperations(options: ServiceOptions & ListingOptions) {
     },
     exists: ({ clientId }: Grant, name: string): boolean => findPolicy(catalog, clientId, name) !== undefined,
     /**
-     * Checks that the cluster's level has temporary keys, and that the grant may narrow one by the JSON `document`.
+     * Checks that the grant may narrow a temporary key by the JSON `document`.
      * Returns the document for the key's token.
      * @throws {DepositoError} `invalid-body`
      */
     checkTemporaryKey(grant: Grant, document: string | undefined): string | undefined {
-      requireAccountsLevel(catalog, "temporary keys");
       if (document === undefined) return undefined;
       if (!grant.hasFullAccess) requireHarmless(document);
-      const statements = parsePolicy(JSON.parse(document), "user");
-      requireKnownActions(statements, readLevel(catalog));
+      parsePolicy(JSON.parse(document), "user");
       return withoutPrincipals(document);
     },
   };
@@ -262,12 +250,7 @@ export function documentAllowing(actions: readonly string[]): string {
 }
 
 /** @throws {DepositoError} `invalid-body` */
-export function checkPolicyName(name: string, level: number): string {
+export function checkPolicyName(name: string): string {
   if (!isPolicyName(name)) throw new DepositoError("invalid-body", `a policy's name ${policyNameRule}`);
-  const needed = levelOfPolicyNames([name]);
-  if (needed <= level) return name;
-  throw new DepositoError(
-    "invalid-body",
-    `the policy name "${name}" needs feature level ${needed}, and the cluster is at level ${level}: use up to 128 ASCII characters without spaces, or finish the upgrade and run deposito node raise-level`,
-  );
+  return name;
 }

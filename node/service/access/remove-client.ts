@@ -4,9 +4,7 @@
  * itself.
  */
 
-import { DepositoError } from "../../base/errors.ts";
 import type { ClientId } from "../../base/ids.ts";
-import { levelOfCommand } from "../../catalog/commands/command-layouts.ts";
 import type { Command, CommandOf, FileCommand } from "../../catalog/commands/command-types.ts";
 import { configuredBuckets, readPrefixes } from "../../catalog/folders/read-folders.ts";
 import { hiddenPrefix } from "../../catalog/model/names.ts";
@@ -14,7 +12,7 @@ import type { ClientRecord } from "../../catalog/model/types.ts";
 import { decodeKeyId } from "../../catalog/tables/access-keys.ts";
 import { fileRange, groupRange, keyBySecretRange, policyRange, textAfterClient } from "../../catalog/tables/keys.ts";
 import { listedFile } from "../../catalog/tables/listed-file.ts";
-import { isClientIdTaken, type Row, readClient, readLevel } from "../../catalog/tables/read-rows.ts";
+import { isClientIdTaken, type Row, readClient } from "../../catalog/tables/read-rows.ts";
 import { eventRange } from "../../catalog/tables/version-keys.ts";
 import { eventOfRow } from "../../catalog/versions/history-entries.ts";
 import { type ThrottledCatalog, throttledScan } from "../../maintenance/holder/throttled-scan.ts";
@@ -50,11 +48,6 @@ export async function removeClient(
   const removal = { type: "remove-client", clientId, at: clock.wallMs() } as const;
   const deadlineMs = clock.monotonicMs() + timeBudgetMs;
   await replication.barrier();
-  if (levelOfCommand(removal) > readLevel(catalog))
-    throw new DepositoError(
-      "no-quorum",
-      "the cluster is being upgraded and cannot remove clients yet; retry the request later",
-    );
   if (!isClientIdTaken(catalog, clientId)) throw clientNotFound(clientId);
   const client = readClient(catalog, clientId);
   if (client !== undefined && client.isDisabled !== true) await editClient(options, clientId, { isDisabled: true });

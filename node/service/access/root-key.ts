@@ -9,10 +9,8 @@ import { invariant } from "../../base/invariant.ts";
 import { unlessKeyMissing } from "../../base/sealing.ts";
 import { readReplacedRootKeys } from "../../catalog/apply/prechecks.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
-import { hasFeature } from "../../catalog/model/level.ts";
 import { hasSeveralMachines } from "../../catalog/placement/machines.ts";
 import { type AccessKey, publicIdOf, readRootKey } from "../../catalog/tables/access-keys.ts";
-import { readLevel } from "../../catalog/tables/read-rows.ts";
 import type { ServiceOptions } from "../options.ts";
 import type { ChangeListener } from "../request/audit-changes.ts";
 import { Grant, hashSecret } from "../request/grant.ts";
@@ -48,7 +46,7 @@ type Options = ServiceOptions & KeySecretOptions;
  * `wanted`, keeps the existing key, or generates one if there is none. If several nodes call this at once, they all get
  * the same client.
  * @throws {DepositoError} `invalid-body`: the id or secret is not valid; `name-taken`: another key has the id;
- * `config-invalid`: a key that `isPerNode`, at a level that forgets replaced keys; `no-quorum`, also below level 4: call again
+ * `no-quorum`: call again
  */
 export async function ensureRootKey(
   options: Options,
@@ -77,7 +75,6 @@ export async function ensureRootKey(
       if (wanted !== undefined) await options.signers.ensureSealed(previous, wanted.secret).catch(unlessKeyMissing);
       return { ...describe(options, previous), outcome: "unchanged", generatedSecret: undefined };
     }
-    if (wanted?.isPerNode === true) requireReplacedKeysLevel(options);
     if (previous && wanted && (await wasReplaced(options, previous, wanted)))
       return { ...describe(options, previous), outcome: "superseded", generatedSecret: undefined };
     const ids = { keyId: newClientId(random), clientId: previous?.clientId ?? newClientId(random) };
@@ -99,20 +96,6 @@ export async function ensureRootKey(
     if (outcome.code === "precondition-failed") throw new DepositoError("name-taken", outcome.detail);
     if (readRootKey(catalog)?.keyId === previous?.keyId) throw refusalError(outcome);
   }
-}
-
-/**
- * Requires a level at which the catalog remembers replaced root keys. Below that level, nodes with different root
- * credentials in their environments would replace each other's key at every restart.
- */
-function requireReplacedKeysLevel({ replication }: Options): void {
-  const level = readLevel(replication.catalog);
-  if (hasFeature(level, "replacedRootKeys")) return;
-  throw new DepositoError(
-    "config-invalid",
-    `at level ${level}, a cluster cannot keep an earlier root key from coming back: upgrade every node, run deposito ` +
-      "node raise-level, and restart this node",
-  );
 }
 
 /**

@@ -4,21 +4,16 @@
  * node.
  */
 
-import { hkdfSync } from "node:crypto";
 import { DepositoError } from "../../base/errors.ts";
 import { parseClientId } from "../../base/ids.ts";
 import { type RandomSource, systemRandom } from "../../base/random-source.ts";
 import { type ClusterSecrets, deriveKeys, seal, unseal } from "../../base/sealing.ts";
-import { currentLevel, hasFeature } from "../../catalog/model/level.ts";
 import { parseStoredName } from "../../catalog/model/names.ts";
 import type { FileCursor } from "../types.ts";
 
 export interface SealedCursorsOptions extends ClusterSecrets {
   /** Random and never shown to clients. Without it, even the correct secret cannot decrypt a cursor. */
   readonly clusterId: string;
-  readonly adminToken: string;
-  /** Returns the cluster's current level. */
-  readonly level: () => number;
   readonly random: Pick<RandomSource, "secret">;
 }
 
@@ -40,7 +35,7 @@ export class SealedCursors {
   /** @throws {DepositoError} `invalid-query` */
   async open(sealed: string): Promise<FileCursor> {
     const bytes = Buffer.from(sealed, "base64url");
-    for (const key of [...(await this.#currentKeys()), ...this.#legacyKeys()]) {
+    for (const key of await this.#currentKeys()) {
       const text = unseal(key, bytes) ?? "";
       const clientId = parseClientId(text.slice(0, clientIdLength));
       if (clientId !== undefined) return { clientId, name: parseStoredName(text.slice(clientIdLength)) };
@@ -53,20 +48,10 @@ export class SealedCursors {
     // This text is an input to key derivation and must never change.
     return (this.#keys ??= deriveKeys(this.#options, `deposito: places in lists of files of ${clusterId}`));
   }
-
-  /**
-   * The key of older nodes, on which a list may have started. Once no such node is left, accepting this key would only
-   * let an attacker test guesses of the admin token. The HKDF info text must never change.
-   */
-  #legacyKeys(): readonly Uint8Array[] {
-    const { adminToken, level } = this.#options;
-    if (hasFeature(level(), "derivedCursorKey")) return [];
-    return [new Uint8Array(hkdfSync("sha256", adminToken, "", "places in lists of files", 32))];
-  }
 }
 
 /** Returns an instance with a random key that no other node has. */
 export function localSealedCursors(): SealedCursors {
   const [secret = "", clusterId = ""] = [1, 2].map(() => systemRandom.secret(32).toString("base64url"));
-  return new SealedCursors({ secret, clusterId, adminToken: "", level: () => currentLevel, random: systemRandom });
+  return new SealedCursors({ secret, clusterId, random: systemRandom });
 }

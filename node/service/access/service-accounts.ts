@@ -18,7 +18,6 @@ import {
   readKeyByPublicId,
   readRootKey,
 } from "../../catalog/tables/access-keys.ts";
-import { readLevel } from "../../catalog/tables/read-rows.ts";
 import type { ServiceOptions } from "../options.ts";
 import { requireHarmless, storedPolicy } from "../policy/stored-policy.ts";
 import type { Grant } from "../request/grant.ts";
@@ -27,7 +26,7 @@ import { proposeOnce, type SettingContext } from "../request/propose-once.ts";
 import { addKey, auditKeyAs, managedList, requireManagesKeys, usesRightsOnly } from "./access-keys.ts";
 import { AccessLists, type ListingOptions } from "./lists.ts";
 import { type ChosenCredentials, type KeySecretOptions, passwordFields } from "./new-key.ts";
-import { markIfPublished, requireAccountsLevel, requireUserLevel } from "./user-input.ts";
+import { markIfPublished } from "./user-input.ts";
 
 export interface NewServiceAccount extends ChosenCredentials {
   /** A user's name, or the id of a key with full access. */
@@ -69,14 +68,13 @@ export function serviceAccountOperations(options: Options) {
     ): Promise<{ readonly key: AccessKey; readonly secret: string }> {
       requireManagesKeys(grant);
       const parentId = parentIdOf(catalog, grant, parent);
-      requireUserLevel(catalog);
       checkAccountTexts({ label, description });
       checkExpiry(endsAt, options.clock.wallMs());
       const {
         document: policyDocument,
         rights,
         isExact: isPolicyExact,
-      } = policy === undefined ? {} : storedPolicy(policy, readLevel(catalog));
+      } = policy === undefined ? {} : storedPolicy(policy);
       if (policy !== undefined && !grant.hasFullAccess) requireHarmless(policy);
       const fields = {
         id,
@@ -132,7 +130,6 @@ async function editAccount(
   const { replication, clock } = options;
   const { catalog } = replication;
   requireFullAccess(grant, "edit service accounts");
-  requireAccountsLevel(catalog, "way to edit a service account", "keyEdits");
   const key = readKeyByPublicId(catalog, id);
   if (key?.clientId !== grant.clientId || !isServiceAccount(key))
     throw new DepositoError("key-not-found", `there is no service account ${id}`);
@@ -141,7 +138,7 @@ async function editAccount(
     throw new DepositoError("invalid-body", `the service account ${id} has expired: remove it, and add it again`);
   checkAccountTexts({ label, description });
   if (endsAt !== noExpiry) checkExpiry(endsAt, clock.wallMs());
-  const stored = policy === undefined ? undefined : storedPolicy(policy, readLevel(catalog));
+  const stored = policy === undefined ? undefined : storedPolicy(policy);
   const command = {
     type: "edit-key",
     clientId: key.clientId,
@@ -175,9 +172,7 @@ function parentIdOf(catalog: CatalogView, grant: Grant, name: string): KeyId {
   const found = readKeyByPublicId(catalog, name);
   const key = found?.clientId === clientId ? found : undefined;
   if (key !== undefined && canBeParent(catalog, key)) return key.keyId;
-  // Below level 6, a key with full access cannot be a parent, so the accounts that it makes for itself belong to the
-  // client.
-  if (name === clientId || key?.isRoot || (name === publicId && grant.hasFullAccess)) return clientId;
+  if (name === clientId || key?.isRoot) return clientId;
   throw new DepositoError("key-not-found", `there is no user ${name}`);
 }
 

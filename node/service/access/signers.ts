@@ -8,9 +8,7 @@ import type { Clock } from "../../base/clock.ts";
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import type { ClientId, Sha256 } from "../../base/ids.ts";
 import type { Logger } from "../../base/telemetry/logger.ts";
-import { hasFeature } from "../../catalog/model/level.ts";
 import type { AccessKey } from "../../catalog/tables/access-keys.ts";
-import { readLevel } from "../../catalog/tables/read-rows.ts";
 import type { Replication } from "../../consensus/types.ts";
 import type { ServiceOptions } from "../options.ts";
 import { Grant, readSecretRow } from "../request/grant.ts";
@@ -39,8 +37,8 @@ export class Signers {
 
   /** Returns the `sealedSecret` field for the command that sets a new secret. @throws {DepositoError} `encryption-key-missing` */
   async seal(clientId: ClientId, secret: string): Promise<{ readonly sealedSecret?: Uint8Array }> {
-    const { sealedSecrets, replication } = this.#options;
-    if (sealedSecrets === undefined || !hasFeature(readLevel(replication.catalog), "sealedSecrets")) return {};
+    const { sealedSecrets } = this.#options;
+    if (sealedSecrets === undefined) return {};
     return { sealedSecret: await sealedSecrets.seal({ clientId }, secret) };
   }
 

@@ -1,33 +1,13 @@
-/** Checks what a request says about a user, and whether the cluster can store users yet. */
+/** Checks what a request says about a user. */
 
 import { DepositoError } from "../../base/errors.ts";
 import type { Logger } from "../../base/telemetry/logger.ts";
 import { type KeyName, keyNameRule, parseKeyName } from "../../catalog/model/key-names.ts";
-import { type Feature, hasFeature } from "../../catalog/model/level.ts";
 import { isHidden, maxNameBytes, prefixOfFolder } from "../../catalog/model/names.ts";
 import { maxRights, maxRightsBytes, normalizeRights, type Right, type Rights } from "../../catalog/model/rights.ts";
-import type { CatalogView } from "../../catalog/model/types.ts";
 import type { AccessKey } from "../../catalog/tables/access-keys.ts";
-import { readLevel } from "../../catalog/tables/read-rows.ts";
 import type { PolicyFolders } from "../policy/folder-policy.ts";
 import { isValidSecret, secretRule } from "./chosen-secrets.ts";
-
-/**
- * Requires a level that stores users. An upgrade may take days, so the error is one that clients do not retry.
- * @throws {DepositoError} `forbidden`
- */
-export function requireUserLevel(catalog: CatalogView): void {
-  requireAccountsLevel(catalog, "users, policies or sign-out", "users");
-}
-
-/** Like `requireUserLevel`. `missing` completes "the cluster has no". @throws {DepositoError} `forbidden` */
-export function requireAccountsLevel(catalog: CatalogView, missing: string, feature: Feature = "accounts"): void {
-  if (hasFeature(readLevel(catalog), feature)) return;
-  throw new DepositoError(
-    "forbidden",
-    `the cluster has no ${missing} until all its nodes are upgraded: see \`deposito status\``,
-  );
-}
 
 /** @throws {DepositoError} `invalid-body` */
 export function checkUserName(text: string): KeyName {

@@ -8,14 +8,12 @@ import { newClientId } from "../../base/ids.ts";
 import type { KeyList } from "../../catalog/access/access-index.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import type { UserChange } from "../../catalog/commands/user-commands.ts";
-import { hasFeature } from "../../catalog/model/level.ts";
 import type { Person } from "../../catalog/model/people.ts";
 import type { Rights } from "../../catalog/model/rights.ts";
 import type { CatalogView, Outcome, WallMs } from "../../catalog/model/types.ts";
 import { type AccessKey, publicIdOf, readAccessKey, readKeyByPublicId } from "../../catalog/tables/access-keys.ts";
 import { readUserRights } from "../../catalog/tables/key-rights.ts";
 import { maxAttachedPolicies } from "../../catalog/tables/policies.ts";
-import { readLevel } from "../../catalog/tables/read-rows.ts";
 import type { ServiceOptions } from "../options.ts";
 import { readPrincipal } from "../policy/read-principal.ts";
 import { type RightExceptions, summaryOf } from "../policy/summary.ts";
@@ -40,7 +38,7 @@ import { type Page, type PageRequest, pageOf, searchFor } from "./pages.ts";
 import { type ExternalSignIn, limitsOfSignIn, signInExternal, type Vouched } from "./people.ts";
 import { checkPolicyName } from "./policies.ts";
 import { serviceAccountOperations } from "./service-accounts.ts";
-import { checkPassword, checkRights, checkUserName, requireAccountsLevel, requireUserLevel } from "./user-input.ts";
+import { checkPassword, checkRights, checkUserName } from "./user-input.ts";
 
 export interface User {
   readonly name: string;
@@ -183,17 +181,13 @@ export function userOperations(options: Options) {
      * no rights when the person later signs in with more policies.
      */
     limitsOfSignIn: (grant: Grant, signIn: Vouched) => limitsOfSignIn(catalog, grant, signIn),
-    /** Whether the cluster's level has links that are signed with temporary keys. */
-    canEndLinks: (): boolean => hasFeature(readLevel(catalog), "accounts"),
     /** For any key: ends the share links that nodes have made for it. */
     async endLinks(grant: Grant, context: SettingContext = {}): Promise<void> {
-      requireAccountsLevel(catalog, "links that can be ended");
       const { clientId, keyId } = grant;
       await proposeSetting(replication, { type: "end-sessions", clientId, keyId, ofLinks: true }, context, grant);
     },
     /** For any key: makes its session tokens invalid on every node. */
     async endSessions(grant: Grant, context: SettingContext = {}): Promise<void> {
-      requireUserLevel(catalog);
       await proposeSetting(
         replication,
         { type: "end-sessions", clientId: grant.clientId, keyId: grant.keyId },
@@ -208,11 +202,10 @@ async function addUser(options: Options, grant: Grant, user: NewUser, context: S
   requireFullAccess(grant, "manage users");
   const { replication, clock, random } = options;
   const { catalog } = replication;
-  requireUserLevel(catalog);
   if (user.isAdministrator) requireManagesAdministrators(catalog, grant);
   const name = checkUserName(user.name);
   if (!(await isRetry(options, grant, user, context))) {
-    const { rights = [], policies = [] } = checkChange(user, readLevel(options.replication.catalog));
+    const { rights = [], policies = [] } = checkChange(user);
     await requireRoomForKey(options, grant);
     const ids = { keyId: newClientId(random), clientId: grant.clientId };
     const command = {
@@ -224,7 +217,7 @@ async function addUser(options: Options, grant: Grant, user: NewUser, context: S
       isUser: true,
       isSecretChosen: true,
       isAdministrator: user.isAdministrator === true ? true : undefined,
-      promotedThrough: hasFeature(readLevel(catalog), "groupPromotions") ? user.promotedThrough : undefined,
+      promotedThrough: user.promotedThrough,
       isDisabled: user.isDisabled === true ? true : undefined,
       rights,
       policies: policies.length === 0 ? undefined : policies,
@@ -252,11 +245,11 @@ async function setUser(
   const user = requireUser(catalog, grant, name);
   const isOrdinary = !user.isAdministrator && !change.isAdministrator;
   if (!isOrdinary) requireManagesAdministrators(catalog, grant);
-  if (change.removeKeys) requireMayRemoveLastingKeys(catalog, grant, user);
+  if (change.removeKeys) requireMayRemoveLastingKeys(grant, user);
   const losesAccess = takesAccess(user, change);
   if (losesAccess && change.removeKeys === undefined && !wasDone(catalog, context))
     await requireConsentToKeep(options, user, context.consent);
-  // To leave a user ordinary is no demotion, so it needs no level and is not audited as one.
+  // To leave a user ordinary is no demotion, so it is not audited as one.
   await editUser(options, grant, user, isOrdinary ? { ...change, isAdministrator: undefined } : change, context);
   const edited = requireUser(catalog, grant, name);
   if (change.removeKeys) await removeLastingKeys(options, grant, user);
@@ -279,9 +272,8 @@ async function editUser(
   const { clientId, keyId } = user;
   const name = publicIdOf(user);
   const { endsSessions } = change;
-  if (endsSessions) requireAccountsLevel(replication.catalog, "way to sign out another user");
   const checked = {
-    ...checkChange(change, readLevel(options.replication.catalog)),
+    ...checkChange(change),
     ...(endsSessions && { endsSessions }),
   };
   if (await isRetry(options, grant, { name, password }, context)) return;
@@ -292,14 +284,20 @@ async function editUser(
   requireDone(outcome);
 }
 
-function checkChange(
-  { rights, isDisabled, isAdministrator, policies, attach, detach, ifRights, ifPolicies }: UserChange,
-  level: number,
-): UserChange {
+function checkChange({
+  rights,
+  isDisabled,
+  isAdministrator,
+  policies,
+  attach,
+  detach,
+  ifRights,
+  ifPolicies,
+}: UserChange): UserChange {
   const checkNames = (names: readonly string[] | undefined): readonly string[] | undefined => {
     if (names !== undefined && names.length > maxAttachedPolicies)
       throw new DepositoError("invalid-body", `a user can have at most ${maxAttachedPolicies} policies`);
-    return names && [...new Set(names.map((name) => checkPolicyName(name, level)))].sort();
+    return names && [...new Set(names.map(checkPolicyName))].sort();
   };
   return {
     rights: rights && checkRights(rights),

@@ -10,10 +10,9 @@ import { DepositoError } from "../../base/errors.ts";
 import type { TickLimiter } from "../../base/flow/tick-limiter.ts";
 import type { BatchEffect } from "../../catalog/journal/batch-responses.ts";
 import { matchesMetadata } from "../../catalog/model/file-metadata.ts";
-import { hasFeature } from "../../catalog/model/level.ts";
 import type { FileName } from "../../catalog/model/names.ts";
 import type { CatalogView, FileRecord } from "../../catalog/model/types.ts";
-import { readFile, readLevel } from "../../catalog/tables/read-rows.ts";
+import { readFile } from "../../catalog/tables/read-rows.ts";
 import type { Replication } from "../../consensus/types.ts";
 import { shownSha256 } from "../../encryption/digests.ts";
 import type { ClusterKeys } from "../../encryption/types.ts";
@@ -22,8 +21,8 @@ import type { PreviousAttempt } from "../request/batch-idempotency.ts";
 import { BatchProposer } from "../request/batch-proposer.ts";
 import type { FileOperations } from "../request/file-requests.ts";
 import type { RequestContext } from "../types.ts";
+import { changeOne, depositOne, settleEach } from "./items.ts";
 import type { BatchContext, BatchOperations, ChangeResult, FileChange, ItemResult, SmallDeposit } from "./types.ts";
-import { changeOne, depositOne, settleEach, unbatchedOperations } from "./unbatched.ts";
 
 /**
  * Limits on the S3 version moves in one batch. They copy concurrently, and each copy is an orphaned blob until the last
@@ -40,12 +39,9 @@ export interface BatchOptions {
   readonly ticks: TickLimiter;
 }
 
-/** Falls back to one log entry per command (`unbatched.ts`) if the cluster's level does not support batch commands. */
 export function batchOperations(options: BatchOptions, service: FileOperations): BatchOperations {
   const { replication, clock, clusterKeys, ticks } = options;
   const { catalog } = replication;
-  const unbatched = unbatchedOperations(service);
-  const hasBatches = () => hasFeature(readLevel(catalog), "batchCommands");
 
   async function runBatch<Item extends Pick<FileChange, "name">, Value>(
     { idempotency, ...context }: BatchContext,
@@ -65,7 +61,6 @@ export function batchOperations(options: BatchOptions, service: FileOperations):
 
   return {
     async depositBatch(context, files) {
-      if (!hasBatches()) return await unbatched.depositBatch(context, files);
       const replay = ({ name, bytes, declaredSha256 }: SmallDeposit) => {
         const { clientId } = context.grant;
         const hasBytes = (record: FileRecord | undefined) =>
@@ -90,9 +85,7 @@ export function batchOperations(options: BatchOptions, service: FileOperations):
       const copied = (change: FileChange) =>
         change.type === "edit" ? fileToCopy(catalog, context.grant, change, clock.wallMs()) : undefined;
       for (const chunk of splitIndependent(changes, copied))
-        results.push(
-          ...(await (hasBatches() ? runBatch(context, chunk, run, replay) : unbatched.changeBatch(context, chunk))),
-        );
+        results.push(...(await runBatch(context, chunk, run, replay)));
       return results;
     },
   };

@@ -8,7 +8,7 @@ import type { ServiceOptions } from "../options.ts";
 /** Well below the ten seconds for which Prometheus waits for a scrape, and nodes for a listener's next poll. */
 const deadlineMs = 2000;
 
-/** Undefined if the node is down, is late, or refuses the call as an older release does. */
+/** Undefined if the node is down, is late, or is still starting. */
 export async function askPeer<Answer>(
   { gossip, clock }: Pick<ServiceOptions, "gossip" | "clock">,
   node: NodeId,

@@ -8,7 +8,6 @@
 import { DepositoError } from "../../base/errors.ts";
 import type { NodeId } from "../../base/ids.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
-import { hasFeature } from "../../catalog/model/level.ts";
 import { stayingMembers } from "../../catalog/placement/members.ts";
 import { readRemotes } from "../../catalog/remotes/read-remotes.ts";
 import {
@@ -17,7 +16,6 @@ import {
   readClusterKeys,
   type WrappedKey,
 } from "../../catalog/tables/cluster-keys.ts";
-import { readLevel } from "../../catalog/tables/read-rows.ts";
 import type { Keyring } from "../../encryption/cluster-keys.ts";
 import { FileKey, keyBytes } from "../../encryption/file-key.ts";
 import { nodesWithout, opensKey, type ReportedKeys } from "../../encryption/key-needs.ts";
@@ -147,13 +145,12 @@ function sharedKey({ operatorKey }: Options, nodes: readonly NodeKeys[]): Operat
 
 /** Whether this node must not make the cluster's first key yet. */
 export function waitsForFirstKey(options: KeyTroubleOptions): boolean {
-  const type = ownKeyNeed(options)?.type;
-  return type === "level" || type === "same-key";
+  return ownKeyNeed(options)?.type === "same-key";
 }
 
 /** Whether the row lacks something that this node can add, as of its own catalog. */
 export function needsAdoption({ replication: { catalog }, keyring, operatorKey: own }: AdoptionOptions): boolean {
-  if (own === undefined || !hasFeature(readLevel(catalog), "encryption")) return false;
+  if (own === undefined) return false;
   const { keys } = readClusterKeys(catalog);
   return keys.length === 0 || keys.some((key) => own.unwrap(key) === undefined && keyring.unwrap(key) !== undefined);
 }

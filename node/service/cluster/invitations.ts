@@ -7,7 +7,6 @@ import type { ClusterId, NodeId } from "../../base/ids.ts";
 import type { RandomSource } from "../../base/random-source.ts";
 import { refuseInvitation } from "../../catalog/apply/prechecks.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
-import { hasFeature } from "../../catalog/model/level.ts";
 import type { Address, MemberRecord } from "../../catalog/model/types.ts";
 import { machineOf } from "../../catalog/placement/machines.ts";
 import { stayingMembers } from "../../catalog/placement/members.ts";
@@ -56,11 +55,6 @@ export class Invitations {
   async issue(lifetimeMs: number): Promise<IssuedInvitation> {
     const { replication, keys, clusterId, clock, random, isSecure } = this.#options;
     await replication.barrier();
-    if (!hasFeature(readLevel(replication.catalog), "invitations"))
-      throw new DepositoError(
-        "node-mismatch",
-        "invitations need cluster level 4: upgrade every node, and then run deposito node raise-level",
-      );
     requireNoFolderRemote(replication.catalog);
     const all = this.contacts().map(({ peer }) => peer);
     const onePerHost = all.filter(({ host }, at) => all.findIndex((other) => other.host === host) === at);

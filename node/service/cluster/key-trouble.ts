@@ -4,7 +4,6 @@ import type { MemberRecord } from "../../catalog/model/types.ts";
 import { stayingMembers } from "../../catalog/placement/members.ts";
 import { type OperatorKeyLabel, readClusterKeys } from "../../catalog/tables/cluster-keys.ts";
 import { readMeta } from "../../catalog/tables/meta.ts";
-import { readLevel } from "../../catalog/tables/read-rows.ts";
 import { wantedText } from "../../encryption/cluster-keys.ts";
 import { type KeyNeed, keyNeed, nodesToStart, type ReportedKeys } from "../../encryption/key-needs.ts";
 import { labelText } from "../../encryption/operator-key.ts";
@@ -20,7 +19,6 @@ export function ownKeyNeed({ replication, gossip, operatorKeys }: KeyTroubleOpti
   const { keys } = readClusterKeys(catalog);
   const need = keyNeed(
     {
-      level: readLevel(catalog),
       keys,
       // Lazy, because this runs for every probe, and only the first key depends on the other nodes.
       get nodes() {
@@ -39,8 +37,6 @@ export function keyTrouble(options: KeyTroubleOptions): string | undefined {
   const need = ownKeyNeed(options);
   if (need === undefined) return undefined;
   switch (need.type) {
-    case "level":
-      return "encryption needs level 6: upgrade all nodes, and run deposito node raise-level";
     case "same-key":
       return `encryption begins when all nodes have the same key: start ${need.nodes.join(", ")} with ${labelText(need.key)} in DEPOSITO_ENCRYPTION_KEY`;
     case "current-key":

@@ -8,10 +8,9 @@ import { formatAddress, isWildcardAddress } from "../../base/addresses.ts";
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import type { NodeId } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
-import { levelOfCommand } from "../../catalog/commands/command-layouts.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import { folderPages } from "../../catalog/folders/read-folders.ts";
-import { currentLevel, firstLevel, hasFeature } from "../../catalog/model/level.ts";
+import { currentLevel, firstLevel } from "../../catalog/model/level.ts";
 import type { Address, CatalogReader, MemberRecord } from "../../catalog/model/types.ts";
 import { machineOf } from "../../catalog/placement/machines.ts";
 import {
@@ -23,7 +22,6 @@ import {
   withSettings,
 } from "../../catalog/placement/members.ts";
 import { clientRange } from "../../catalog/tables/keys.ts";
-import { levelOfMember } from "../../catalog/tables/member-codec.ts";
 import { rangePages } from "../../catalog/tables/range-pages.ts";
 import { clientOfRow, readLevel } from "../../catalog/tables/read-rows.ts";
 import { highestCommonLevel } from "../../maintenance/leader/cluster-level.ts";
@@ -85,12 +83,6 @@ async function buildAddCommand(
       "node-mismatch",
       `node ${id} runs a release that is too old for this cluster: install the release that the other nodes run, and restart it`,
     );
-  if (levelOfMember(self) > readLevel(options.replication.catalog))
-    throw new DepositoError(
-      "node-mismatch",
-      `node ${id} has a machine or the role auto, which the cluster supports from level ${levelOfMember(self)}: ` +
-        "upgrade all nodes and raise the level first, or start the node without these settings",
-    );
   if (
     !options.replication
       .members()
@@ -98,7 +90,7 @@ async function buildAddCommand(
       .includes(machineOf({ ...self, peer }))
   )
     requireNoFolderRemote(options.replication.catalog);
-  const isStarting = isOwnRequest === true && hasFeature(readLevel(options.replication.catalog), "invitations");
+  const isStarting = isOwnRequest === true;
   return { type: "add-member", member: { ...self, peer, ...(isStarting && { isStarting }) } };
 }
 
@@ -120,7 +112,7 @@ export function removeMember(
 
 /**
  * Like `removeMember`, for all nodes of a machine in one step. Returns those that are still members.
- * @throws {DepositoError} as `removeMember`; `node-mismatch` for several nodes below level 5
+ * @throws {DepositoError} as `removeMember`
  */
 export async function removeMachine(
   options: ServiceOptions,
@@ -133,12 +125,6 @@ export async function removeMachine(
     await replication.barrier();
     const [first, ...others] = onMachine().map(({ id }) => id);
     if (first === undefined) throw new DepositoError("node-not-found", `there is no machine ${machine} in the cluster`);
-    if (others.length > 0 && !hasFeature(readLevel(replication.catalog), "machineRemoval"))
-      throw new DepositoError(
-        "node-mismatch",
-        "the cluster can remove several nodes at once from level 5: upgrade all nodes and run deposito node raise-level, " +
-          `or remove them one at a time, starting with deposito node remove ${first}`,
-      );
     return await buildRemoveCommand(options, [first, ...others], acceptLoss);
   });
   return onMachine().flatMap((member) => (isStaying(member) ? [] : [member.id]));
@@ -203,7 +189,7 @@ export function drainMember(
 /**
  * Changes a node's role, zone or machine. The leader then moves votes and replicas as needed.
  * @throws {DepositoError} `node-not-found`, `last-voter`; `node-busy` if the node is being removed; `node-unreachable`
- * if a new voter is down or too few reachable voters would remain; `node-mismatch` below level 4; `no-quorum`
+ * if a new voter is down or too few reachable voters would remain; `no-quorum`
  */
 export function setMember(
   options: ServiceOptions,
@@ -223,11 +209,6 @@ export function setMember(
       zone,
       machine,
     } as const;
-    if (levelOfCommand(command) > readLevel(replication.catalog))
-      throw new DepositoError(
-        "node-mismatch",
-        `the cluster can change a node from level ${levelOfCommand(command)}: upgrade all nodes and raise the level first`,
-      );
     if (role === undefined || role === roleSettingOf(member) || !isStaying(member)) return command;
     if (role === "voter" && member.role !== "voter" && !isReachable(options, id))
       throw new DepositoError("node-unreachable", `node ${id} is down: start it before you make it a voter`);

@@ -2,9 +2,11 @@
  * The last stage of a deposit. Once enough copies are durable, it proposes the `deposit` command to the replicated log
  * and turns the outcome into the result. It deletes the copies if the log refuses the command or does not use them.
  */
+
 import { DepositoError } from "../../base/errors.ts";
 import type { BlobId, NodeId } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
+import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import { hasSameContent } from "../../catalog/model/seal.ts";
 import type { FileRecord, Outcome } from "../../catalog/model/types.ts";
 import { placementMembers } from "../../catalog/placement/members.ts";
@@ -114,7 +116,7 @@ export async function commitIdentical(
   try {
     const command = deposit.command({ blobId: undefined, sha256, sizeBytes, seal, copies: [], ranking });
     const outcome = await proposeChange(replication, command, deposit.request, deposit.consistency, deposit.bodySha256);
-    if (outcome.type === "refused") throw deposit.errorOf(outcome);
+    if (outcome.type === "refused") throw refusalError(outcome);
     return outcome.type === "bytes-needed" ? undefined : resultOf(outcome);
   } finally {
     release();
@@ -202,7 +204,7 @@ async function handleRefusal(
   // garbage collection. The client gets the code `not-enough-nodes` although no node is missing. The error's message
   // says that the cluster was too slow, and asks the client to retry.
   if (refusal.code !== "behind-fence" && refusal.code !== "expired") await discardCopies(options, durable);
-  throw deposit.errorOf(refusal);
+  throw refusalError(refusal);
 }
 
 /** Adds the nodes that the plan lacks. A default count grows with each node that joins during the upload. */

@@ -102,8 +102,8 @@ const maxPulledBytes = 16 * 1024 * 1024;
 
 /**
  * Server-side copy: the holders of `source` copy their own replicas, and the other chosen nodes pull from them. Returns
- * undefined if the coordinator must send the bytes instead, because the holders lack space, have lost the replica, run
- * an older release, or are too few for a large file.
+ * undefined if the coordinator must send the bytes instead, because the holders lack space, have lost the replica, or
+ * are too few for a large file.
  * @throws {DepositoError} `not-enough-nodes`, `not-enough-space`; all copies are then discarded.
  */
 export async function copyReplicas(

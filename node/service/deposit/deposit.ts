@@ -19,7 +19,7 @@
 
 import { hash } from "node:crypto";
 import { DepositoError, hasCode } from "../../base/errors.ts";
-import { schemeOf } from "../../base/hash/blob-digest.ts";
+import { crcScheme, schemeOf } from "../../base/hash/blob-digest.ts";
 import { type NodeId, newBlobId, type Sha256 } from "../../base/ids.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import { type FileMetadata, pickMetadata } from "../../catalog/model/file-metadata.ts";
@@ -35,7 +35,7 @@ import { ReadConsistency, runChange } from "../request/run-change.ts";
 import { refuseUndecryptableSource } from "../request/undecryptable-source.ts";
 import type { DepositResult } from "../types.ts";
 import { BodyReader, maxBufferedBodyBytes } from "./body-reader.ts";
-import { hasUnseenDigest, unseenScheme } from "./choose-digest.ts";
+import { hasUnseenDigest } from "./choose-digest.ts";
 import { commitDeposit, commitIdentical } from "./commit-deposit.ts";
 import { type CopyPlan, copyReplicas } from "./copies.ts";
 import type { DepositBatcher } from "./deposit-batcher.ts";
@@ -157,7 +157,7 @@ async function attemptDeposit(
     request.sendContinue();
     bytes = body.isSmall || declaredBytes === undefined ? await body.readAll(maxBufferedBodyBytes) : undefined;
     if (bytes === undefined) {
-      const scheme = unseenScheme(options, blobId);
+      const scheme = crcScheme(blobId);
       if (hasUnseenDigest(request)) body.digestBy(scheme);
       const sealer = encryption && new PartSealer(encryption, options.random);
       const release = reserveForGuest(options, plan, request);

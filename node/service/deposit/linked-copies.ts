@@ -9,11 +9,10 @@
 
 import type { NodeId } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
-import { hasFeature } from "../../catalog/model/level.ts";
 import type { BlobInfo, FileBlob, FileRecord } from "../../catalog/model/types.ts";
 import { presentNodes } from "../../catalog/placement/holders.ts";
 import { rankAdditional } from "../../catalog/placement/rank-nodes.ts";
-import { readFile, readLevel } from "../../catalog/tables/read-rows.ts";
+import { readFile } from "../../catalog/tables/read-rows.ts";
 import type { LinkedParts } from "../../storage/local-holder.ts";
 import type { ServiceOptions } from "../options.ts";
 import type { DepositRequest } from "../request/file-requests.ts";
@@ -32,7 +31,7 @@ export function planForUpload(
 ): CopyPlan {
   const { replication } = options;
   const spool = reusable?.spool;
-  if (spool !== undefined) return mayLink(options) ? { ...plan, spool } : plan;
+  if (spool !== undefined) return { ...plan, spool };
   const upload = completes && readFile(replication.catalog, grant.clientId, completes.name);
   if (upload === undefined) return plan;
   const members = replication.members();
@@ -51,8 +50,7 @@ export function hashingHolder({ holders }: FileRecord): NodeId | undefined {
 
 /**
  * Makes the holders of `parts` link them into one blob. Returns undefined if the coordinator must send the bytes
- * instead, because too few nodes have all parts intact or the cluster's level is too low. In that case no blob with the
- * plan's id is visible on any node.
+ * instead, because too few nodes have all parts intact. In that case no blob with the plan's id is visible on any node.
  * @throws {DepositoError} `not-enough-nodes`, `not-enough-space`; all copies are then discarded.
  */
 export async function linkReplicas(
@@ -64,7 +62,7 @@ export async function linkReplicas(
   const hasher = parts[0] && hashingHolder(parts[0]);
   const ranked = [...complete.filter((node) => node === hasher), ...complete.filter((node) => node !== hasher)];
   const nodes = rankAdditional(options.replication.members(), ranked, []).slice(0, plan.count);
-  if (!mayLink(options) || nodes.length < Math.min(plan.count, plan.candidates.length)) return undefined;
+  if (nodes.length < Math.min(plan.count, plan.candidates.length)) return undefined;
   const partInfos = parts.map(({ blob }) => blob);
   const linked = await linkOnAll(options, plan, nodes, partInfos);
   if (linked === undefined) return undefined;
@@ -90,7 +88,7 @@ async function linkOnAll(
   parts: readonly FileBlob[],
 ): Promise<readonly LinkedParts[] | undefined> {
   const { self, holder, peers, logger } = options;
-  const usesCrc = parts[0] !== undefined && linkedAlgorithm(options, parts[0]) === "crc64nvme";
+  const usesCrc = parts[0] !== undefined && linkedAlgorithm(parts[0]) === "crc64nvme";
   const failure = new AbortController();
   const { signal } = failure;
   const { succeeded, failed } = await tryEach(nodes, async (node) => {
@@ -107,8 +105,4 @@ async function linkOnAll(
   if (failed.length === 0) return linked;
   await tryEach(linked, (each) => each.abort());
   return undefined;
-}
-
-function mayLink({ replication }: ServiceOptions): boolean {
-  return hasFeature(readLevel(replication.catalog), "linkedBlobs");
 }

@@ -4,7 +4,6 @@
  * decision is made in `catalog/apply/decide-deposit.ts`, when the command is applied.
  */
 
-import { DepositoError } from "../../base/errors.ts";
 import { type BlobId, parseReplicaCount, type ReplicaCount, type Sha256 } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import { isDerivedType, mediaTypeOf } from "../../base/media-type.ts";
@@ -12,12 +11,9 @@ import { refuseOverLinkLimit } from "../../catalog/apply/prechecks.ts";
 import type { CommandOf, Preconditions } from "../../catalog/commands/command-types.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import { rulesOf } from "../../catalog/folders/read-folders.ts";
-import { fileAttributes, withoutUnsupported } from "../../catalog/model/attributes.ts";
-import { type Feature, hasFeature } from "../../catalog/model/level.ts";
 import { contentTag, refuseByFile, refuseReplacing } from "../../catalog/model/preconditions.ts";
 import { contentOf, hasSameContent } from "../../catalog/model/seal.ts";
-import { failedConditionOf } from "../../catalog/model/stored-refusals.ts";
-import type { FileAttributes, FileRecord, Refusal, Seal } from "../../catalog/model/types.ts";
+import type { FileAttributes, FileRecord, Seal } from "../../catalog/model/types.ts";
 import { storingMembers } from "../../catalog/placement/members.ts";
 import { maxDefaultCount, writeQuorum } from "../../catalog/placement/replica-count.ts";
 import { readFile, readLevel } from "../../catalog/tables/read-rows.ts";
@@ -79,14 +75,6 @@ export class PendingDeposit {
     this.count = parseFileCount(metadata.replicas, replication, { clientId: grant.clientId, name });
     if (sizeBytes > limits.maxFileBytes) throw tooLarge(limits.maxFileBytes);
     const level = readLevel(replication.catalog);
-    // The cluster's feature level does not support these attributes yet. The command would be refused, and an older
-    // node that stores an upload's parts would drop them. The code `no-quorum` only tells the client to retry.
-    if (
-      (metadata.attributes !== undefined &&
-        fileAttributes.levelOf(withoutUnsupported(metadata.attributes, level)) > level) ||
-      (this.encryption !== undefined && !hasFeature(level, "encryption"))
-    )
-      throw new DepositoError("no-quorum", "the cluster is upgrading and does not take this yet; retry the request");
     this.existing = this.current();
     const refusal =
       refuseByFile(request.preconditions, this.existing, level) ??
@@ -194,8 +182,6 @@ export class PendingDeposit {
     this.#attributes ??= this.#stored(
       computedAttributes === undefined ? metadata.attributes : { ...metadata.attributes, ...computedAttributes() },
     );
-    if (this.#attributes?.uploadId !== undefined && !this.#hasFeature("uploadOutcomes"))
-      this.#attributes = { ...this.#attributes, uploadId: undefined };
     // Rights may have been lost while the body arrived, and the log knows nothing of a `Deny`.
     const createsVersion = (grant.canChange || grant.hasDocuments) && mustCreateVersion(this.request);
     const mayOnlyAdd = grant.hasDocuments && grant.actorFor(name).mayOnlyAdd;
@@ -213,12 +199,12 @@ export class PendingDeposit {
       completes,
       keepsNoncurrent: mayOnlyAdd || keepsNoncurrent,
       isLimited: grant.sessionLimits && true,
-      isAddOnly: this.#needsStandIn ? undefined : this.request.isAddOnly,
+      isAddOnly: this.request.isAddOnly,
       isRevert,
       imported,
-      ...(via !== undefined && this.#hasFeature("events") && { via }),
-      ...(aclAsOf !== undefined && this.#hasFeature("datedAcls") && { aclAsOf, aclOf }),
-      ...(dates && this.#hasFeature("faithfulReverts") && { dates, savedCopy: this.request.reusable?.savedCopy?.() }),
+      ...(via !== undefined && { via }),
+      ...(aclAsOf !== undefined && { aclAsOf, aclOf }),
+      ...(dates && { dates, savedCopy: this.request.reusable?.savedCopy?.() }),
       ...bytes,
     };
   }
@@ -231,23 +217,6 @@ export class PendingDeposit {
     const isNew = s3Tag && this.request.version?.imported === undefined;
     const shown = isNew ? { ...attributes, s3Tag: newS3Tag(encryption, s3Tag) } : attributes;
     return hideDigests(encryption, shown);
-  }
-
-  /** The error for the log's refusal of this deposit's command. */
-  errorOf(refusal: Refusal): DepositoError {
-    const { isAddOnly, preconditions } = this.request;
-    const isStandIn =
-      isAddOnly === true && preconditions.ifNoneMatch?.type !== "any" && failedConditionOf(refusal) === "If-None-Match";
-    return refusalError(isStandIn ? refuseReplacing() : refusal);
-  }
-
-  /** Below level 6 a command has no `isAddOnly`, and `If-None-Match: *` stands in for it. */
-  get #needsStandIn(): boolean {
-    return this.request.isAddOnly === true && !this.#hasFeature("addOnlyDeposits");
-  }
-
-  #hasFeature(feature: Feature): boolean {
-    return hasFeature(readLevel(this.#options.replication.catalog), feature);
   }
 
   /**
@@ -276,7 +245,6 @@ export class PendingDeposit {
    */
   #preconditions(contentType: string | undefined): Preconditions {
     const { existing, request } = this;
-    if (this.#needsStandIn) return { ...request.preconditions, ifNoneMatch: any };
     if (this.consistency.isFresh || request.isAddOnly === true || !isUnconditional(request.preconditions))
       return request.preconditions;
     if (existing === undefined) return { ifMatch: undefined, ifNoneMatch: any };

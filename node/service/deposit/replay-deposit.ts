@@ -18,11 +18,11 @@ import { matchesMetadata } from "../../catalog/model/file-metadata.ts";
 import { contentTag } from "../../catalog/model/preconditions.ts";
 import { contentOf, hasSameContent } from "../../catalog/model/seal.ts";
 import type { FileRecord } from "../../catalog/model/types.ts";
-import { readFile, readLevel } from "../../catalog/tables/read-rows.ts";
+import { readFile } from "../../catalog/tables/read-rows.ts";
 import type { ServiceOptions } from "../options.ts";
 import type { DepositRequest } from "../request/file-requests.ts";
 import { idempotencyKeyReused } from "../request/idempotency.ts";
-import { metadataForLevel, type StoredSuccess } from "../request/run-change.ts";
+import { type StoredSuccess } from "../request/run-change.ts";
 import type { Service } from "../service.ts";
 import type { DepositResult } from "../types.ts";
 import { type BodyReader, maxBufferedBodyBytes } from "./body-reader.ts";
@@ -52,7 +52,7 @@ export async function replayDeposit(
   if (stored.type !== "deposited") return undefined;
   const { how: outcome, record, first = record } = stored;
   const { declaredSha256: sha256, declaredBytes: sizeBytes } = request;
-  if (!matchesMetadata(first, metadataForLevel(readLevel(options.replication.catalog), request.metadata)))
+  if (!matchesMetadata(first, request.metadata))
     throw idempotencyKeyReused("already used for a deposit with a different replica count, content type or attributes");
   requireSameBytes(options, request, record, { sha256, sizeBytes });
   if (await needsBytesAgain(options, record)) return undefined;

@@ -10,7 +10,7 @@ import { BufferAccount } from "../../base/buffer-pool.ts";
 import { DepositoError } from "../../base/errors.ts";
 import { sleep, unlessAborted } from "../../base/flow/abort.ts";
 import type { ByteThrottle } from "../../base/flow/byte-throttle.ts";
-import { DigestVerifier, schemeOf } from "../../base/hash/blob-digest.ts";
+import { crcScheme, DigestVerifier, schemeOf } from "../../base/hash/blob-digest.ts";
 import { type NodeId, newBlobId } from "../../base/ids.ts";
 import { copyTransient } from "../../base/transient-buffers.ts";
 import { copiesToEncrypt, refuseLeavingRemote, refuseWeakerCopies } from "../../catalog/apply/prechecks.ts";
@@ -24,7 +24,6 @@ import { openRange, PartSealer } from "../../encryption/sealed-file.ts";
 import type { FileEncryption } from "../../encryption/types.ts";
 import { sealedSize } from "../../remote/format/sealed-blob.ts";
 import { BodyReader } from "../deposit/body-reader.ts";
-import { unseenScheme } from "../deposit/choose-digest.ts";
 import { type CopyPlan, type DurableCopies, discardCopies, tryEach } from "../deposit/copies.ts";
 import { streamCopies } from "../deposit/stream-copies.ts";
 import { chooseNodes, requireCandidates } from "../placement/choose-nodes.ts";
@@ -147,7 +146,7 @@ async function writeCopies(
   body.digestBy(schemeOf(sha256));
   const sealer = new PartSealer(encryption, options.random);
   try {
-    const sealed = body.sealedBy(sealer, unseenScheme(options, plan.blobId));
+    const sealed = body.sealedBy(sealer, crcScheme(plan.blobId));
     const durable = await streamCopies(options, plan, sealed, sealedSize(sizeBytes));
     return { ...durable, seal: sealer.sealFor(body.info) };
   } finally {

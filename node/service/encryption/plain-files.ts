@@ -1,13 +1,11 @@
 /** The operator's view of the files that are still plain although encryption is on, and the request to encrypt them. */
 
-import { DepositoError } from "../../base/errors.ts";
 import { dueEncryption } from "../../catalog/folders/encryption.ts";
-import { hasFeature } from "../../catalog/model/level.ts";
 import type { CatalogView, FileRecord } from "../../catalog/model/types.ts";
 import { type EncryptionRun, readEncryptionRun } from "../../catalog/tables/encryption-run.ts";
 import { allFilesRange, fileKey, parseFileKey } from "../../catalog/tables/keys.ts";
 import { listedFile } from "../../catalog/tables/listed-file.ts";
-import { type Row, readLevel } from "../../catalog/tables/read-rows.ts";
+import { type Row } from "../../catalog/tables/read-rows.ts";
 import { throttledScan } from "../../maintenance/holder/throttled-scan.ts";
 import type { ServiceOptions } from "../options.ts";
 import { type Consent, consequence, requireConsent } from "../request/consent.ts";
@@ -69,16 +67,11 @@ async function outdatesBackup(options: ServiceOptions): Promise<boolean> {
 
 /**
  * Starts the leader's job anew, or stops it.
- * @throws {DepositoError} `node-mismatch` below level 6; `consent-required`; `no-quorum`; as `ClusterKeys.current` does
+ * @throws {DepositoError}  `consent-required`; `no-quorum`; as `ClusterKeys.current` does
  */
 export async function requestEncryption(options: ServiceOptions, isRunning: boolean, consent?: Consent): Promise<void> {
   const { replication, clusterKeys } = options;
   await replication.barrier();
-  if (!hasFeature(readLevel(replication.catalog), "encryption"))
-    throw new DepositoError(
-      "node-mismatch",
-      "encryption needs level 6: upgrade all nodes, and run deposito node raise-level",
-    );
   if (isRunning) clusterKeys.current();
   if (isRunning && (await outdatesBackup(options)))
     requireConsent(consent, [consequence("backups-outdated", "cluster")]);

@@ -5,12 +5,11 @@ import type { ClientId } from "../../base/ids.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import { readBacklog } from "../../catalog/events/backlog.ts";
 import { outboxEntryOf } from "../../catalog/events/outbox.ts";
-import type { Webhook, WebhookCommand, WebhookOptions } from "../../catalog/events/webhook-types.ts";
+import type { Webhook, WebhookCommand } from "../../catalog/events/webhook-types.ts";
 import { defaultBacklogLimit, pauseOf, readWebhooks, webhookArn } from "../../catalog/events/webhooks.ts";
-import { hasFeature } from "../../catalog/model/level.ts";
 import { readRootKey } from "../../catalog/tables/access-keys.ts";
 import { outboxRange } from "../../catalog/tables/event-keys.ts";
-import { readClient, readLevel } from "../../catalog/tables/read-rows.ts";
+import { readClient } from "../../catalog/tables/read-rows.ts";
 import { jobsOfNode, type NodeJobs } from "../cluster/cluster-jobs.ts";
 import type { ServiceOptions } from "../options.ts";
 import { jobNameOf, targetOf } from "./delivery.ts";
@@ -63,8 +62,7 @@ export interface WebhookOperations {
   resume(name: string): Promise<void>;
   /**
    * Pauses a webhook that the configuration has defined (`isByConfig`), unless its URL is `unlessUrl`. Any other
-   * webhook is left alone. The next `set` ends the pause; below level 7, only `resume` does. Returns whether anything
-   * changed.
+   * webhook is left alone. The next `set` ends the pause. Returns whether anything changed.
    */
   switchOff(name: string, how?: { readonly unlessUrl?: string }): Promise<boolean>;
   /**
@@ -160,11 +158,6 @@ async function setWebhook(options: ServiceOptions, definition: WebhookDefinition
   const { name, url, token, limit = defaultBacklogLimit, isByConfig = false } = definition;
   const secrets = token === undefined ? undefined : await remotes.secrets();
   await replication.barrier();
-  if (!hasFeature(readLevel(catalog), "events"))
-    throw new DepositoError(
-      "precondition-failed",
-      "webhooks need level 6: upgrade all nodes, and run deposito node raise-level",
-    );
   const before = readWebhooks(catalog).find((each) => each.name === name);
   const clientId = definition.clientId ?? before?.clientId ?? readRootKey(catalog)?.clientId;
   if (clientId === undefined)
@@ -196,11 +189,8 @@ async function switchOff(options: ServiceOptions, name: string, unlessUrl: strin
   await replication.barrier();
   const webhook = readWebhooks(replication.catalog).find((each) => each.name === name);
   if (!webhook?.isByConfig || webhook.isSwitchedOff || webhook.url === unlessUrl) return false;
-  const hasSwitch = hasFeature(readLevel(replication.catalog), "webhookSwitch");
-  if (!hasSwitch && webhook.pausedFor !== undefined) return false;
-  const pause: WebhookOptions = hasSwitch ? { isSwitchedOff: true } : { pausedFor: "operator" };
   // It is refused only if the webhook was removed meanwhile.
-  return (await replication.propose({ type: "set-webhook", name, ...pause })).type !== "refused";
+  return (await replication.propose({ type: "set-webhook", name, isSwitchedOff: true })).type !== "refused";
 }
 
 async function requireWebhook({ replication }: ServiceOptions, name: string): Promise<Webhook> {

@@ -11,12 +11,10 @@ import {
   type SubjectEntries,
 } from "../../catalog/folders/bucket-policies.ts";
 import type { Folder } from "../../catalog/folders/folder.ts";
-import { hasFeature } from "../../catalog/model/level.ts";
 import type { CatalogView } from "../../catalog/model/types.ts";
 import { readKeyByPublicId } from "../../catalog/tables/access-keys.ts";
 import type { PublicationChange } from "../../catalog/tables/publications.ts";
-import { readClient, readLevel } from "../../catalog/tables/read-rows.ts";
-import { storeActions } from "../policy/actions.ts";
+import { readClient } from "../../catalog/tables/read-rows.ts";
 import { type BucketPolicy, isPublic, publicPartOf, readBucketPolicy, usersNamedIn } from "../policy/bucket-policy.ts";
 
 /** `bucketPolicy` is the bucket's `Folder.policy`. */
@@ -33,26 +31,11 @@ export function policyChange(
   bucket: string,
   text: string | undefined,
 ): PolicyChange {
-  const level = readLevel(view);
-  const isExact = hasFeature(level, "exactPolicies");
-  const removal = { reads: null, lists: null, policy: null, ...(isExact && { bucketPolicy: null }) };
+  const removal = { reads: null, lists: null, policy: null, bucketPolicy: null };
   if (text === undefined) return removal;
   const policy = readBucketPolicy(JSON.parse(text), bucket);
-  const idle = policy.statements
-    .filter(isPublic)
-    .flatMap(({ named }) => named.filter((each) => storeActions.includes(each)));
-  if (idle.length > 0 && !hasFeature(level, "idleActions"))
-    throw new DepositoError(
-      "invalid-body",
-      `to allow ${idle[0]} to everyone needs feature level 9, and the cluster is at level ${level}: finish its upgrade, and run deposito node raise-level`,
-    );
   const change = { ...removal, ...changeOfPolicy(policy, text) };
   if (typeof change.bucketPolicy !== "string") return change;
-  if (!isExact)
-    throw new DepositoError(
-      "invalid-body",
-      `a policy that does more than let everyone read and list needs feature level 6, and the cluster is at level ${level}: finish its upgrade, and run deposito node raise-level`,
-    );
   for (const name of usersNamedIn(policy, clientId)) {
     const user = readKeyByPublicId(view, name);
     if (user?.clientId !== clientId || user.isUser !== true)
@@ -67,9 +50,7 @@ export function checkPolicyLimit(view: CatalogView, clientId: ClientId, folder: 
   const client = readClient(view, clientId);
   const others = (client && readPolicyBuckets(view, client))?.listed.filter((each) => each !== folder) ?? [];
   if (others.length < maxListedPolicies) return;
-  const refusal = hasFeature(readLevel(view), "manyBucketPolicies")
-    ? indexRefusal(folder, change, (subject) => readSubject(view, clientId, subject))
-    : `${maxListedPolicies} buckets have a policy that does more than let everyone read and list, the limit below cluster level 10: attach policies to users instead, or run deposito node raise-level`;
+  const refusal = indexRefusal(folder, change, (subject) => readSubject(view, clientId, subject));
   if (refusal !== undefined) throw new DepositoError("limit-reached", refusal);
 }
 

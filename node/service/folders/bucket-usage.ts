@@ -1,13 +1,9 @@
-/**
- * Reads the stored totals of buckets from this node's catalog. They are unknown below level 6, and until the leader has
- * counted the files of earlier levels.
- */
+/** Reads the stored totals of buckets from this node's catalog. */
 
 import type { ClientId } from "../../base/ids.ts";
 import { bucketOf, decodeFolder } from "../../catalog/folders/folder.ts";
 import type { CatalogReader, CatalogView } from "../../catalog/model/types.ts";
 import {
-  areBucketsCounted,
   type BucketTotals,
   decodeBucketTotals,
   noBucketTotals,
@@ -32,18 +28,17 @@ export interface BucketUsageRequest {
   readonly isWanted: (name: string) => boolean;
 }
 
-/** Undefined if the totals are unknown, or if the key may not list all of the bucket. `bucket` ends with `/`. */
+/** Undefined if  the key may not list all of the bucket. `bucket` ends with `/`. */
 export function bucketTotalsFor(catalog: CatalogView, grant: Grant, bucket: string): BucketTotals | undefined {
-  if (!areBucketsCounted(catalog) || !listsWhole(grant, bucket)) return undefined;
+  if (!listsWhole(grant, bucket)) return undefined;
   return readBucketTotals(catalog, grant.clientId, bucket);
 }
 
-/** The top-level folders that have current files or settings; undefined while their totals are unknown. */
+/** The top-level folders that have current files or settings. */
 export async function allBucketUsage(
   catalog: CatalogReader,
   request: BucketUsageRequest,
-): Promise<readonly BucketUsage[] | undefined> {
-  if (!areBucketsCounted(catalog)) return undefined;
+): Promise<readonly BucketUsage[]> {
   const found = new Map<string, BucketUsage>();
   const { totals: totalsRange, folders } = bucketRanges(request.clientId);
   // Only ranges: reading each bucket's rows by key takes several times as long, and empties the cache of rows.

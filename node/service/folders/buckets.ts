@@ -10,14 +10,12 @@ import { readWebhooks } from "../../catalog/events/webhooks.ts";
 import type { BucketChange, BucketSettings } from "../../catalog/folders/folder.ts";
 import { idleUploadsMsOf } from "../../catalog/folders/idle-uploads.ts";
 import { foldersIn, isConfigured, readFolder } from "../../catalog/folders/read-folders.ts";
-import { hasFeature } from "../../catalog/model/level.ts";
 import { uploadOutcomeOf } from "../../catalog/model/multipart-names.ts";
 import type { FileName } from "../../catalog/model/names.ts";
 import { isLockWithoutVersioning, refuseChangedSubscriptions } from "../../catalog/model/stored-refusals.ts";
 import { readKeyByPublicId } from "../../catalog/tables/access-keys.ts";
 import { clientRange, parseClientKey } from "../../catalog/tables/keys.ts";
 import { rangePages } from "../../catalog/tables/range-pages.ts";
-import { readLevel } from "../../catalog/tables/read-rows.ts";
 import type { S3Versions } from "../../catalog/tables/rules.ts";
 import { isDueForAbort } from "../../maintenance/leader/upload-expiry.ts";
 import { encryptionFor } from "../deposit/choose-encryption.ts";
@@ -33,19 +31,12 @@ import { proposeSetting, type SettingContext } from "../request/propose-once.ts"
 import type { SharedBarrier } from "../request/shared-barrier.ts";
 import { guardSubscriptions } from "./closed-folders.ts";
 import { deleteBucket } from "./delete-bucket.ts";
-import { createMarkedBucket, prepareVersioning, setInMarker, tryLegacyWrite } from "./legacy-buckets.ts";
 import { checkFolderLimit } from "./limits.ts";
 import { guardMinioKeys } from "./minio-keys.ts";
-import type {
-  CreateBucketContext,
-  DeleteBucketContext,
-  FolderOptions,
-  NewBucket,
-  VersioningChange,
-} from "./options.ts";
+import type { DeleteBucketContext, FolderOptions, NewBucket, VersioningChange } from "./options.ts";
 import { mapNameTakenError } from "./publications.ts";
 import { setRules } from "./rules.ts";
-import { requireSettingFeatures, requireSettingRights } from "./setting-rules.ts";
+import { requireSettingRights } from "./setting-rules.ts";
 import { limitVersions, planVersioning, type VersioningRequest } from "./versioning-steps.ts";
 
 interface SubscriptionsEdit {
@@ -99,18 +90,14 @@ export function bucketOperations(options: FolderOptions, barrier: SharedBarrier)
       const digest = subscriptionsDigest(present);
       if (seen !== digest) throw refusalError(refuseChangedSubscriptions());
       if (wanted.length + present.length === 0) return;
-      // Below level 7 the log cannot repeat the check, so an edit that is still in flight goes unnoticed.
-      const condition = hasFeature(readLevel(catalog), "seenSubscriptions") && { seenSubscriptions: digest };
       await setBucket(
         options,
         grant,
         bucket,
         { subscriptions: wanted.length > 0 ? wanted : null },
-        { ...context, ...condition },
+        { ...context, seenSubscriptions: digest },
       );
     },
-    /** Whether the cluster's level allows encrypted objects. */
-    allowsEncryption: (): boolean => hasFeature(readLevel(catalog), "encryption"),
     /** The encryption of a new object whose request asks for none. @throws as `ClusterKeys.current` does */
     defaultEncryption: (grant: Grant, name: FileName) => encryptionFor(options, grant, name),
     /** Returns the publications of the bucket and of its subfolders. */
@@ -131,7 +118,7 @@ export function bucketOperations(options: FolderOptions, barrier: SharedBarrier)
      * Does nothing if the bucket already has settings.
      * @throws {DepositoError} `forbidden`, `name-taken`, `limit-reached`
      */
-    create: (grant: Grant, bucket: string, wanted: NewBucket, context: CreateBucketContext = {}) =>
+    create: (grant: Grant, bucket: string, wanted: NewBucket, context: SettingContext = {}) =>
       createBucket(options, grant, bucket, wanted, context),
     /** Checks only the rights for `set`. @throws {DepositoError} `forbidden` */
     requireRights: (grant: Grant, bucket: string, change: BucketChange) =>
@@ -223,7 +210,7 @@ async function createBucket(
   grant: Grant,
   bucket: string,
   wanted: NewBucket,
-  context: CreateBucketContext,
+  context: SettingContext,
 ): Promise<void> {
   const { replication, clock } = options;
   const { clientId } = grant;
@@ -238,7 +225,6 @@ async function createBucket(
   const { createdAt: at = clock.wallMs(), ...fields } = wanted;
   const command = { type: "create-bucket", clientId, folder: bucket, at, ...fields } as const;
   try {
-    if (await tryLegacyWrite(options, () => createMarkedBucket(options, grant, bucket, wanted, context))) return;
     await proposeSetting(replication, command, context, grant);
   } catch (error) {
     throw mapNameTakenError(error);
@@ -260,8 +246,6 @@ async function setBucket(
       ...(change.subscriptions ?? []),
     ]);
   await checkNewBucket(options, grant, bucket);
-  requireSettingFeatures(replication.catalog, change);
-  if (await tryLegacyWrite(options, () => setInMarker(options, grant, bucket, change, context))) return;
   const command = { type: "set-bucket", clientId: grant.clientId, folder: bucket, change, at: clock.wallMs() } as const;
   const propose = () => proposeSetting(replication, { ...command, seenSubscriptions }, context, grant);
   await (change.hasMinioKeys === true ? guardMinioKeys(options, grant, bucket, propose) : propose());
@@ -276,7 +260,6 @@ async function setVersioning(
 ): Promise<boolean> {
   requireConfigure(grant, bucket, "change the rules of folders");
   try {
-    await tryLegacyWrite(options, () => prepareVersioning(options, grant, bucket, change));
     await setRules(options, grant, bucket, change, context);
     return true;
   } catch (error) {

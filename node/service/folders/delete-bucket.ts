@@ -15,9 +15,7 @@ import { requireConfigure, requireFullAccess } from "../request/permissions.ts";
 import { proposeOnce, proposeSetting } from "../request/propose-once.ts";
 import { listS3Versions, type S3VersionsCursor, type S3VersionsPage } from "../versions/s3-list.ts";
 import { refuseGuardedTrash } from "./lasting-denials.ts";
-import { deleteMarkedBucket, isLegacyLevel, tryLegacyWrite } from "./legacy-buckets.ts";
 import type { DeleteBucketContext, FolderOptions } from "./options.ts";
-import { checkBucketRemoval } from "./rules.ts";
 
 /** A retry is needed only if a file or setting arrived during the previous attempt and the bucket is still empty. */
 const maxAttempts = 8;
@@ -35,19 +33,14 @@ export async function deleteBucket(
   const mayDelete = async () => {
     // Files count even if the key may not list them.
     if (!(await isBucketEmpty(options, grant.ofClient(), bucket))) return false;
-    if (!isLegacyLevel(options)) requireRights(options, grant, bucket);
+    requireRights(options, grant, bucket);
     if (!grant.hasFullAccess) await requireOnlyOwnUploads(options, grant, bucket);
     await refuseGuardedTrash(catalog, grant, bucket);
-    await checkBucketRemoval(options, grant, bucket);
     return true;
   };
   // An earlier attempt of this request deleted the bucket, so any bucket with this name is a new one.
   if (context.idempotency?.storedResponse(catalog)?.type === "done") return true;
   if (!(await mayDelete())) return false;
-  // If the level is raised during the request, removing the marker file may already have used the request's command id.
-  const deleteContext = isLegacyLevel(options) ? { isAborted: context.isAborted } : context;
-  if (await tryLegacyWrite(options, () => deleteMarkedBucket(options, grant, bucket, { ...context, whenEmpty })))
-    return true;
   for (let attempt = 1; attempt <= maxAttempts; attempt++) {
     const command = { type: "delete-bucket", clientId, folder: bucket, at: clock.wallMs() } as const;
     await proposeSetting(replication, command, { isAborted: context.isAborted }, grant);
@@ -56,7 +49,7 @@ export async function deleteBucket(
     await whenEmpty?.();
     // First, so that no link survives a crash between the two. A new link cancels the deletion.
     await endLinksUnder(options, grant, bucket);
-    const outcome = await proposeOnce(replication, { ...command, emptyAt }, deleteContext, grant);
+    const outcome = await proposeOnce(replication, { ...command, emptyAt }, context, grant);
     if (outcome.type !== "refused") return true;
     if (outcome.code !== "precondition-failed") throw refusalError(outcome);
   }

@@ -11,13 +11,11 @@ import { isDeepStrictEqual } from "node:util";
 import { hasCode } from "../../base/errors.ts";
 import { bucketOf } from "../../catalog/folders/folder.ts";
 import { earlierExpiries } from "../../catalog/folders/periods.ts";
-import { hasFeature } from "../../catalog/model/level.ts";
 import { uploadOutcomeOf, uploadTargetName } from "../../catalog/model/multipart-names.ts";
-import { compareNames, noncurrentPrefixOf, parseFileName } from "../../catalog/model/names.ts";
+import { compareNames, parseFileName } from "../../catalog/model/names.ts";
 import type { CatalogView } from "../../catalog/model/types.ts";
 import { remoteByRule } from "../../catalog/remotes/read-remotes.ts";
 import { fileRange, rangeFrom } from "../../catalog/tables/keys.ts";
-import { readLevel } from "../../catalog/tables/read-rows.ts";
 import {
   type FolderRules,
   keepsVersionsForever,
@@ -30,7 +28,6 @@ import {
 } from "../../catalog/tables/rules.ts";
 import { uploadsTo } from "../multipart/find-uploads.ts";
 import type { Grant } from "../request/grant.ts";
-import { encryptionAction } from "./encryption.ts";
 import { leavesPolicy, refuseUnguardedRename } from "./lasting-denials.ts";
 import { separateLifecycle } from "./lifecycle/folder-rules.ts";
 import type { FolderOptions } from "./options.ts";
@@ -48,7 +45,7 @@ export type RulesMoveResult =
   | { readonly outcome: "none" | "moved" }
   | {
       readonly outcome: "copied";
-      readonly reason: "source-has-files" | "source-has-versions" | "old-level" | "s3-settings";
+      readonly reason: "source-has-files" | "source-has-versions" | "s3-settings";
     }
   | {
       readonly outcome: "stayed";
@@ -104,7 +101,7 @@ async function moveRows(
   const encrypts = source.some(({ encryption }) => encryption !== undefined);
   const mayChange = (folder: string) =>
     grant.may("configure", bucketOf(folder)) &&
-    (!encrypts || grant.may("configure", folder, { action: encryptionAction, isPrefix: true }));
+    (!encrypts || grant.may("configure", folder, { action: "s3:PutEncryptionConfiguration", isPrefix: true }));
   if (!mayChange(from) || !mayChange(to)) return { outcome: "stayed", reason: "restricted-key" };
   const { own, configured } = separateLifecycle(all, [bucketOf(from), bucketOf(to)]);
   const moving = rulesAtNewName(catalog, { all, own }, request);
@@ -117,14 +114,12 @@ async function moveRows(
   const atDestination = (rules: readonly FolderRules[]) =>
     portableRules(catalog, rules, isVersioned(all, to)).filter(({ folder }) => isAtDestination(folder));
   if (configured.values().some(isAtDestination)) return { outcome: "stayed", reason: "destination-has-rules" };
-  const keepsPeriods = hasFeature(readLevel(catalog), "guardedPeriods");
 
   if (!isDeepStrictEqual(atDestination(all), moving)) {
     const isTaken = atDestination(all).length > 0 || moving.some((row) => conflicts(all, row, request));
     if (isTaken) return { outcome: "stayed", reason: "destination-has-rules" };
-    // Below level 5, a shorter period would also delete the versions in the destination's trash.
     const folders = moving.map(({ folder }) => folder);
-    if (await hasFiles(options, grant, { folders, except: from, countsVersions: !keepsPeriods }))
+    if (await hasFiles(options, grant, { folders, except: from }))
       return { outcome: "stayed", reason: "destination-has-files" };
     if (!isDryRun) {
       try {
@@ -141,7 +136,6 @@ async function moveRows(
     }
   }
 
-  if (!keepsPeriods) return { outcome: "copied", reason: "old-level" };
   const others = source.filter((row) => !isSetByS3(row) && !configured.has(row.folder));
   // S3 versions stay under the old name and need quota. Without the rule, the bucket would keep them for good.
   const leaving = others.filter((row) => row.s3VersionsMs === undefined || !rulesFor(all, row.folder).s3Versions);
@@ -175,7 +169,6 @@ function rulesAtNewName(
     rules.flatMap((row) => (row.folder.startsWith(from) ? { ...row, folder: to + row.folder.slice(from.length) } : []));
   const inForce = new Map(renamed(all).map((row) => [row.folder, row]));
   const areVersioned = isVersioned(all, from) && isVersioned(all, to);
-  const hasOnlyTrash = !areVersioned && hasFeature(readLevel(view), "separatePeriods");
   // The trash then takes the place of the S3 versions, and keeps files for as long as they could be restored.
   const withTrash = (row: FolderRules): FolderRules => {
     const old = inForce.get(row.folder) ?? row;
@@ -185,7 +178,7 @@ function rulesAtNewName(
     const periods = [trashPeriodMs(row), isDefault ? undefined : oldMs].filter((ms) => ms !== undefined);
     return periods.length === 0 ? row : { ...row, trashMs: Math.max(...periods) };
   };
-  const moving = portableRules(view, hasOnlyTrash ? renamed(own).map(withTrash) : renamed(own), areVersioned);
+  const moving = portableRules(view, areVersioned ? renamed(own) : renamed(own).map(withTrash), areVersioned);
   // The period of all files does not reach S3 versions.
   const enclosing = all
     .filter(({ folder }) => to.startsWith(folder) && folder !== to)
@@ -195,7 +188,7 @@ function rulesAtNewName(
     const old = inForce.get(folder);
     if (old?.[kind] === undefined) return rules;
     if (kind !== "s3VersionsMs") return patchRules(rules, folder, { [kind]: old[kind] });
-    if (hasOnlyTrash || keepsVersionsForever(old)) return rules;
+    if (!areVersioned || keepsVersionsForever(old)) return rules;
     const trashMs = rules.find((row) => row.folder === folder)?.trashMs ?? "inherited";
     return portableRules(view, patchRules(rules, folder, { s3VersionsMs: old.s3VersionsMs, trashMs }), true);
   }, moving);
@@ -203,16 +196,13 @@ function rulesAtNewName(
 
 /**
  * The rules that any folder can have, which excludes a bucket's versioning and lock. A period for S3 versions goes only
- * from one versioned bucket to another, except below level 6, where it is the trash's too.
+ * from one versioned bucket to another.
  */
 function portableRules(view: CatalogView, rows: readonly FolderRules[], hasVersions: boolean): readonly FolderRules[] {
-  const isSeparate = hasFeature(readLevel(view), "separatePeriods");
   return rows.flatMap((row) => {
     const { folder, replicas, later, removeAfterMs, endUploadsMs, encryption } = row;
-    const s3VersionsMs = hasVersions || !isSeparate ? ownS3VersionsMs(row) : undefined;
-    const trashMs: Rules["trashMs"] = isSeparate
-      ? (trashPeriodMs(row) ?? (s3VersionsMs === undefined ? undefined : "inherited"))
-      : undefined;
+    const s3VersionsMs = hasVersions ? ownS3VersionsMs(row) : undefined;
+    const trashMs: Rules["trashMs"] = trashPeriodMs(row) ?? (s3VersionsMs === undefined ? undefined : "inherited");
     // No new rule may name a remote that is being removed.
     const remote: Rules["remote"] = row.remote === "none" ? "none" : remoteByRule(view, row);
     const rules = { replicas, later, removeAfterMs, s3VersionsMs, trashMs, endUploadsMs, remote, encryption };
@@ -251,16 +241,15 @@ interface FileSearch {
 async function hasFiles(
   options: FolderOptions,
   { clientId }: Grant,
-  { folders, except, countsVersions = false }: FileSearch,
+  { folders, except }: FileSearch,
 ): Promise<boolean> {
   const { catalog } = options.replication;
-  for (const prefixOf of countsVersions ? [String, noncurrentPrefixOf] : [String])
-    for (const folder of folders) {
-      const range = fileRange(clientId, prefixOf(folder), undefined);
-      const gap = except?.startsWith(folder) === true ? fileRange(clientId, prefixOf(except), undefined) : undefined;
-      for (const part of gap === undefined ? [range] : [{ ...range, before: gap.from }, rangeFrom(range, gap.before)])
-        if ((await catalog.range({ ...part, limit: 1 })).length > 0) return true;
-    }
+  for (const folder of folders) {
+    const range = fileRange(clientId, folder, undefined);
+    const gap = except?.startsWith(folder) === true ? fileRange(clientId, except, undefined) : undefined;
+    for (const part of gap === undefined ? [range] : [{ ...range, before: gap.from }, rangeFrom(range, gap.before)])
+      if ((await catalog.range({ ...part, limit: 1 })).length > 0) return true;
+  }
   for await (const upload of uploadsTo(catalog, clientId, ...folders)) {
     const isExcepted = except !== undefined && uploadTargetName(upload).startsWith(except);
     if (uploadOutcomeOf(upload) === undefined && !isExcepted) return true;

@@ -5,9 +5,7 @@ import type { ClientId } from "../../base/ids.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import { bucketOf } from "../../catalog/folders/folder.ts";
 import { foldersIn, readFolder } from "../../catalog/folders/read-folders.ts";
-import { hasFeature } from "../../catalog/model/level.ts";
 import { administers } from "../../catalog/tables/key-rights.ts";
-import { readLevel } from "../../catalog/tables/read-rows.ts";
 import type { Grant } from "../request/grant.ts";
 import { proposeOnce } from "../request/propose-once.ts";
 import type { FolderOptions } from "./options.ts";
@@ -17,7 +15,7 @@ export function confirmationBy({ replication }: FolderOptions, grant: Grant): { 
   const { key, hasFullAccess, temporaryKey } = grant;
   const isOwner = key === undefined || key.isRoot === true || administers(replication.catalog, key);
   const isAdministrator = isOwner && hasFullAccess && temporaryKey === undefined;
-  return isAdministrator && hasFeature(readLevel(replication.catalog), "optOuts") ? { confirmsOptOut: true } : {};
+  return isAdministrator ? { confirmsOptOut: true } : {};
 }
 
 /** Whether the folder or one of its subfolders has an opt-out that nobody has confirmed. */

@@ -6,23 +6,16 @@ import type { CommandOf } from "../../catalog/commands/command-types.ts";
 import type { WallMs } from "../../catalog/model/types.ts";
 import type { RulesChange } from "../../catalog/tables/rules.ts";
 import type { ServiceOptions } from "../options.ts";
-import type { FileOperations } from "../request/file-requests.ts";
 import type { SettingContext } from "../request/propose-once.ts";
 
 export interface FolderOptions extends ServiceOptions {
   readonly throttle: Throttle;
   readonly ticks: TickLimiter;
-  /** File operations, used for the bucket marker files of level 3. */
-  readonly files: FileOperations;
 }
 
 export interface NewBucket extends Pick<CommandOf<"create-bucket">, "settings" | "hasLocks" | "listedAs"> {
-  /** For a bucket that comes from another store, from level 4 on. Defaults to now. */
+  /** For a bucket that comes from another store. Defaults to now. */
   readonly createdAt?: WallMs | undefined;
-}
-export interface CreateBucketContext extends SettingContext {
-  /** Returns the context for one step. Level 3 needs several commands, and each needs its own idempotency id. */
-  readonly step?: ((name: string) => SettingContext) | undefined;
 }
 export type VersioningChange = Pick<RulesChange, "s3Versions" | "hasLocks" | "retention">;
 

@@ -4,25 +4,16 @@
  */
 
 import { DepositoError, hasCode } from "../../base/errors.ts";
-import { OptionalFields } from "../../catalog/codec/optional-fields.ts";
 import { bucketOf, type Folder } from "../../catalog/folders/folder.ts";
 import { aclEpochAt, hasPublicAcl, withSubfolderEpoch } from "../../catalog/folders/public-access.ts";
 import { foldersIn, readFolder } from "../../catalog/folders/read-folders.ts";
-import { hasFeature } from "../../catalog/model/level.ts";
-import { maxAttributeLength } from "../../catalog/model/limits.ts";
 import { uploadOutcomeOf, uploadTargetName } from "../../catalog/model/multipart-names.ts";
 import { originalName, type PublicName } from "../../catalog/model/names.ts";
 import { enclosingPrefix } from "../../catalog/model/rights.ts";
 import { isPublicNameTaken } from "../../catalog/model/stored-refusals.ts";
 import type { FileRecord } from "../../catalog/model/types.ts";
 import { fileRange } from "../../catalog/tables/keys.ts";
-import {
-  type Publication,
-  type PublicationChange,
-  parsePublicName,
-  publicationChangeFields,
-} from "../../catalog/tables/publications.ts";
-import { readLevel } from "../../catalog/tables/read-rows.ts";
+import { type Publication, parsePublicName } from "../../catalog/tables/publications.ts";
 import { consequencesOfPublication } from "../access/links/link-exposure.ts";
 import { uploadsTo } from "../multipart/find-uploads.ts";
 import { type Consent, requireConsent } from "../request/consent.ts";
@@ -37,7 +28,6 @@ import { historySourceOf } from "../versions/options.ts";
 import { type PolicyChange, policyChange } from "./bucket-policies.ts";
 import { accessWithin, type Exposure, exposuresOf, type PublicReport, reportOf, withoutClosed } from "./exposure.ts";
 import { type FolderPage, type FoldersQuery, listFolders } from "./folder-list.ts";
-import { isLegacyLevel, withBlocks } from "./legacy-buckets.ts";
 import { checkFolderLimit } from "./limits.ts";
 import type { FolderOptions } from "./options.ts";
 
@@ -118,10 +108,8 @@ export function publicationOperations(options: FolderOptions, barrier: SharedBar
       if (change.name === null) requireNoPublicWrites(options, grant, folder);
       const isScanned = change.name === null && needsAclScan(options, grant, folder, context);
       if (isScanned) await requireNoPublicAcl(options, grant, folder, context);
-      requireLevelFor(options, change);
       await requireLinkConsent(options, grant, { folder, change }, context);
-      const hasNoAcls = isScanned && hasFeature(readLevel(catalog), "datedAcls");
-      const fields = { ...withBlocks(options, grant, folder), ...change, ...(hasNoAcls && { hasNoAcls }) };
+      const fields = { ...change, ...(isScanned && { hasNoAcls: true as const }) };
       try {
         await proposeSetting(replication, { type: "set-publication", clientId, folder, ...fields }, context, grant);
       } catch (error) {
@@ -213,16 +201,6 @@ export function nameFromPath(folder: string): string {
     .replaceAll(/^[-.]+|(?<![-.])[-.]+$/g, "");
 }
 
-/** @throws {DepositoError} `forbidden` if nodes of the previous release could not apply the change */
-function requireLevelFor({ replication }: FolderOptions, change: PublicationChange): void {
-  const level = readLevel(replication.catalog);
-  if (!hasFeature(level, "publications") || changeFields.levelOf(change) <= level) return;
-  throw new DepositoError(
-    "forbidden",
-    `a policy with a ?, with several * in a resource, or of over ${maxAttributeLength} characters needs feature level 4, and the cluster is at level ${level}: finish its upgrade first`,
-  );
-}
-
 /** The log refuses to unpublish a subfolder that stays readable, but cannot read a policy. @throws {DepositoError} `forbidden` */
 function requireNoPublicWrites({ replication: { catalog } }: FolderOptions, { clientId }: Grant, folder: string): void {
   const bucket = readFolder(catalog, clientId, bucketOf(folder));
@@ -235,10 +213,9 @@ function requireNoPublicWrites({ replication: { catalog } }: FolderOptions, { cl
   );
 }
 
-const changeFields = new OptionalFields(publicationChangeFields);
 const namesPerPage = 1000;
 
-/** Whether this is a subfolder whose ACLs no new epoch can end: at level 4, or because its bucket has too many epochs. */
+/** Whether this is a subfolder whose ACLs no new epoch can end, because its bucket has too many epochs. */
 function needsAclScan(
   options: FolderOptions,
   { clientId }: Grant,
@@ -247,10 +224,10 @@ function needsAclScan(
 ): boolean {
   const { catalog, applied } = options.replication;
   const bucket = readFolder(catalog, clientId, bucketOf(prefix));
-  if (bucket === undefined || bucket.prefix === prefix || isLegacyLevel(options)) return false;
+  if (bucket === undefined || bucket.prefix === prefix) return false;
   if (aclEpochAt(catalog, clientId, prefix) === undefined || idempotency?.storedResponse(catalog)?.type === "done")
     return false;
-  return !hasFeature(readLevel(catalog), "datedAcls") || withSubfolderEpoch(bucket, prefix, applied) === undefined;
+  return withSubfolderEpoch(bucket, prefix, applied) === undefined;
 }
 
 /** @throws {DepositoError} `forbidden` if a file, a version or an upload in the folder may have a public ACL */

@@ -9,7 +9,6 @@ import { defaultEncryption } from "../../catalog/folders/encryption.ts";
 import { isUploadTooOld } from "../../catalog/folders/idle-uploads.ts";
 import { readFolderRow } from "../../catalog/folders/read-folders.ts";
 import { dueRuleAction } from "../../catalog/folders/rule-actions.ts";
-import { hasFeature } from "../../catalog/model/level.ts";
 import { isLocked, lockedUntil } from "../../catalog/model/locks.ts";
 import { uploadTargetName } from "../../catalog/model/multipart-names.ts";
 import { type FileName, originalName } from "../../catalog/model/names.ts";
@@ -22,7 +21,7 @@ import { maxKeptNewest } from "../../catalog/tables/filtered-rules.ts";
 import type { KeyRange } from "../../catalog/tables/key-space.ts";
 import { fileRange } from "../../catalog/tables/keys.ts";
 import { listedFile } from "../../catalog/tables/listed-file.ts";
-import { readFile, readLevel } from "../../catalog/tables/read-rows.ts";
+import { readFile } from "../../catalog/tables/read-rows.ts";
 import { type FileRules, type Rules, rulesFor } from "../../catalog/tables/rules.ts";
 import { expiresAt, type Periods, periodUnder } from "../../catalog/versions/expiry.ts";
 import { NewerEntries, noncurrentEntries } from "../../catalog/versions/newer-entries.ts";
@@ -91,7 +90,7 @@ export async function planRules(options: Options, request: PlanRequest): Promise
 function rulesAfter({ replication: { catalog }, clock }: Options, request: PlanRequest, file: FileRecord): FileRules {
   const { clientId, after, optOut } = request;
   return exemptLocked(catalog, file, rulesFor(after.rules, originalName(file.name) ?? file.name), () => {
-    const rule = hasFeature(readLevel(catalog), "optOuts") ? remoteRuleOf(after.rules, file) : undefined;
+    const rule = remoteRuleOf(after.rules, file);
     if (rule === undefined) return undefined;
     return optOutAfter(readFolderRow(catalog, clientId, rule.folder), rule.remote, { ...optOut, at: clock.wallMs() });
   });

@@ -13,7 +13,6 @@ import { type KeptPeriod, readKeptPeriods } from "../../catalog/folders/kept-per
 import {
   guardPeriods,
   type PeriodRequest,
-  type RulesChanged,
   requestOfChange,
   requestOfReplacement,
 } from "../../catalog/folders/periods.ts";
@@ -25,7 +24,6 @@ import {
   rulesIn,
   rulesOf,
 } from "../../catalog/folders/read-folders.ts";
-import { hasFeature } from "../../catalog/model/level.ts";
 import { compareNames, type FileName } from "../../catalog/model/names.ts";
 import type { ServerSealKind } from "../../catalog/model/types.ts";
 import { maxDefaultCount, maxReplicaCount } from "../../catalog/placement/replica-count.ts";
@@ -41,7 +39,6 @@ import {
   storedChange,
 } from "../../catalog/tables/rules.ts";
 import { readStoreSettings } from "../../catalog/tables/store-settings.ts";
-import { isS3Version } from "../../catalog/versions/history-entries.ts";
 import { parseCount } from "../placement/replica-count.ts";
 import { reserveRefusal, roomFor } from "../placement/undo-reserve.ts";
 import type { Grant } from "../request/grant.ts";
@@ -49,13 +46,9 @@ import { checkNewBucket, checkTrashPeriod } from "../request/implied-actions.ts"
 import { missingRight } from "../request/missing-right.ts";
 import { requireConfigure } from "../request/permissions.ts";
 import { proposeOnce, proposeSetting, type SettingContext } from "../request/propose-once.ts";
-import { HistoryReader } from "../versions/history-reader.ts";
-import { historySourceOf } from "../versions/options.ts";
 import type { NamedFile } from "../versions/s3-find.ts";
 import { guardLifecycle, throwWithoutClosed } from "./closed-folders.ts";
-import { encryptionAction, requireCanEncrypt } from "./encryption.ts";
 import { type FoldersQuery, listFolders } from "./folder-list.ts";
-import { ensureBucketMarker, isLegacyLevel, tryLegacyWrite, withBucketRules } from "./legacy-buckets.ts";
 import { checkFolderLimit, checkRulesSize } from "./limits.ts";
 import { moveRules, type RulesAccess, type RulesMoveRequest, type RulesMoveResult } from "./move-rules.ts";
 import { confirmationBy, confirmOptOut, hasUnconfirmedOptOut } from "./opt-outs.ts";
@@ -119,7 +112,7 @@ export function ruleOperations(options: FolderOptions) {
     defaultEncryption: (): ServerSealKind | undefined => readStoreSettings(options.replication.catalog).encryption,
     /**
      * @throws {DepositoError} `forbidden`, `replicas-out-of-range`, `limit-reached`; `precondition-failed` from the gate
-     * in `catalog/folders/periods.ts`; those of `requireCanEncrypt`
+     * in `catalog/folders/periods.ts`; those of `ClusterKeys.current`
      */
     set: (grant: Grant, folder: string, change: RulesChange, context: RulesContext = {}) =>
       setRules(options, grant, folder, change, context),
@@ -165,8 +158,7 @@ export function ruleOperations(options: FolderOptions) {
     async lengthenTrash(grant: Grant, bucket: FileName, atLeastMs: number, context: SettingContext): Promise<void> {
       const { catalog } = options.replication;
       const inForce = () => rulesOf(catalog, { clientId: grant.clientId, name: bucket });
-      const change: BucketRulesChange = (rules) =>
-        withTrash(readLevel(catalog), rules, bucket, { inForce: inForce(), atLeastMs });
+      const change: BucketRulesChange = (rules) => withTrash(rules, bucket, { inForce: inForce(), atLeastMs });
       if (restorableMsOf(inForce()) < atLeastMs) await replaceRules(options, grant, bucket, change, context);
     },
     /**
@@ -191,12 +183,9 @@ export function ruleOperations(options: FolderOptions) {
       };
       return moveRules(options, grant, access, request);
     },
-    /** The rules in and above the bucket that `lifecycle/own-rules.ts` may report. There are none below level 6. */
+    /** The rules in and above the bucket that `lifecycle/own-rules.ts` may report. */
     reportableToS3(grant: Grant, bucket: string): readonly FolderRules[] {
-      const { catalog } = options.replication;
-      // A node of an earlier release would take them into the configuration if they were put back, and shorten periods.
-      if (!hasFeature(readLevel(catalog), "separatePeriods")) return [];
-      return rulesIn(foldersAround(catalog, grant.clientId, bucket));
+      return rulesIn(foldersAround(options.replication.catalog, grant.clientId, bucket));
     },
     /** Returns the rules that apply to a file, according to the local catalog. */
     of: (file: NamedFile) => rulesOf(options.replication.catalog, file),
@@ -230,10 +219,6 @@ function bucketRules({ replication }: FolderOptions, grant: Grant, bucket: strin
   return rulesIn(foldersIn(replication.catalog, grant.clientId, bucket));
 }
 
-function isGuarded({ replication }: FolderOptions): boolean {
-  return hasFeature(readLevel(replication.catalog), "guardedPeriods");
-}
-
 /** The rules as `setRules` leaves them. */
 function withChange(
   options: FolderOptions,
@@ -253,7 +238,7 @@ export function prepareChange(
   change: RulesChange,
 ) {
   const level = readLevel(options.replication.catalog);
-  const rows = change.s3Versions === undefined ? rules : withSeparateTrash(level, rules, folder);
+  const rows = change.s3Versions === undefined ? rules : withSeparateTrash(rules, folder);
   const [before, bucket] = [folder, bucketOf(folder)].map((prefix) => rows.find((row) => row.folder === prefix));
   return { rows, stored: storedChange(level, before, change, bucket) };
 }
@@ -273,8 +258,9 @@ async function checkChange(
   if (change.hasLocks !== undefined)
     requireConfigure(grant, folder, rulesAction, "s3:PutBucketObjectLockConfiguration");
   else if (change.s3Versions !== undefined) requireConfigure(grant, folder, rulesAction, "s3:PutBucketVersioning");
-  if (change.encryption !== undefined) requireConfigure(grant, folder, rulesAction, encryptionAction);
-  if (change.encryption) requireCanEncrypt(options);
+  if (change.encryption !== undefined) requireConfigure(grant, folder, rulesAction, "s3:PutEncryptionConfiguration");
+  // Without a key, the rule would make the cluster refuse every deposit in the folder.
+  if (change.encryption) options.clusterKeys.current();
   await checkNewBucket(options, grant, folder);
   const { catalog } = options.replication;
   const retention = readFolder(catalog, grant.clientId, folder)?.rules?.retention ?? null;
@@ -292,11 +278,6 @@ async function checkChange(
       "precondition-failed",
       "this remote is the backup, which covers every folder that has no remote rule: remove that rule instead",
     );
-  if (change.remote === "none" && isLegacyLevel(options))
-    throw new DepositoError(
-      "remote-unknown",
-      "remotes need cluster level 4: an operator must finish the upgrade first",
-    );
   parseCount(change.replicas ?? undefined, members, remote);
   parseCount(change.later?.replicas, members, remote);
   const request = requestOfChange(
@@ -310,10 +291,7 @@ async function checkChange(
   return (await buildRulesCommand(options, grant, bucket, patch, request)).kept;
 }
 
-/**
- * Builds the command that changes a bucket's rules, and checks the limits and the periods. Below level 5 this is the only
- * check of periods, and none can be kept.
- */
+/** Builds the command that changes a bucket's rules, and checks the limits and the periods. */
 async function buildRulesCommand(
   options: FolderOptions,
   grant: Grant,
@@ -325,76 +303,24 @@ async function buildRulesCommand(
   const { catalog, applied: index } = options.replication;
   const before = bucketRules(options, grant, bucket);
   const after = change(before);
-  if (after.some(({ filtered }) => filtered !== undefined) && !hasFeature(readLevel(catalog), "filteredLifecycle"))
-    throw new DepositoError(
-      "precondition-failed",
-      "lifecycle rules by tag, size, date or number of versions need cluster level 6: upgrade every node, and then run deposito node raise-level",
-    );
   const outer = bucket === "" ? [] : bucketRules(options, grant, "");
   const kept = guardPeriods(
     { index, before: [...outer, ...before], after: [...outer, ...after], kept: readKeptPeriods(catalog, clientId) },
     request,
   );
   if ("type" in kept) return await throwWithoutClosed(grant, before, refusalError(kept));
-  const canKeep = isGuarded(options);
-  if (!canKeep) await requireNothingToKeep(options, grant, kept, { before, after });
-  const rules = canKeep ? after : after.map(({ own: _, ...inForce }) => inForce);
-  const command = isLegacyLevel(options)
-    ? withBucketRules(options, grant, bucket, rules)
-    : ({
-        type: "set-bucket-rules",
-        clientId,
-        folder: bucket,
-        at: options.clock.wallMs(),
-        seen: rulesDigest(before),
-        rules,
-      } as const);
-  checkRulesSize(rules, before, "the bucket");
-  checkFolderLimit(catalog, { clientId, folder: bucket }, "rules", rules.length - before.length);
-  return { command, kept: canKeep ? kept : [], isGuarded: canKeep };
-}
-
-/** Below level 5 no period can be kept, so a change that would shorten that of an existing version has to wait. */
-async function requireNothingToKeep(
-  options: FolderOptions,
-  grant: Grant,
-  kept: readonly KeptPeriod[],
-  change: RulesChanged,
-): Promise<void> {
-  const { clientId } = grant;
-  if (kept.length === 0) return;
-  const before = await rulesAlong(options, grant, ...kept.map(({ prefix }) => prefix));
-  const changed = new Set(change.before.map(({ folder }) => folder));
-  const after = [...before.filter(({ folder }) => !changed.has(folder)), ...change.after].sort((one, other) =>
-    one.folder < other.folder ? -1 : 1,
-  );
-  for (const { prefix, part } of kept) {
-    const periodMs = (rules: readonly FolderRules[], name: string) =>
-      rulesFor(rules, name)[part === "s3" ? "s3VersionsMs" : "trashMs"] ?? 0;
-    const reader = new HistoryReader(historySourceOf(options), {
-      clientId,
-      of: { prefix },
-      sizeHint: 64,
-      tables: "noncurrent",
-    });
-    for (let entry = await reader.next(); entry !== undefined; entry = await reader.next())
-      if (
-        entry.type === "version" &&
-        isS3Version(entry.record) === (part === "s3") &&
-        periodMs(after, entry.name) < periodMs(before, entry.name)
-      )
-        throw new DepositoError(
-          "precondition-failed",
-          `this would delete earlier versions in ${prefix || "/"} before their time, because the cluster is below feature level 5: finish its upgrade first, or set the shorter period with deposito rule set`,
-        );
-  }
-}
-
-/** Checks the removal of all rules of a bucket that is being deleted. @throws {DepositoError} `precondition-failed` */
-export async function checkBucketRemoval(options: FolderOptions, grant: Grant, bucket: string): Promise<void> {
-  // From level 5 on `decide` keeps the periods. Below level 4 `legacy-buckets.ts` leaves their rules in place.
-  if (isGuarded(options) || isLegacyLevel(options) || !grant.hasFullAccess) return;
-  await buildRulesCommand(options, grant, bucket, () => [], requestOfReplacement({ acceptsEarlierExpiry: true }));
+  checkRulesSize(after, before);
+  checkFolderLimit(catalog, { clientId, folder: bucket }, "rules", after.length - before.length);
+  const at = options.clock.wallMs();
+  const command = {
+    type: "set-bucket-rules",
+    clientId,
+    folder: bucket,
+    at,
+    seen: rulesDigest(before),
+    rules: after,
+  } as const;
+  return { command, kept };
 }
 
 /**
@@ -515,26 +441,19 @@ export async function replaceRules(
   if (isLifecycle) await guardLifecycleChange(options, grant, bucket, change);
   await requireRoom(options, grant, bucket, change, context);
   for (;;) {
-    const built = await buildRulesCommand(options, grant, bucket, change, requestOfReplacement(context));
+    const { command } = await buildRulesCommand(options, grant, bucket, change, requestOfReplacement(context));
     const flags = { isLifecycle, acceptsEarlierExpiry, ...(!context.copiesOptOut && confirmationBy(options, grant)) };
-    const command = built.isGuarded ? { ...built.command, ...flags } : built.command;
-    const isForLevel3 = command.type === "replace-rules";
-    const hasLifecycle = command.rules.some(({ folder, lifecycle }) => folder === bucket && lifecycle !== undefined);
-    if (isForLevel3 && hasLifecycle) await ensureBucketMarker(options, grant, bucket);
-    const outcome = await proposeOnce(options.replication, command, context, grant);
+    const outcome = await proposeOnce(options.replication, { ...command, ...flags }, context, grant);
     if (outcome.type !== "refused") return;
-    // Retry after a concurrent change of the rules or the level; this node has applied that change by now.
-    const isStale =
-      command.type === "set-bucket-rules" && command.seen !== rulesDigest(bucketRules(options, grant, bucket));
-    if (!(isForLevel3 ? outcome.code === "precondition-failed" || !isLegacyLevel(options) : isStale))
-      throw refusalError(outcome);
+    // Retry after a concurrent change of the rules; this node has applied that change by now.
+    if (command.seen === rulesDigest(bucketRules(options, grant, bucket))) throw refusalError(outcome);
     if (isLifecycle) await guardLifecycleChange(options, grant, bucket, change);
   }
 }
 
 /** Changes no period that is in force, so it may be done although the request that needs it then fails. */
 async function separateTrash(options: FolderOptions, grant: Grant, bucket: string): Promise<void> {
-  const change: BucketRulesChange = (rules) => withSeparateTrash(readLevel(options.replication.catalog), rules, bucket);
+  const change: BucketRulesChange = (rules) => withSeparateTrash(rules, bucket);
   const before = bucketRules(options, grant, bucket);
   if (!isDeepStrictEqual(change(before), before)) await replaceRules(options, grant, bucket, change, {});
 }
@@ -551,28 +470,19 @@ export async function setRules(
   const { clientId } = grant;
   await checkChange(options, grant, folder, change, context);
   await requireRoom(options, grant, folder, (rules) => withChange(options, rules, folder, change), context);
-  if (change.hasLocks === true) await tryLegacyWrite(options, () => ensureBucketMarker(options, grant, folder));
   if (change.s3Versions !== undefined) await separateTrash(options, grant, folder);
-  const time = isLegacyLevel(options) ? {} : { at: options.clock.wallMs() };
-  // Below level 4 no folder has a remote to remove, and the log cannot carry the field.
-  const remote = isLegacyLevel(options) ? undefined : change.remote;
-  // The same holds for encryption below level 6.
-  const encryption = hasFeature(readLevel(replication.catalog), "encryption") ? change.encryption : undefined;
-  const acceptsEarlierExpiry = isGuarded(options) ? context.acceptsEarlierExpiry : undefined;
-  const confirmation = remote && confirmationBy(options, grant);
+  const { acceptsEarlierExpiry } = context;
+  const command = {
+    type: "set-rules",
+    clientId,
+    folder,
+    ...change,
+    at: options.clock.wallMs(),
+    acceptsEarlierExpiry,
+  } as const;
   await proposeSetting(
     replication,
-    {
-      type: "set-rules",
-      clientId,
-      folder,
-      ...change,
-      remote,
-      encryption,
-      ...time,
-      acceptsEarlierExpiry,
-      ...confirmation,
-    },
+    { ...command, ...(change.remote && confirmationBy(options, grant)) },
     context,
     grant,
   );

@@ -1,6 +1,4 @@
 /** Lengthens a bucket's trash, and turns a shared period into the trash's. See `docs/reference/rules.md`. */
-import { DepositoError } from "../../base/errors.ts";
-import { hasFeature } from "../../catalog/model/level.ts";
 import {
   type FileRules,
   type FolderRules,
@@ -9,19 +7,15 @@ import {
   patchRules,
   withOwnRules,
 } from "../../catalog/tables/rules.ts";
-import { configuredActions, dayMs } from "./lifecycle/folder-rules.ts";
+import { configuredActions } from "./lifecycle/folder-rules.ts";
 
 /** How long a file that is replaced or deleted now can be restored. With versioning, it becomes an S3 version. */
 export function restorableMsOf({ s3Versions, s3VersionsMs = 0, trashMs = 0 }: FileRules): number {
   return s3Versions === "enabled" ? s3VersionsMs : trashMs;
 }
 
-/**
- * Returns the bucket's rules with a trash of at least `atLeastMs`. `inForce` includes the inherited rules.
- * @throws {DepositoError} `precondition-failed` below level 6, if the new shared period would shorten a longer one
- */
+/** Returns the bucket's rules with a trash of at least `atLeastMs`. `inForce` includes the inherited rules. */
 export function withTrash(
-  level: number,
   rules: readonly FolderRules[],
   bucket: string,
   { inForce, atLeastMs }: { readonly inForce: FileRules; readonly atLeastMs: number },
@@ -29,32 +23,20 @@ export function withTrash(
   if (restorableMsOf(inForce) >= atLeastMs) return rules;
   const row = rules.find(({ folder }) => folder === bucket);
   const versionsPatch = withOwnRules(row, { s3VersionsMs: atLeastMs }, row);
-  const { s3VersionsMs = 0, trashMs = 0, s3Versions } = inForce;
-  if (hasFeature(level, "separatePeriods"))
-    return patchRules(rules, bucket, {
-      ...(s3Versions === "enabled" && versionsPatch),
-      trashMs: Math.max(atLeastMs, trashMs),
-    });
-  const longestMs = Math.max(s3VersionsMs, trashMs);
-  if (longestMs > atLeastMs)
-    throw new DepositoError(
-      "precondition-failed",
-      `it keeps other versions for ${longestMs / dayMs} days, which this would shorten: choose one period for all with deposito rule set`,
-    );
-  return patchRules(rules, bucket, versionsPatch);
+  const { trashMs = 0, s3Versions } = inForce;
+  return patchRules(rules, bucket, {
+    ...(s3Versions === "enabled" && versionsPatch),
+    trashMs: Math.max(atLeastMs, trashMs),
+  });
 }
 
 /**
  * Prepares a bucket for its first S3 versions. A shared period in a bucket without versioning was meant for the trash.
  * It moves to `trashMs`, because it would otherwise expire the new S3 versions too.
  */
-export function withSeparateTrash(
-  level: number,
-  rules: readonly FolderRules[],
-  bucket: string,
-): readonly FolderRules[] {
+export function withSeparateTrash(rules: readonly FolderRules[], bucket: string): readonly FolderRules[] {
   const isVersioned = rules.some(({ folder, s3Versions }) => folder === bucket && s3Versions !== undefined);
-  if (isVersioned || !hasFeature(level, "separatePeriods")) return rules;
+  if (isVersioned) return rules;
   const configured = configuredActions(rules, bucket);
   return rules.map((row) => {
     if (!row.folder.startsWith(bucket) || ownS3VersionsMs(row) === undefined) return row;

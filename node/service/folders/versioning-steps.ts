@@ -15,9 +15,7 @@ import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import { readKeptPeriods } from "../../catalog/folders/kept-periods.ts";
 import { guardPeriods, requestOfChange, requestOfReplacement } from "../../catalog/folders/periods.ts";
 import { foldersAround, rulesIn } from "../../catalog/folders/read-folders.ts";
-import { hasFeature } from "../../catalog/model/level.ts";
 import { refuseLockWithoutVersioning } from "../../catalog/model/stored-refusals.ts";
-import { readLevel } from "../../catalog/tables/read-rows.ts";
 import {
   type FolderRules,
   ownS3VersionsMs,
@@ -101,14 +99,7 @@ function rehearse(options: FolderOptions, grant: Grant, request: VersioningReque
   const { catalog, applied: index } = options.replication;
   const { bucket, limit } = request;
   requireConfigure(grant, bucket, "change a bucket's versioning", "s3:PutBucketVersioning");
-  if (limit !== undefined) {
-    requireConfigure(grant, bucket, "limit a bucket's versions", "s3:PutLifecycleConfiguration");
-    if (!hasFeature(readLevel(catalog), "separatePeriods"))
-      throw new DepositoError(
-        "precondition-failed",
-        "this needs cluster level 6: finish the upgrade, or set a period with deposito rule set",
-      );
-  }
+  if (limit !== undefined) requireConfigure(grant, bucket, "limit a bucket's versions", "s3:PutLifecycleConfiguration");
   const before: Periods = {
     rules: rulesIn(foldersAround(catalog, grant.clientId, bucket)),
     kept: readKeptPeriods(catalog, grant.clientId),

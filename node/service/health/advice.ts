@@ -4,7 +4,6 @@
  */
 
 import type { NodeId } from "../../base/ids.ts";
-import { hasFeature } from "../../catalog/model/level.ts";
 import type { MemberRecord } from "../../catalog/model/types.ts";
 import { machineOf } from "../../catalog/placement/machines.ts";
 import { initialRole, isStaying, nodesInTransition, storingMembers } from "../../catalog/placement/members.ts";
@@ -86,13 +85,10 @@ export function addNodes({ quorums }: Facts, count: number): Plan | undefined {
 }
 
 /** Removes a member that is down, together with the others of its machine if they are all down. */
-export function removeNodes(
-  { quorums, level }: Pick<Facts, "quorums" | "level">,
-  member: MemberRecord,
-): Plan | undefined {
+export function removeNodes({ quorums }: Pick<Facts, "quorums">, member: MemberRecord): Plan | undefined {
   const { configuration, up } = quorums;
   const down = quorums.members.filter((each) => machineOf(each) === machineOf(member) && !up.includes(each.id));
-  const machine = hasFeature(level, "machineRemoval") ? machineArgument(quorums.members, down) : undefined;
+  const machine = machineArgument(quorums.members, down);
   const nodes = machine === undefined ? [member.id] : down.map(({ id }) => id);
   const members = quorums.members.filter(({ id }) => !nodes.includes(id));
   const changing = nodesInTransition(quorums.members, configuration);

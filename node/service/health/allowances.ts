@@ -10,7 +10,7 @@ import {
   isFullAccess,
   publicIdOf,
 } from "../../catalog/tables/access-keys.ts";
-import { areBucketsCounted, readBucketTotals } from "../../catalog/tables/bucket-totals.ts";
+import { readBucketTotals } from "../../catalog/tables/bucket-totals.ts";
 import {
   accessKeyRange,
   bucketRanges,
@@ -55,7 +55,7 @@ export async function readAllowances(catalog: CatalogReader, nowMs: number): Pro
   let rowCount = 0;
   for await (const rows of rangePages({ catalog }, bucketRanges(undefined).folders)) {
     rowCount += rows.length;
-    if (areBucketsCounted(catalog)) quotas.push(...rows.flatMap((row) => bucketQuotaOf(catalog, row) ?? []));
+    quotas.push(...rows.flatMap((row) => bucketQuotaOf(catalog, row) ?? []));
   }
   const endingKeys: EndingKey[] = [];
   const restricted = new Set<ClientId>();

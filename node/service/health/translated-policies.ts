@@ -1,11 +1,9 @@
 /** Finds the policies from before level 6, which act as rights on folders and can allow more than their documents say. */
 
 import type { ClientId } from "../../base/ids.ts";
-import { hasFeature } from "../../catalog/model/level.ts";
 import { parseBucketKey, policyRange } from "../../catalog/tables/keys.ts";
 import { decodePolicy, readPolicy } from "../../catalog/tables/policies.ts";
 import { rangePages } from "../../catalog/tables/range-pages.ts";
-import { readLevel } from "../../catalog/tables/read-rows.ts";
 import type { ServiceOptions } from "../options.ts";
 
 export interface TranslatedPolicy {
@@ -15,16 +13,12 @@ export interface TranslatedPolicy {
 
 const policiesPerRead = 256;
 
-/**
- * From level 6 on, no such policy is added. So only the first call scans, and later ones pass its result as `known`.
- * Returns undefined below that level, where nothing can be done about them.
- */
+/** No such policy is added any more. So only the first call scans, and later ones pass its result as `known`. */
 export async function readTranslatedPolicies(
   replication: ServiceOptions["replication"],
   known: readonly TranslatedPolicy[] | undefined,
-): Promise<readonly TranslatedPolicy[] | undefined> {
+): Promise<readonly TranslatedPolicy[]> {
   const { catalog } = replication;
-  if (!hasFeature(readLevel(catalog), "exactPolicies")) return undefined;
   const isLeft = ({ owner, name }: TranslatedPolicy) => {
     const policy = readPolicy(catalog, owner, name);
     return policy !== undefined && policy.isExact !== true;

@@ -10,7 +10,6 @@ import { refuseByNewName, refuseMove, writeTargetOf } from "../../catalog/apply/
 import type { CommandOf } from "../../catalog/commands/command-types.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import { matchesMetadata } from "../../catalog/model/file-metadata.ts";
-import { hasFolderAndVersionRows } from "../../catalog/model/level.ts";
 import { refuseByRecord } from "../../catalog/model/preconditions.ts";
 import type { FileRecord, Outcome } from "../../catalog/model/types.ts";
 import { readFile, readLevel } from "../../catalog/tables/read-rows.ts";
@@ -34,13 +33,7 @@ import { withMaskedTags } from "../request/masked-tags.ts";
 import { redactEntityTag, redactQuotaError, restrictEdit } from "../request/permissions.ts";
 import { readRecord } from "../request/read-record.ts";
 import { requireRetagging } from "../request/retagging.ts";
-import {
-  metadataForLevel,
-  proposeChange,
-  type ReadConsistency,
-  runChange,
-  type StoredSuccess,
-} from "../request/run-change.ts";
+import { proposeChange, type ReadConsistency, runChange, type StoredSuccess } from "../request/run-change.ts";
 import { refuseUndecryptableSource } from "../request/undecryptable-source.ts";
 import type { EditPlan } from "../types.ts";
 import { fileToCopy, makeCopy, planCopy } from "./move-copy.ts";
@@ -72,8 +65,8 @@ export async function edit(options: RetrieveOptions, ledger: SpaceLedger, given:
 
 function replayEdit(options: ServiceOptions, request: EditRequest, stored: StoredSuccess): FileRecord | undefined {
   if (stored.type !== "edited") return undefined;
-  const metadata = metadataForLevel(readLevel(options.replication.catalog), request.metadata);
-  if (!matchesMetadata(stored.record, metadata)) throw idempotencyKeyReused("already used for a different change");
+  if (!matchesMetadata(stored.record, request.metadata))
+    throw idempotencyKeyReused("already used for a different change");
   const { newName: name = stored.record.name } = request;
   return withCurrentHolders(options, { ...stored.record, name });
 }
@@ -138,7 +131,7 @@ function requestedCount({ replication }: ServiceOptions, request: EditRequest): 
 
 function commandFor(options: ServiceOptions, request: EditRequest, ranking: readonly NodeId[]): CommandOf<"edit"> {
   const { grant, name, metadata, isNewVersion, newName, noOverwrite, preconditions } = request;
-  const isMove = newName !== undefined && hasFolderAndVersionRows(readLevel(options.replication.catalog));
+  const isMove = newName !== undefined;
   return {
     type: "edit",
     clientId: grant.clientId,
@@ -150,7 +143,6 @@ function commandFor(options: ServiceOptions, request: EditRequest, ranking: read
     newName,
     noOverwrite,
     overwritesUpTo: request.overwritesUpTo,
-    // Documents exist only from level 6 on, as does this field.
     keepsNoncurrent: (isMove && grant.hasDocuments && grant.actorFor(newName).mayOnlyAdd) || undefined,
     isLimited: grant.sessionLimits && true,
     defaultReplicas: isMove ? parseReplicaCount(options.defaultReplicas) : undefined,
@@ -214,7 +206,7 @@ function prepareEdit(
   checkCarriedTags(grant, record, newName);
   if (!isCopied) checkMoveFromTrash(replication.catalog, grant, record, newName);
   // A move without a copy may start from a stale catalog, and so leaves these checks to the log.
-  if (isCopied || (isDryRun && hasFolderAndVersionRows(readLevel(replication.catalog)))) {
+  if (isCopied || isDryRun) {
     const context = { index: replication.applied, actor: grant.actorFor(newName) };
     const writeTarget = writeTargetOf(replication.catalog, context, { clientId: grant.clientId, at }, newName);
     const refused = refuseMove(replication.catalog, writeTarget, record, { isCopied });

@@ -10,11 +10,10 @@
 import { schemeOf } from "../../base/hash/blob-digest.ts";
 import { newBlobId, type ReplicaCount } from "../../base/ids.ts";
 import { rulesOfClient } from "../../catalog/folders/read-folders.ts";
-import { hasFolderAndVersionRows } from "../../catalog/model/level.ts";
 import type { CatalogView, FileRecord, WallMs } from "../../catalog/model/types.ts";
 import { storingMembers } from "../../catalog/placement/members.ts";
 import { writeQuorum } from "../../catalog/placement/replica-count.ts";
-import { readClient, readFile, readLevel } from "../../catalog/tables/read-rows.ts";
+import { readClient, readFile } from "../../catalog/tables/read-rows.ts";
 import { staysInHistory } from "../../catalog/versions/write-history.ts";
 import { BodyReader } from "../deposit/body-reader.ts";
 import { type CopyPlan, copyReplicas, type DurableCopies } from "../deposit/copies.ts";
@@ -34,7 +33,7 @@ export function fileToCopy(
   { name, newName = name }: Pick<EditRequest, "name" | "newName">,
   at: WallMs,
 ): FileRecord | undefined {
-  if (newName === name || !hasFolderAndVersionRows(readLevel(catalog))) return undefined;
+  if (newName === name) return undefined;
   const rules = rulesOfClient(catalog, readClient(catalog, clientId), name);
   const file = rules.s3Versions === undefined ? undefined : readFile(catalog, clientId, name);
   return file !== undefined && staysInHistory(file, rules, { at }) ? file : undefined;

@@ -5,12 +5,10 @@
 import { invariant } from "../../base/invariant.ts";
 import type { Preconditions } from "../../catalog/commands/command-types.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
-import { type FileName, levelOfName } from "../../catalog/model/names.ts";
-import { readLevel } from "../../catalog/tables/read-rows.ts";
+import { type FileName } from "../../catalog/model/names.ts";
 import type { ServiceOptions } from "../options.ts";
 import { withMaskedTags } from "../request/masked-tags.ts";
 import { redactEntityTag, removalLimits, requireConditions, requireRemoval } from "../request/permissions.ts";
-import { fileNotFound } from "../request/read-record.ts";
 import { proposeChange, type ReadConsistency, runChange } from "../request/run-change.ts";
 import type { RemoveRequest, RemoveResult } from "../types.ts";
 
@@ -45,8 +43,6 @@ async function attemptRemoval(
   consistency: ReadConsistency,
 ): Promise<RemoveResult> {
   const { grant, name, preconditions, needsNoFile: allowsMissing, imported } = removal;
-  // If the cluster's level does not support this name, no such file exists, and the log would not accept the command.
-  if (levelOfName(name) > readLevel(replication.catalog)) throw fileNotFound();
   // The files of a batch all resume from the same read barrier.
   if (grant.pacer) await grant.pacer.next();
   const { clientId } = grant;

@@ -1,10 +1,9 @@
 /** Records that a multipart upload is in use, so that it does not expire as idle (`catalog/folders/idle-uploads.ts`). */
 
 import { activityLagMs } from "../../catalog/folders/idle-uploads.ts";
-import { hasFeature } from "../../catalog/model/level.ts";
 import type { FileName } from "../../catalog/model/names.ts";
 import { ageStartOf } from "../../catalog/model/record-updates.ts";
-import { readFile, readLevel } from "../../catalog/tables/read-rows.ts";
+import { readFile } from "../../catalog/tables/read-rows.ts";
 import type { ServiceOptions } from "../options.ts";
 import type { FileOperations } from "../request/file-requests.ts";
 import type { Grant } from "../request/grant.ts";
@@ -42,8 +41,6 @@ export async function keepActive<T>(
 
 async function renew({ replication, clock, files }: KeepActiveOptions, grant: Grant, name: FileName): Promise<void> {
   const { catalog } = replication;
-  // The leader of an earlier release would take the renewal for the upload's start.
-  if (!hasFeature(readLevel(catalog), "uploadsByBucket")) return;
   const upload = readFile(catalog, grant.clientId, name);
   if (upload === undefined || clock.wallMs() - ageStartOf(upload) < checkIntervalMs) return;
   const preconditions = { ifMatch: undefined, ifNoneMatch: undefined };

@@ -83,7 +83,7 @@ export class LocalFollower implements UploadFollower {
     const { blob } = first;
     const hashes = hashingHolder(first) === self;
     const assembly = holder.startAssembly({
-      algorithm: hashes ? linkedAlgorithm(this.#options, blob) : undefined,
+      algorithm: hashes ? linkedAlgorithm(blob) : undefined,
       key: hashes ? clusterKeys.all().find(({ id }) => id === clusterKeyIdOf(blob)) : undefined,
       minBytes: blob.sizeBytes,
     });

@@ -2,11 +2,9 @@
 
 import type { TickLimiter } from "../../base/flow/tick-limiter.ts";
 import type { Preconditions } from "../../catalog/commands/command-types.ts";
-import { hasFeature } from "../../catalog/model/level.ts";
 import { uploadOutcomeOf } from "../../catalog/model/multipart-names.ts";
 import type { FileName } from "../../catalog/model/names.ts";
 import type { FileRecord } from "../../catalog/model/types.ts";
-import { readLevel } from "../../catalog/tables/read-rows.ts";
 import type { ServiceOptions } from "../options.ts";
 import type { Grant } from "../request/grant.ts";
 import { maskTags } from "../request/masked-tags.ts";
@@ -25,8 +23,6 @@ export function multipartOperations(
 ) {
   const { replication, ticks } = options;
   return {
-    /** Whether a new upload gets the sorted names of `multipart-names.ts`. */
-    sortsUploads: (): boolean => hasFeature(readLevel(replication.catalog), "uploadsByBucket"),
     /** A smaller object is rewritten, which costs less than the directory and the syncs of a linked blob. */
     minLinkedBytes: options.minLinkedBytes ?? 1024 * 1024,
     completions: new RunningCompletions(),

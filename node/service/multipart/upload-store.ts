@@ -9,12 +9,11 @@
  */
 
 import { encodeSecret } from "../../base/encode-secret.ts";
-import { DepositoError, hasCode } from "../../base/errors.ts";
+import { hasCode } from "../../base/errors.ts";
 import type { RandomSource } from "../../base/random-source.ts";
 import type { CompletedUpload, Preconditions } from "../../catalog/commands/command-types.ts";
 import type { FileMetadata } from "../../catalog/model/file-metadata.ts";
 import {
-  isSortedId,
   isUploadId,
   partName,
   partsFolderOf,
@@ -22,7 +21,6 @@ import {
   sortedUploadId,
   targetNameAttributes,
   type UploadRef,
-  unsortedUploadsFolder,
   uploadName,
   uploadOutcomeOf,
   uploadStartOf,
@@ -68,8 +66,6 @@ export interface UploadSummary extends Pick<StoredUpload, "record" | "startedAt"
   readonly target: string | undefined;
 }
 
-/** The limit on a client's uploads below level 6, where each listing reads them all. */
-const maxUnsortedUploads = 10_000;
 export const maxParts = 10_000;
 const pageSize = 1000;
 /** One log entry removes this many parts. */
@@ -94,10 +90,9 @@ export function uploadFileOf(object: ObjectName, id: string): FileName {
   return uploadName({ id, target: fullNameOf(object) });
 }
 
-/** Stores a new upload, and returns its id. @throws {DepositoError} `limit-reached` if too many uploads are unfinished */
+/** Stores a new upload, and returns its id. */
 export async function writeUpload(uploads: ClientUploads, plainId: string, upload: Upload): Promise<string> {
-  const id = uploads.service.multipart.sortsUploads() ? sortedUploadId(plainId, upload.startedAt) : plainId;
-  if (!isSortedId(id)) await requireRoomForUnsorted(uploads);
+  const id = sortedUploadId(plainId, upload.startedAt);
   const bytes = Buffer.from(JSON.stringify(upload));
   await depositHidden(uploads, uploadFileOf(upload, id), {
     body: [bytes],
@@ -109,16 +104,6 @@ export async function writeUpload(uploads: ClientUploads, plainId: string, uploa
     },
   });
   return id;
-}
-
-/** The refusal is not `SlowDown`, which SDKs would retry in vain. */
-async function requireRoomForUnsorted(uploads: ClientUploads): Promise<void> {
-  // The owner's limit counts everybody's uploads.
-  if ((await listHidden(uploads, unsortedUploadsFolder + uploads.context.grant.tag)).length >= maxUnsortedUploads)
-    throw new DepositoError(
-      "limit-reached",
-      `${maxUnsortedUploads} multipart uploads are unfinished, which is the limit until all nodes are upgraded: abort some (aws s3api list-multipart-uploads --bucket all-files lists them), or finish the upgrade`,
-    );
 }
 
 /**

@@ -1,12 +1,10 @@
 /** The targets that operators have added: one sealed list in the store's settings. Also who may send the heartbeat. */
 
 import { DepositoError } from "../../base/errors.ts";
-import { hasFeature } from "../../catalog/model/level.ts";
 import type { CatalogView } from "../../catalog/model/types.ts";
 import { readRemotes } from "../../catalog/remotes/read-remotes.ts";
 import { ancestorsKey } from "../../catalog/tables/keys.ts";
 import { readMeta } from "../../catalog/tables/meta.ts";
-import { readLevel } from "../../catalog/tables/read-rows.ts";
 import { readStoreSettings } from "../../catalog/tables/store-settings.ts";
 import { setStoreSettings } from "../cluster/store-settings.ts";
 import type { ServiceOptions } from "../options.ts";
@@ -26,7 +24,7 @@ export async function readStoredTargets({
 
 /**
  * A list that is sealed under another secret counts as empty.
- * @throws {DepositoError} `node-mismatch` below the level; `node-busy` if the list was changed meanwhile
+ * @throws {DepositoError}  `node-busy` if the list was changed meanwhile
  */
 export async function changeStoredTargets(
   options: ServiceOptions,
@@ -34,11 +32,6 @@ export async function changeStoredTargets(
 ): Promise<void> {
   const { replication, remotes } = options;
   await replication.barrier();
-  if (!hasFeature(readLevel(replication.catalog), "notifications"))
-    throw new DepositoError(
-      "node-mismatch",
-      "the store cannot keep targets at its level: upgrade all nodes and run deposito node raise-level, or set DEPOSITO_NOTIFY",
-    );
   const replacesTargets = readStoreSettings(replication.catalog).sealedTargets ?? Buffer.alloc(0);
   const text = JSON.stringify(change((await readStoredTargets(options)) ?? []));
   const sealedTargets = text === "[]" ? null : (await remotes.secrets()).sealToken(text);
@@ -62,6 +55,5 @@ export function heartbeatPause(catalog: CatalogView): "rehearsal" | "foreign" | 
 
 /** Whether a copy of this store must record that the heartbeat is not its own. */
 export function mayHaveHeartbeat({ replication: { catalog }, notifications }: NotifierOptions): boolean {
-  const hasTargets = readStoreSettings(catalog).sealedTargets !== undefined || Boolean(notifications?.targets.length);
-  return hasTargets && hasFeature(readLevel(catalog), "notifications");
+  return readStoreSettings(catalog).sealedTargets !== undefined || Boolean(notifications?.targets.length);
 }

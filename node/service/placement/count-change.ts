@@ -7,12 +7,11 @@ import { type NodeId, parseReplicaCount, type ReplicaCount } from "../../base/id
 import { initialReplicaCount, keepsCountOnMove } from "../../catalog/apply/prechecks.ts";
 import { rulesOfClient } from "../../catalog/folders/read-folders.ts";
 import type { StoredReplicaCount } from "../../catalog/model/file-metadata.ts";
-import { hasFolderAndVersionRows } from "../../catalog/model/level.ts";
 import type { FileName } from "../../catalog/model/names.ts";
 import type { FileRecord } from "../../catalog/model/types.ts";
 import { recountHolders } from "../../catalog/placement/replica-count.ts";
 import { replicaByRule, rulesOfVersion, withRemoteReplica } from "../../catalog/remotes/follow-rule.ts";
-import { readClient, readCluster, readLevel } from "../../catalog/tables/read-rows.ts";
+import { readClient, readCluster } from "../../catalog/tables/read-rows.ts";
 import type { ServiceOptions } from "../options.ts";
 import { chooseNodes } from "./choose-nodes.ts";
 import type { SpaceLedger } from "./space-ledger.ts";
@@ -40,7 +39,7 @@ export function countAfterMove(
   newName: FileName | undefined,
 ): StoredReplicaCount | undefined {
   const { catalog } = replication;
-  if (newName === undefined || !hasFolderAndVersionRows(readLevel(catalog))) return undefined;
+  if (newName === undefined) return undefined;
   const client = readClient(catalog, record.clientId);
   const rules = rulesOfClient(catalog, client, newName);
   if (keepsCountOnMove(record, rulesOfClient(catalog, client, record.name), rules)) return undefined;

@@ -1,14 +1,12 @@
 /** Checks the quotas before a deposit's body is sent. The binding check runs when the command is applied. */
 
-import { refuseOverLegacyQuota, refuseOverQuota, writeTargetOf } from "../../catalog/apply/prechecks.ts";
+import { refuseOverQuota, writeTargetOf } from "../../catalog/apply/prechecks.ts";
 import type { CompletedUpload } from "../../catalog/commands/command-types.ts";
 import { readFolderRow } from "../../catalog/folders/read-folders.ts";
-import { hasFolderAndVersionRows } from "../../catalog/model/level.ts";
 import type { FileName } from "../../catalog/model/names.ts";
 import { sizeOf } from "../../catalog/model/seal.ts";
 import type { Outcome } from "../../catalog/model/types.ts";
 import { bucketOfFile } from "../../catalog/tables/bucket-totals.ts";
-import { readLevel } from "../../catalog/tables/read-rows.ts";
 import type { ServiceOptions } from "../options.ts";
 import type { Grant } from "../request/grant.ts";
 
@@ -30,13 +28,7 @@ export function precheckQuota(
   if (grant.client.quotaBytes === undefined && !hasBucketQuota()) return undefined;
   const actor = grant.actorFor(name);
   const writeTarget = writeTargetOf(catalog, { index, actor }, { clientId: grant.clientId, at: clock.wallMs() }, name);
-  const { client, current } = writeTarget;
-  if (!hasFolderAndVersionRows(readLevel(catalog)))
-    return refuseOverLegacyQuota(
-      client,
-      { sizeBytes, completes, keepsNoncurrent: actor.mayOnlyAdd || undefined },
-      current,
-    );
+  const { current } = writeTarget;
   // With the same size, the bytes may be identical to the current file's, and would then use no extra space.
   if (current !== undefined && sizeOf(current) === sizeBytes) return undefined;
   return refuseOverQuota(catalog, writeTarget, { sizeBytes, completes });

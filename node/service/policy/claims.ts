@@ -39,7 +39,7 @@ export function knownClaims(given: Readonly<Record<string, unknown>>): readonly 
 
 /** The claims of a sign-in by name, as a session's token carries them. */
 export interface CarriedClaims {
-  /** A digest of each claim's values. Nodes of 0.6.0 write and read only this field. */
+  /** A digest of each claim's values. */
   readonly claims?: Readonly<Record<string, string>> | undefined;
   /** The values of the claims that fit into the token. */
   readonly claimValues?: Readonly<Record<string, readonly string[]>> | undefined;

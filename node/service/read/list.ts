@@ -10,7 +10,6 @@ import { invariant } from "../../base/invariant.ts";
 import { configuredBuckets } from "../../catalog/folders/read-folders.ts";
 import { isHidden } from "../../catalog/model/names.ts";
 import type { CatalogReader, FileRecord, KeyGroups } from "../../catalog/model/types.ts";
-import { areBucketsCounted } from "../../catalog/tables/bucket-totals.ts";
 import { subfolderRuns } from "../../catalog/tables/folder-entries.ts";
 import { fileNameOffset, type KeyRange } from "../../catalog/tables/key-space.ts";
 import {
@@ -139,8 +138,7 @@ async function* entriesOf(
   // If the previous page ended with a group, skip the rest of it. Otherwise only its files tell whether any are left.
   let { from } = startGroup === after ? laterGroups : files;
   const folder = prefix.slice(0, prefix.lastIndexOf("/") + 1);
-  const hasFolderRows =
-    request.delimiter === "/" && listsWhole(grant, prefix) && !isHidden(prefix) && areBucketsCounted(catalog);
+  const hasFolderRows = request.delimiter === "/" && listsWhole(grant, prefix) && !isHidden(prefix);
   for (const whole of hasFolderRows ? subfolderRuns(catalog, clientId, folder, minFoldersPerRun) : []) {
     const before = Buffer.compare(whole.before, files.before) < 0 ? whole.before : files.before;
     const run = rangeFrom({ from: whole.from, before }, laterGroups.from);

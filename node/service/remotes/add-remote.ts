@@ -7,13 +7,11 @@ import { hash } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
 import { asExpectedError, DepositoError } from "../../base/errors.ts";
 import { logIndex } from "../../base/ids.ts";
-import { hasFeature } from "../../catalog/model/level.ts";
 import type { RemoteRecord, RemoteSettings } from "../../catalog/model/remote-types.ts";
 import { defaultHistoryMs, defaultKeepBackups } from "../../catalog/remotes/backups.ts";
 import { mirrorAsRemote, readMirrorByName, readMirrors } from "../../catalog/remotes/mirrors.ts";
 import { readBackupRemote, readRemoteByName, readRemotes } from "../../catalog/remotes/read-remotes.ts";
 import { backupEveryMs } from "../../catalog/remotes/standby.ts";
-import { readLevel } from "../../catalog/tables/read-rows.ts";
 import { takeOwnership } from "../../maintenance/remote-ownership.ts";
 import { keyCheckOf, newKeyring } from "../../remote/format/keyring.ts";
 import { formatRecoveryKey } from "../../remote/format/recovery-key.ts";
@@ -23,9 +21,8 @@ import { requireConsent } from "../request/consent.ts";
 import { type MembershipContext, proposeOnce } from "../request/propose-once.ts";
 import { findRemote, summaryOf } from "./find-remote.ts";
 import { checkFolder, onDataDisk } from "./folder-remote.ts";
-import { requireHistoryLevel } from "./history.ts";
 import { changeOnce, requireUnchanged } from "./operator-request.ts";
-import { protectionFields, requireTokenIfProtected } from "./protection.ts";
+import { requireTokenIfProtected } from "./protection.ts";
 import { requireStandbyFit } from "./standby.ts";
 import { inStep, refuseEnclosingRemote, requireEmpty, tryStore, withDeadline } from "./try-store.ts";
 import type { NewRemote, RemoteOperations, RemotePlace } from "./types.ts";
@@ -49,11 +46,10 @@ export async function addRemote(
   const { name, url, bucket, prefix, region = "us-east-1", addressing, caCertificate, isBackup, historyMs } = request;
   const address = { url, bucket, prefix, region, addressing, caCertificate: caCertificate || undefined };
   const { isStandby, isProtected } = request;
-  protectionFields(options, isProtected);
-  if (isStandby) requireStandbyFit(options, request);
+  if (isStandby) requireStandbyFit(request);
   const interval = isStandby && { backupEveryMs: backupEveryMs.standby };
   const settings = { ...defaultSettings, ...interval, ...request.settings };
-  // A repetition without a period matches any: the default depends on the level at the time of the first request.
+  // A repetition without a period matches any: an operator may have changed the default since.
   const standby = isStandby && ("following" as const);
   const fields = { name, ...address, settings, standby, ...(historyMs !== undefined && { historyMs }) };
   const sharesDisk = await checkFolder(options, address, credentials, request);
@@ -65,7 +61,6 @@ export async function addRemote(
   }
   let deletion: Deletion | undefined;
   const earlier = await changeOnce(replication, context, ["add-remote", request], async () => {
-    if (historyMs !== undefined) requireHistoryLevel(options);
     if (isBackup) requireNoBackup(options);
     requireFreeName(options, name);
     requireTokenIfProtected(options, context, "adding a remote other than a mirror");
@@ -78,14 +73,13 @@ export async function addRemote(
     });
     const [secrets, keys] = [await remotes.secrets(), newKeyring(random)];
     const sealed = { sealedCredentials: secrets.sealCredentials(credentials), sealedKeys: secrets.sealKeys(keys) };
-    const level = readLevel(replication.catalog);
-    const getsHistory = isBackup && request.settings?.keepBackups === undefined && hasFeature(level, "recoveryPoints");
+    const getsHistory = isBackup && request.settings?.keepBackups === undefined;
     return {
       type: "add-remote",
       remote: { name, ...address, ...sealed, keyCheck: keyCheckOf(keys), settings },
       isBackup,
       isStandby,
-      isProtected: (isProtected ?? (isBackup && hasFeature(level, "protection"))) || undefined,
+      isProtected: (isProtected ?? isBackup) || undefined,
       historyMs: historyMs ?? (getsHistory ? defaultHistoryMs : undefined),
     };
   });
@@ -143,11 +137,6 @@ async function findSameBackup(
 }
 
 function requireNoBackup({ replication: { catalog } }: ServiceOptions): void {
-  if (!hasFeature(readLevel(catalog), "backupRemote"))
-    throw new DepositoError(
-      "node-mismatch",
-      "a backup needs cluster level 8: upgrade every node, and then run deposito node raise-level",
-    );
   const name = readBackupRemote(catalog)?.name;
   if (name !== undefined)
     throw new DepositoError(
@@ -170,11 +159,6 @@ async function undo(options: ServiceOptions, record: RemoteRecord): Promise<bool
 }
 
 export function requireFreeName({ replication }: ServiceOptions, name: string): void {
-  if (!hasFeature(readLevel(replication.catalog), "remotes"))
-    throw new DepositoError(
-      "node-mismatch",
-      "remotes need cluster level 4: upgrade every node, and then run deposito node raise-level",
-    );
   const lowerCase = name.toLowerCase();
   const refuse = (cause: string) => new DepositoError("name-taken", `${cause}: choose another name`);
   if (reservedNames.includes(lowerCase)) throw refuse(`${name} has a meaning in rules or as an S3 storage class`);

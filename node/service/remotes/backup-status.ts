@@ -3,7 +3,6 @@
  * remotes' present totals play no part: a restore knows only the replicas that its backup lists.
  */
 
-import { hasFeature } from "../../catalog/model/level.ts";
 import type { RemoteId } from "../../catalog/model/remote-types.ts";
 import type { CatalogView } from "../../catalog/model/types.ts";
 import {
@@ -15,7 +14,7 @@ import {
 } from "../../catalog/remotes/backup-contents.ts";
 import { isFinished, isPartial } from "../../catalog/remotes/backups.ts";
 import { readClusterKeys } from "../../catalog/tables/cluster-keys.ts";
-import { readClient, readLevel } from "../../catalog/tables/read-rows.ts";
+import { readClient } from "../../catalog/tables/read-rows.ts";
 import { currentFileTotals } from "../../catalog/tables/totals.ts";
 import { currentRemotes, currentUntil, type RemoteView } from "../../maintenance/health/remote-state.ts";
 import { type RemoteStatus, remoteStatus } from "../cluster/remote-status.ts";
@@ -50,7 +49,6 @@ export function backupStatus(options: Options, grant?: Grant, bucket?: string): 
   if (hasFiles === undefined) return undefined;
   const remotes = currentRemotes(replication, gossip).map((each) => remoteStatus(catalog, each, clock.wallMs()));
   if (remotes.length === 0) return { ...nothing, reason: "no-remote" };
-  if (!hasFeature(readLevel(catalog), "backupContents")) return undefined;
   const source = newestSource(catalog, remotes);
   if (!("backup" in source)) return source;
   const status = judge({ scope: scopeOf(grant?.clientId, bucket), hasFiles }, source, remotes);
@@ -132,7 +130,7 @@ function judge(
   return { ...facts, missing, state: "complete", until: currentUntil(source.remote, source.backup) };
 }
 
-/** The files that a later, partial backup lacks. By these, release 0.8.0's `remote backup --wait` sees that it is not done. */
+/** The files that a later, partial backup lacks. */
 function waitingAfter({ backup, remote }: Source): number {
   const newest = remote.record.backups.findLast(isFinished) ?? backup;
   return isPartial(newest) ? (newest.summary?.missingFiles ?? 0) : 0;

@@ -24,7 +24,7 @@ import { type MembershipContext, proposeOnce } from "../request/propose-once.ts"
 import { refuseOverlap } from "./add-remote.ts";
 import { findRemote, summaryOf } from "./find-remote.ts";
 import { checkFolder, onDataDisk } from "./folder-remote.ts";
-import { requireHistoryLevel, shortenedReach } from "./history.ts";
+import { shortenedReach } from "./history.ts";
 import { changeOnce, requireUnchanged } from "./operator-request.ts";
 import { protectionFields, requireTokenIfProtected } from "./protection.ts";
 import { standbyFields } from "./standby.ts";
@@ -51,7 +51,6 @@ export async function changeRemote(
     const before = findRemote(replication.catalog, name);
     if (rotateKey) requireTokenIfProtected(options, context, "a new recovery key");
     if (change.address !== undefined) requireTokenIfProtected(options, context, "a new address");
-    if (historyMs !== undefined) requireHistoryLevel(options);
     const protection = protectionFields(options, isProtected);
     const standby = await standbyFields(options, before, change);
     const needsTrial = Object.values(others).some((value) => value !== undefined);

@@ -1,9 +1,7 @@
 /** The conditions for a remote that is a folder of the server's machine (decision 68). */
 
 import { asExpectedError, DepositoError } from "../../base/errors.ts";
-import { hasFeature } from "../../catalog/model/level.ts";
 import { hasSeveralMachines } from "../../catalog/placement/machines.ts";
-import { readLevel } from "../../catalog/tables/read-rows.ts";
 import { nodeOnDisk } from "../../maintenance/health/remote-state.ts";
 import { isFolder, type RemoteAddress, type RemoteCredentials } from "../../remote/types.ts";
 import type { ServiceOptions } from "../options.ts";
@@ -35,11 +33,6 @@ export async function checkFolder(
   const { replication, remotes, gossip } = options;
   const { bucket: path } = address;
   await replication.barrier();
-  if (!hasFeature(readLevel(replication.catalog), "folderRemotes"))
-    throw new DepositoError(
-      "node-mismatch",
-      "a backup to a folder needs cluster level 9: upgrade every node, and then run deposito node raise-level",
-    );
   if (hasSeveralMachines(replication.members()))
     throw unusable(
       "this cluster has several machines, and only one would reach the folder: serve that disk with deposito lend, and add the address that it prints",

@@ -1,7 +1,6 @@
 /** Lists a remote's backups, says which ones other settings would delete, and removes those that an operator names. */
 
 import { DepositoError } from "../../base/errors.ts";
-import { hasFeature } from "../../catalog/model/level.ts";
 import { maxRemoteBackups, type RemoteBackup, type RemoteRecord } from "../../catalog/model/remote-types.ts";
 import {
   defaultBackup,
@@ -13,7 +12,6 @@ import {
 } from "../../catalog/remotes/backups.ts";
 import { mirrorAsRemote, readMirrorByName } from "../../catalog/remotes/mirrors.ts";
 import { backupEveryMs } from "../../catalog/remotes/standby.ts";
-import { readLevel } from "../../catalog/tables/read-rows.ts";
 import { expireBackups } from "../../maintenance/remote-backup/expire.ts";
 import { applyPolicy, keptBackups, reasonsToKeep } from "../../maintenance/remote-backup/retention.ts";
 import { requireUnshared } from "../../maintenance/remote-ownership.ts";
@@ -23,14 +21,6 @@ import { findRemote } from "./find-remote.ts";
 import { requireUnprotected } from "./protection.ts";
 import { inStep } from "./try-store.ts";
 import type { BackupList, ForgetRequest, Retention } from "./types.ts";
-
-export function requireHistoryLevel({ replication }: ServiceOptions): void {
-  if (!hasFeature(readLevel(replication.catalog), "recoveryPoints"))
-    throw new DepositoError(
-      "node-mismatch",
-      "a history needs cluster level 9: upgrade every node, and then run deposito node raise-level",
-    );
-}
 
 export async function listBackups(
   { replication, clock }: ServiceOptions,

@@ -2,7 +2,6 @@
 
 import { DepositoError } from "../../base/errors.ts";
 import type { CommandOf } from "../../catalog/commands/command-types.ts";
-import { hasFeature } from "../../catalog/model/level.ts";
 import {
   type MirrorRecord,
   type MirrorSettings,
@@ -14,7 +13,6 @@ import { type FoundMirror, readMirrorByName } from "../../catalog/remotes/mirror
 import { readBackupRemote } from "../../catalog/remotes/read-remotes.ts";
 import { backupEveryMs } from "../../catalog/remotes/standby.ts";
 import { readLineage } from "../../catalog/tables/lineage.ts";
-import { readLevel } from "../../catalog/tables/read-rows.ts";
 import { hasSuccessor } from "../../maintenance/remote/find-successor.ts";
 import { relatedOwner } from "../../remote/owner.ts";
 import { isFolder, type RemoteAddress, type RemoteCredentials } from "../../remote/types.ts";
@@ -113,11 +111,6 @@ async function refuseKnownFolder(
 }
 
 function requireOwnBackup({ replication: { catalog } }: ServiceOptions): RemoteRecord {
-  if (!hasFeature(readLevel(catalog), "mirrors"))
-    throw new DepositoError(
-      "node-mismatch",
-      "a mirror needs cluster level 10: upgrade every node, and then run deposito node raise-level",
-    );
   const backup = readBackupRemote(catalog);
   if (backup === undefined)
     throw new DepositoError(
@@ -221,7 +214,7 @@ export async function promoteMirror(
     // A password can add a mirror in an intruder's store, which must not become the source of all other copies.
     requireTokenIfProtected(options, context, "a promotion");
     requireOwnBackup(options);
-    if (isStandby) requireStandbyFit(options, { ...mirror, isBackup: true });
+    if (isStandby) requireStandbyFit({ ...mirror, isBackup: true });
     await (acceptLoss ? requireRestorable(options, found) : requireUncontested(backup));
     const interval = isStandby ? backupEveryMs.standby : backupEveryMs.ordinary;
     const promotion = {

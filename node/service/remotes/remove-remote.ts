@@ -15,7 +15,6 @@ import { textAfterClient } from "../../catalog/tables/keys.ts";
 import { type Row, readLevel } from "../../catalog/tables/read-rows.ts";
 import { usableBytesOf } from "../../maintenance/disk/capacity.ts";
 import { throttledScan } from "../../maintenance/holder/throttled-scan.ts";
-import { needsProof } from "../../maintenance/remote-ownership.ts";
 import type { ServiceOptions } from "../options.ts";
 import { type Consequence, consequence, requireConsent } from "../request/consent.ts";
 import type { MembershipContext } from "../request/propose-once.ts";
@@ -63,17 +62,11 @@ function requireRemovable(options: ServiceOptions, record: RemoteRecord, request
   const protectedRemote = readProtected(catalog);
   // Without any backup, the remote has only replicas, which return to the nodes first.
   const hasPoints = readRemotes(catalog).some(({ backups }) => backups.length > 0);
-  const raise = "upgrade every node, and then run deposito node raise-level";
   if (request.deletesObjects) requireUnprotected(protectedRemote);
   else if (protectedRemote === undefined && hasPoints && !canDetach(options))
     throw new DepositoError(
       "node-mismatch",
-      `below cluster level 11, a removal would delete what recovery points need on ${record.name}: ${raise}`,
-    );
-  if (record.state === "active" && !needsProof(options))
-    throw new DepositoError(
-      "node-mismatch",
-      `below cluster level 6, the cluster cannot make sure that no copy of it uses ${record.name}, and so does not empty it: ${raise}`,
+      `below cluster level 11, a removal would delete what recovery points need on ${record.name}: upgrade every node, and then run deposito node raise-level`,
     );
 }
 

@@ -2,10 +2,8 @@
 
 import { DepositoError } from "../../base/errors.ts";
 import type { CommandOf } from "../../catalog/commands/command-types.ts";
-import { hasFeature } from "../../catalog/model/level.ts";
 import type { RemoteRecord } from "../../catalog/model/remote-types.ts";
 import { backupEveryMs, isStandby } from "../../catalog/remotes/standby.ts";
-import { readLevel } from "../../catalog/tables/read-rows.ts";
 import { hasSuccessor } from "../../maintenance/remote/find-successor.ts";
 import { isFolder } from "../../remote/types.ts";
 import type { ServiceOptions } from "../options.ts";
@@ -13,16 +11,8 @@ import type { RemoteChange } from "./types.ts";
 
 export const successorTimeoutMs = 5000;
 
-/** @throws {DepositoError} `node-mismatch`, `remote-unusable` */
-export function requireStandbyFit(
-  { replication }: ServiceOptions,
-  remote: Pick<RemoteRecord, "url" | "isBackup" | "isOnOwnMachine">,
-): void {
-  if (!hasFeature(readLevel(replication.catalog), "standby"))
-    throw new DepositoError(
-      "node-mismatch",
-      "a standby needs cluster level 9: upgrade every node, and then run deposito node raise-level",
-    );
+/** @throws {DepositoError} `remote-unusable` */
+export function requireStandbyFit(remote: Pick<RemoteRecord, "url" | "isBackup" | "isOnOwnMachine">): void {
   if (remote.isBackup !== true || isFolder(remote) || remote.isOnOwnMachine)
     throw new DepositoError(
       "remote-unusable",
@@ -48,7 +38,7 @@ export async function standbyFields(
     throw refusal(`${before.name} has taken over already, so this server must take no more changes`);
   if (isHandingOver !== undefined) return { standby: isHandingOver ? "handing-over" : "following", settings };
   if (wanted === undefined || wanted === (before.standby !== undefined)) return { settings };
-  if (wanted) requireStandbyFit(options, { ...before, ...change.address });
+  if (wanted) requireStandbyFit({ ...before, ...change.address });
   const interval = { backupEveryMs: wanted ? backupEveryMs.standby : backupEveryMs.ordinary };
   return { standby: wanted ? "following" : "none", settings: { ...interval, ...settings } };
 }

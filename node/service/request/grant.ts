@@ -14,7 +14,6 @@ import type { EventRequest } from "../../catalog/events/event.ts";
 import { hasSubscriptions } from "../../catalog/events/outbox.ts";
 import { bucketOf } from "../../catalog/folders/folder.ts";
 import { type PublicAccess, publicAccess } from "../../catalog/folders/public-access.ts";
-import { hasFeature } from "../../catalog/model/level.ts";
 import { hasUploadTag } from "../../catalog/model/multipart-names.ts";
 import { type FileName, isHidden, type PublicName } from "../../catalog/model/names.ts";
 import {
@@ -36,7 +35,7 @@ import {
   readKeyByPublicId,
 } from "../../catalog/tables/access-keys.ts";
 import { readRights } from "../../catalog/tables/key-rights.ts";
-import { readClient, readFile, readLevel } from "../../catalog/tables/read-rows.ts";
+import { readClient, readFile } from "../../catalog/tables/read-rows.ts";
 import { Access, type Details } from "../policy/access.ts";
 import type { Exception } from "../policy/decide.ts";
 import { statementOfRights } from "../policy/presets.ts";
@@ -116,7 +115,7 @@ export class Grant {
   readonly key: AccessKey | undefined;
   /** Decides by the rights at authentication, or at the latest `revalidate` that passed. */
   readonly access: Access;
-  /** The fingerprint of the secret that was used. Undefined if a node of an older release authenticated the request. */
+  /** The fingerprint of the secret that was used. Undefined if the node itself acts. */
   readonly provenBy: SecretFingerprint | undefined;
   /** Set for a reader without credentials. */
   readonly anonymous: PublicAccess | undefined;
@@ -277,10 +276,7 @@ export class Grant {
   fieldsFor(command: Command): RequestFields {
     const { provenBy, describeRequest } = this;
     const { catalog } = this.#identity;
-    const isAnonymous =
-      this.anonymous !== undefined &&
-      (command.type === "deposit" || command.type === "remove") &&
-      hasFeature(readLevel(catalog), "authors");
+    const isAnonymous = this.anonymous !== undefined && (command.type === "deposit" || command.type === "remove");
     const sender = isAnonymous ? { provenBy, isAnonymous } : { provenBy };
     const isWanted = isFileCommand(command) && hasSubscriptions(catalog, command);
     return isWanted && describeRequest !== undefined ? { ...sender, request: describeRequest() } : sender;

@@ -9,10 +9,8 @@ import type { CommandId, LogIndex, Sha256 } from "../../base/ids.ts";
 import { uuidFrom, uuidSizeBytes } from "../../catalog/codec/uuid-bytes.ts";
 import { findCommandByPrefix, indexOfCommand } from "../../catalog/journal/recent-commands.ts";
 import { type FinalOutcome, readStoredResponse } from "../../catalog/journal/stored-responses.ts";
-import { hasFeature } from "../../catalog/model/level.ts";
 import type { FileName } from "../../catalog/model/names.ts";
 import type { CatalogView, FileRecord } from "../../catalog/model/types.ts";
-import { readLevel } from "../../catalog/tables/read-rows.ts";
 import type { Grant } from "./grant.ts";
 
 /** Identifies a request that a client may retry on any node. */
@@ -99,7 +97,7 @@ export class RequestIdempotency {
     if (this.needsDigest) return undefined;
     if (this.#request.attempt !== undefined) this.#occurrence ??= this.#findOccurrence(catalog);
     if (this.#occurrence === maxOccurrences) return undefined;
-    this.#chooseFingerprint(catalog);
+    this.#chooseFingerprint();
     let response: StoredResponse | undefined;
     for (this.#count = 0; ; this.#count++) {
       const index = this.#indexOf(catalog, this.#count);
@@ -117,16 +115,11 @@ export class RequestIdempotency {
     }
   }
 
-  /**
-   * Ids include the fingerprint only if the cluster's level allows it, because older releases would not find such ids.
-   * A fingerprint with a digest is salted with the key, or the stored id would confirm a guess of an encrypted file.
-   */
-  #chooseFingerprint(catalog: CatalogView): void {
+  /** A fingerprint with a digest is salted with the key, or the stored id would confirm a guess of an encrypted file. */
+  #chooseFingerprint(): void {
     const { fingerprint, key } = this.#request;
     if (fingerprint === undefined) return;
-    const level = readLevel(catalog);
-    if (!hasFeature(level, "requestFingerprints")) return;
-    const wanted = hasFeature(level, "encryption") && hexDigest.test(fingerprint) ? key + fingerprint : fingerprint;
+    const wanted = hexDigest.test(fingerprint) ? key + fingerprint : fingerprint;
     if (wanted !== this.#fingerprint) this.#ids.length = 0;
     this.#fingerprint = wanted;
   }

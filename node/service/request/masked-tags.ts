@@ -5,11 +5,10 @@
 
 import { hasCode } from "../../base/errors.ts";
 import type { Match, Preconditions } from "../../catalog/commands/command-types.ts";
-import { hasFeature } from "../../catalog/model/level.ts";
 import type { FileName } from "../../catalog/model/names.ts";
 import { contentTag, recordTag, s3Tag } from "../../catalog/model/preconditions.ts";
 import type { FileRecord } from "../../catalog/model/types.ts";
-import { readFile, readLevel } from "../../catalog/tables/read-rows.ts";
+import { readFile } from "../../catalog/tables/read-rows.ts";
 import { shownS3Tag } from "../../encryption/digests.ts";
 import type { ClusterKeys } from "../../encryption/types.ts";
 import type { ServiceOptions } from "../options.ts";
@@ -37,12 +36,8 @@ export function withMaskedTags<Request extends Conditional, Result>(
 
 async function maskRequest<Request extends Conditional>(options: Options, request: Request): Promise<Request> {
   const { ifNoneMatch } = request.preconditions;
-  // Whether the file is encrypted, and which keys there are, must not come from a stale catalog. Nor must the level, on
-  // which the command ids of such a request depend (`idempotency.ts`).
-  const needsBarrier =
-    options.clusterKeys.name !== undefined ||
-    namesDigest(ifNoneMatch) ||
-    (request.idempotency !== undefined && !hasFeature(readLevel(options.replication.catalog), "encryption"));
+  // Whether the file is encrypted, and which keys there are, must not come from a stale catalog.
+  const needsBarrier = options.clusterKeys.name !== undefined || namesDigest(ifNoneMatch);
   if (needsBarrier) await request.confirm?.();
   return { ...request, preconditions: maskTags(options, request), ...(needsBarrier && { confirm: undefined }) };
 }

@@ -11,9 +11,7 @@ import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import type { UserCommand } from "../../catalog/commands/user-commands.ts";
 import { indexOfCommand } from "../../catalog/journal/recent-commands.ts";
 import { wasDone } from "../../catalog/journal/stored-responses.ts";
-import { hasFeature } from "../../catalog/model/level.ts";
 import type { Outcome } from "../../catalog/model/types.ts";
-import { readLevel } from "../../catalog/tables/read-rows.ts";
 import type { Replication, Requester } from "../../consensus/types.ts";
 import type { RequestContext } from "../types.ts";
 import type { Consent } from "./consent.ts";
@@ -55,7 +53,6 @@ export function memberChangeIdempotency(key: string, fingerprint: readonly unkno
   let id: CommandId | undefined;
   return {
     storedResponse(catalog) {
-      if (!hasFeature(readLevel(catalog), "idempotentMemberChanges")) return undefined;
       for (let refusals = 0; ; refusals++) {
         id = commandIdFor(key, "member", ...fingerprint, refusals);
         const index = id && indexOfCommand(catalog, id);

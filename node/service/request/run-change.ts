@@ -16,19 +16,15 @@
  * - `If-None-Match` has ETags. Only unconditional requests get an added precondition (`deposit/deposit.ts`).
  * - The content type was detected, and would replace that of the existing file (`deposit/pending-deposit.ts`).
  * - The request has `If-Unmodified-Since`, which is translated from the record (`api/http/unmodified-since.ts`).
- * - The request has an idempotency key, below level 3 (`runChange`).
  */
 import { DepositoError, type ErrorCode, hasCode } from "../../base/errors.ts";
 import type { Sha256 } from "../../base/ids.ts";
 import type { CommandOf, Preconditions } from "../../catalog/commands/command-types.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import { indexOfCommand } from "../../catalog/journal/recent-commands.ts";
-import { withoutUnsupported } from "../../catalog/model/attributes.ts";
-import { type FileMetadata, matchesMetadata } from "../../catalog/model/file-metadata.ts";
-import { hasFeature } from "../../catalog/model/level.ts";
+import { matchesMetadata } from "../../catalog/model/file-metadata.ts";
 import { hasSameContent } from "../../catalog/model/seal.ts";
 import type { CatalogView, Outcome } from "../../catalog/model/types.ts";
-import { readLevel } from "../../catalog/tables/read-rows.ts";
 import type { ProposalRequest, ProposalResult, Replication } from "../../consensus/types.ts";
 import type { RequestContext } from "../types.ts";
 import type { StoredResponse } from "./idempotency.ts";
@@ -113,12 +109,7 @@ export async function runChange<T>(
 ): Promise<T> {
   const { idempotency } = context;
   const consistency = new ReadConsistency(context);
-  // While the cluster's feature level (`catalog/model/level.ts`) is below 3, a request with an idempotency key passes
-  // the barrier first, for two reasons:
-  // - An older release would store a refusal caused by a stale read, and return it to every retry.
-  // - The request's command ids depend on the level, and this node may not have seen that the level was raised.
-  if (needsBarrier || (idempotency !== undefined && !hasFeature(readLevel(catalog), "retryStaleRefusals")))
-    await consistency.confirm();
+  if (needsBarrier) await consistency.confirm();
   for (;;) {
     const startedFresh = consistency.isFresh;
     try {
@@ -197,7 +188,7 @@ export function buildProposal(
   if (id !== undefined && indexOfCommand(catalog, id) !== undefined) throw new DecidedElsewhereError();
   const storeFlag = id === undefined ? undefined : { storesResponse: true as const };
   return {
-    ...commandForLevel(readLevel(catalog), command),
+    ...command,
     ...storeFlag,
     ...grant.fieldsFor(command),
     requester: { isAborted, id },
@@ -220,19 +211,6 @@ export function checkOutcome(
   if (proposal.requester?.id === undefined && !isStaleRefusal(result, context.preconditions)) consistency.markFresh();
   if (!matchesCommand(result, proposal)) throw new DecidedElsewhereError();
   return result;
-}
-
-function commandForLevel(level: number, command: ChangeCommand): ChangeCommand {
-  return command.type === "remove" || command.type === "restore" ? command : metadataForLevel(level, command);
-}
-
-/**
- * Drops the attributes that the cluster's level does not support and that need not be stored. An S3 write names every
- * attribute that it clears, including ones that the cluster may not know yet.
- */
-export function metadataForLevel<Metadata extends FileMetadata>(level: number, metadata: Metadata): Metadata {
-  const attributes = metadata.attributes && withoutUnsupported(metadata.attributes, level);
-  return attributes === metadata.attributes ? metadata : { ...metadata, attributes };
 }
 
 /**

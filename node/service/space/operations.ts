@@ -1,7 +1,7 @@
 /** Says what uses the space, from stored totals and the nodes' statuses. It reads no file's record. */
 
 import { filterPaced } from "../../base/flow/pacer.ts";
-import { areBucketsCounted, type BucketTotals, decodeBucketTotals } from "../../catalog/tables/bucket-totals.ts";
+import { type BucketTotals, decodeBucketTotals } from "../../catalog/tables/bucket-totals.ts";
 import { prefixRange } from "../../catalog/tables/key-space.ts";
 import { bucketTotalsKey, keyAfter, parseBucketKey, rangeFrom } from "../../catalog/tables/keys.ts";
 import { rangePages } from "../../catalog/tables/range-pages.ts";
@@ -48,7 +48,7 @@ function lentSpace({ replication, gossip, limits }: Options, grant: Grant, bucke
 }
 
 /**
- * The top-level folders that hold anything and that the caller may list whole; undefined while their totals are unknown.
+ * The top-level folders that hold anything and that the caller may list whole.
  * @throws {DepositoError} `forbidden`
  */
 async function folderTotals(
@@ -56,10 +56,9 @@ async function folderTotals(
   grant: Grant,
   after: string | undefined,
   limit: number,
-): Promise<{ readonly folders: readonly FolderTotals[]; readonly next: string | undefined } | undefined> {
+): Promise<{ readonly folders: readonly FolderTotals[]; readonly next: string | undefined }> {
   const prefixes = grant.narrowPrefix("");
   if (prefixes.length === 0) throw lackOf(grant, "list", "", { isPrefix: true });
-  if (!areBucketsCounted(catalog)) return undefined;
   const folders: FolderTotals[] = [];
   const isShown = ({ folder }: FolderTotals) => grant.mayAlso("list", folder, { isPrefix: true });
   for (const prefix of prefixes) {

@@ -6,10 +6,9 @@
 
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import { type ClientId, type NodeId, nodeOfUpload, type UploadId } from "../../base/ids.ts";
-import { hasFeature } from "../../catalog/model/level.ts";
 import { parseFileName } from "../../catalog/model/names.ts";
 import { isAvailable } from "../../catalog/placement/members.ts";
-import { readClient, readLevel } from "../../catalog/tables/read-rows.ts";
+import { readClient } from "../../catalog/tables/read-rows.ts";
 import { reserveNote } from "../../maintenance/disk/capacity.ts";
 import type { UploadHolder, UploadKey, UploadPart, UploadState } from "../../storage/uploads/upload-holder.ts";
 import type { UploadInfo } from "../../storage/uploads/upload-record.ts";
@@ -18,13 +17,7 @@ import type { DepositLimits } from "../request/file-requests.ts";
 import type { Grant } from "../request/grant.ts";
 import { checkNewBucket } from "../request/implied-actions.ts";
 import { requireGuestDeposit } from "../request/link-deposits.ts";
-import {
-  depositLimits,
-  redactDepositError,
-  redactQuotaError,
-  requireDeposit,
-  requireLatestPolicies,
-} from "../request/permissions.ts";
+import { depositLimits, redactDepositError, redactQuotaError, requireDeposit } from "../request/permissions.ts";
 
 export interface UploadRouterOptions extends Pick<ServiceOptions, "self" | "replication" | "peers" | "limits"> {
   readonly local: UploadHolder;
@@ -100,9 +93,7 @@ export class UploadRouter {
     return this.#forward(grant, uploadId, (holder, key) => holder.remove(key));
   }
 
-  /** An older node ignores the limits, and would deposit with the rights of the person's latest sign-in. */
   #sessionLimitsOf(grant: Grant): string | undefined {
-    if (!hasFeature(readLevel(this.#options.replication.catalog), "uploadSessionLimits")) requireLatestPolicies(grant);
     return grant.sessionLimits && JSON.stringify(grant.sessionLimits);
   }
 

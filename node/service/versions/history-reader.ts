@@ -17,10 +17,8 @@ import {
   entryTypes,
   eventOfRow,
   type HistoryEntry,
-  isS3Version,
   keyOfEvent,
 } from "../../catalog/versions/history-entries.ts";
-import { impliedMarker } from "../../catalog/versions/legacy-versions.ts";
 import { entryOf } from "../../catalog/versions/read-history.ts";
 import { RowStream } from "./row-stream.ts";
 
@@ -64,17 +62,13 @@ interface Table {
  *     a           c          e    delete markers and moves
  */
 export class HistoryReader {
-  readonly #catalog: CatalogReader;
   readonly #after: HistoryScope["after"];
   readonly #tables: readonly Table[];
   /** An entry to return before reading the tables again. */
   #pending: HistoryEntry | undefined;
-  /** The last name for which an entry that S3 lists was read. */
-  #listed: string | undefined;
   #current: HistoryEntry | undefined;
 
   constructor({ catalog, ticks }: HistorySource, { clientId, of, after, through, sizeHint, tables }: HistoryScope) {
-    this.#catalog = catalog;
     this.#after = after;
     const prefix = "name" in of ? `${of.name}\0` : of.prefix;
     const table = (rangeOf: Table["rangeOf"], read: Table["read"], from?: Uint8Array): Table => {
@@ -105,7 +99,6 @@ export class HistoryReader {
       ...("name" in of || !hasCurrent ? [] : [table(current, version, entry && fileKey(clientId, name))]),
       ...(tables === "current" ? [] : history),
     ];
-    if (entry !== undefined) this.#listed = name;
   }
 
   /** Returns the next entry, or undefined at the end. @throws {DepositoError} `catalog-damaged` */
@@ -144,12 +137,7 @@ export class HistoryReader {
     // The tables are read at different times, so a version replaced in between appears twice. Skip the duplicate.
     else if (entry.name === this.#current?.name && compareEntries(entry, this.#current) === 0)
       return await this.#read();
-    if (entry.type !== "version") return entry;
-    const isNewest = this.#listed !== entry.name;
-    if (isS3Version(entry.record)) this.#listed = entry.name;
-    const marker = impliedMarker(this.#catalog, entry.record, isNewest);
-    if (marker !== undefined) this.#pending = entry;
-    return marker ?? entry;
+    return entry;
   }
 
   async #nextMerged(): Promise<HistoryEntry | undefined> {

@@ -9,11 +9,10 @@ import { DepositoError } from "../../base/errors.ts";
 import type { Version } from "../../base/ids.ts";
 import type { FileCommand } from "../../catalog/commands/command-types.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
-import { hasFolderAndVersionRows } from "../../catalog/model/level.ts";
 import type { FileName } from "../../catalog/model/names.ts";
 import { sizeOf } from "../../catalog/model/seal.ts";
 import type { CatalogReader } from "../../catalog/model/types.ts";
-import { readFile, readLevel } from "../../catalog/tables/read-rows.ts";
+import { readFile } from "../../catalog/tables/read-rows.ts";
 import { type HistoryEntry, isS3Version } from "../../catalog/versions/history-entries.ts";
 import { readVersionAt } from "../../catalog/versions/read-history.ts";
 import type { BatchIdempotency } from "../request/batch-idempotency.ts";
@@ -26,7 +25,6 @@ import { type CleanupResult, type CleanupScope, requireOnWhole } from "../space/
 import type { RequestContext } from "../types.ts";
 import { type FileHistory, type OwnEntries, readFileHistory, readFolderHistories } from "./file-history.ts";
 import { HistoryReader, type HistoryScope, refOf } from "./history-reader.ts";
-import { migrateName } from "./legacy-versions.ts";
 import { LockedFiles } from "./locked-files.ts";
 import { MoveChains } from "./move-chains.ts";
 import { historySourceOf, type VersionOptions } from "./options.ts";
@@ -85,7 +83,6 @@ export async function purgeName(options: VersionOptions, request: PurgeNameReque
       (record !== undefined && record.ended === undefined)
     )
       throw new DepositoError("invalid-query", `version ${version} is the current version: delete the file instead`);
-    await migrateName(options, { clientId: grant.clientId, name });
     if (record !== undefined) await purger.remove({ type: "version", name, position: version, record });
   } else if ("ownEntries" in request) await purger.purgeFile(request);
   if (purger.found === 0 && !purger.isRetry) throw fileNotFound();
@@ -248,7 +245,7 @@ class Purger {
     maxEntries: number,
     catalog?: CatalogReader,
   ): Promise<FileName | undefined> {
-    const { grant, upTo, asOf, isDryRun } = this.#request;
+    const { grant, upTo, asOf } = this.#request;
     const { clientId } = grant;
     const reader = this.#readerOf(scope, catalog);
     this.#kept.clear();
@@ -268,10 +265,7 @@ class Purger {
         last = entry.name;
         continue;
       }
-      if (entry.name !== last) {
-        if (isDryRun !== true) await migrateName(this.#options, { clientId, name: entry.name });
-        newer = readFile(this.#options.replication.catalog, clientId, entry.name)?.version ?? 0;
-      }
+      if (entry.name !== last) newer = readFile(this.#options.replication.catalog, clientId, entry.name)?.version ?? 0;
       const isUnseen = this.#isUnseen(entry, newer);
       [last, newer] = [entry.name, entry.position];
       if (own !== undefined && own.get(entry.name)?.has(entry.position) !== true) this.#leave(entry);
@@ -323,9 +317,7 @@ class Purger {
   #add(entry: HistoryEntry): void {
     this.found += 1;
     if (entry.type === "version" && this.locked.addIfLocked(entry.record)) this.#kept.add(entry.name);
-    // Level 3 stores nothing but versions.
-    else if (entry.type === "version" || hasFolderAndVersionRows(readLevel(this.#options.replication.catalog)))
-      this.#pending.push(entry);
+    else this.#pending.push(entry);
   }
 
   async #flush(): Promise<void> {

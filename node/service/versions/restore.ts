@@ -10,19 +10,16 @@ import { copyTransient } from "../../base/transient-buffers.ts";
 import type { CommandOf } from "../../catalog/commands/command-types.ts";
 import { staysPublic } from "../../catalog/folders/public-access.ts";
 import { rulesOf } from "../../catalog/folders/read-folders.ts";
-import { hasFolderAndVersionRows } from "../../catalog/model/level.ts";
 import { isLocked } from "../../catalog/model/locks.ts";
 import { originalName } from "../../catalog/model/names.ts";
 import type { FileRecord } from "../../catalog/model/types.ts";
 import { maxReplicaCount } from "../../catalog/placement/replica-count.ts";
 import { remoteByRule } from "../../catalog/remotes/read-remotes.ts";
-import { readLevel } from "../../catalog/tables/read-rows.ts";
 import { isS3Version } from "../../catalog/versions/history-entries.ts";
 import { chooseNodes } from "../placement/choose-nodes.ts";
 import { type RetrieveOptions, retrievalOf } from "../read/retrieve.ts";
 import type { DepositRequest } from "../request/file-requests.ts";
 import type { DepositResult, RequestContext } from "../types.ts";
-import { legacyRestoreCommand } from "./legacy-versions.ts";
 import type { VersionOptions } from "./options.ts";
 
 export type RestoreOptions = VersionOptions &
@@ -36,9 +33,8 @@ export function restoreCommand(
   options: RestoreOptions,
   source: FileRecord,
   { name, within, seen }: Pick<CommandOf<"restore">, "name" | "within" | "seen">,
-): CommandOf<"restore" | "edit"> | undefined {
+): CommandOf<"restore"> | undefined {
   const at = options.clock.wallMs();
-  if (!hasFolderAndVersionRows(readLevel(options.replication.catalog))) return legacyRestoreCommand(source, name, at);
   const from = originalName(source.name) ?? source.name;
   const isInside = from === name || (within !== undefined && from.startsWith(within));
   if (!isInside || isS3Version(source) || isLocked(source, at)) return undefined;

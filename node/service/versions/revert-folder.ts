@@ -8,11 +8,9 @@
 
 import type { LogIndex } from "../../base/ids.ts";
 import { bucketOf } from "../../catalog/folders/folder.ts";
-import { hasFolderAndVersionRows } from "../../catalog/model/level.ts";
 import { type FileName, originalName } from "../../catalog/model/names.ts";
 import type { WallMs } from "../../catalog/model/types.ts";
 import { hasReplica } from "../../catalog/placement/remote-replica.ts";
-import { readLevel } from "../../catalog/tables/read-rows.ts";
 import { PointInTimeFinder } from "../../catalog/versions/point-in-time.ts";
 import { checkCarriedTags, losesGuardedTrash } from "../request/implied-actions.ts";
 import { requireThroughout } from "../request/permissions.ts";
@@ -94,13 +92,10 @@ function planStep(
   if (type !== "differs" || checkRevertLoss(options, grant, name, source) !== undefined) return nothing("lost");
   const preconditions = ifUnchanged(current);
   if (source === undefined) {
-    const keeps = hasFolderAndVersionRows(readLevel(catalog))
-      ? ({ isRevert: true } as const)
-      : ({ keepsNoncurrent: true } as const);
     return {
       type: "command",
       result: "removed",
-      command: { type: "remove", clientId, name, preconditions, at: options.clock.wallMs(), ...keeps },
+      command: { type: "remove", clientId, name, preconditions, at: options.clock.wallMs(), isRevert: true },
     };
   }
   if (!hasReplica(source)) return nothing("lost");

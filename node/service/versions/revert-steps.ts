@@ -5,13 +5,12 @@ import { bucketGrowthOf, refuseLossyRevert, refuseOverQuota } from "../../catalo
 import type { FileCommand, Preconditions } from "../../catalog/commands/command-types.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import { bucketOf } from "../../catalog/folders/folder.ts";
-import { hasFolderAndVersionRows } from "../../catalog/model/level.ts";
 import { type FileName, originalName } from "../../catalog/model/names.ts";
 import { contentTag } from "../../catalog/model/preconditions.ts";
 import { originOf } from "../../catalog/model/record-updates.ts";
 import { sizeOf } from "../../catalog/model/seal.ts";
 import type { FileRecord } from "../../catalog/model/types.ts";
-import { readFile, readLevel, readVersionByBlob } from "../../catalog/tables/read-rows.ts";
+import { readFile, readVersionByBlob } from "../../catalog/tables/read-rows.ts";
 import { addToClient, noClientTotals, TotalsDelta } from "../../catalog/tables/totals.ts";
 import type { BatchIdempotency } from "../request/batch-idempotency.ts";
 import { BatchProposer } from "../request/batch-proposer.ts";
@@ -143,7 +142,7 @@ export class RevertExecutor {
   #checkQuota(name: FileName, step: Step): void {
     const { grant } = this.#request;
     const { catalog } = this.#options.replication;
-    if (step.type === "nothing" || !hasFolderAndVersionRows(readLevel(catalog))) return;
+    if (step.type === "nothing") return;
     const moved = step.type === "command" && step.command.type === "restore" ? step.command.blobId : undefined;
     const source = moved && readVersionByBlob(catalog, moved);
     const restored = step.type === "copy" ? step.source : source;

@@ -8,10 +8,9 @@ import { invariant } from "../../base/invariant.ts";
 import { refuseLossyRevert, type WriteTarget, writeTargetOf } from "../../catalog/apply/prechecks.ts";
 import type { Preconditions } from "../../catalog/commands/command-types.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
-import { hasFeature, hasFolderAndVersionRows } from "../../catalog/model/level.ts";
 import type { FileName } from "../../catalog/model/names.ts";
 import type { FileRecord, Outcome } from "../../catalog/model/types.ts";
-import { readFile, readLevel } from "../../catalog/tables/read-rows.ts";
+import { readFile } from "../../catalog/tables/read-rows.ts";
 import { consequencesOfUndelete } from "../access/links/link-exposure.ts";
 import { type Consent, requireConsent } from "../request/consent.ts";
 import type { Grant } from "../request/grant.ts";
@@ -44,11 +43,6 @@ export async function revert(options: RestoreOptions, { confirm, ...request }: R
   requireAction(grant, "put", name);
   await confirm?.();
   await checkNewBucket(options, grant, name);
-  if (request.from !== undefined && !hasFeature(readLevel(replication.catalog), "moveOrigins"))
-    throw new DepositoError(
-      "precondition-failed",
-      "restoring a version of another name needs cluster level 5: an operator must finish the upgrade first",
-    );
   const needsFreeName = request.overwrite === false;
   const preconditions: Preconditions = { ifMatch: undefined, ifNoneMatch: needsFreeName ? { type: "any" } : undefined };
   const changeContext = { grant, isAborted, onAbort, idempotency, preconditions };
@@ -92,9 +86,7 @@ export function checkRevertLoss(
 
 /** The name as the catalog would see it in a revert now. */
 export function revertTargetOf({ replication, clock }: RestoreOptions, grant: Grant, name: FileName): WriteTarget {
-  // Level 3 cannot preserve the `null` version under an id of its own.
-  const isRevert = hasFolderAndVersionRows(readLevel(replication.catalog)) || undefined;
   const context = { index: replication.applied, actor: grant.actorFor(name) };
-  const command = { clientId: grant.clientId, at: clock.wallMs(), isRevert } as const;
+  const command = { clientId: grant.clientId, at: clock.wallMs(), isRevert: true } as const;
   return writeTargetOf(replication.catalog, context, command, name);
 }

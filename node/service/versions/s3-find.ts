@@ -10,7 +10,6 @@ import type { CatalogView } from "../../catalog/model/types.ts";
 import { readVersionByBlob } from "../../catalog/tables/read-rows.ts";
 import { type EntryRef, type HistoryEntry, readEvent, type S3Entry } from "../../catalog/versions/history-entries.ts";
 import { readImported } from "../../catalog/versions/imported-entries.ts";
-import { isMigrated } from "../../catalog/versions/legacy-versions.ts";
 import { isListedByS3 } from "../../catalog/versions/newer-entries.ts";
 import { entryOf, readNullEntry } from "../../catalog/versions/read-history.ts";
 import { type VersionId, versionIdOf } from "../../catalog/versions/s3-version-id.ts";
@@ -70,8 +69,7 @@ export async function findS3Entry(source: HistorySource, file: NamedFile, id: Ve
         readImported(source.catalog, file.clientId, file.name, id.blobId)
       );
     case "marker": {
-      const marker =
-        readEvent(source.catalog, file.clientId, file.name, id) ?? (await impliedMarkerAt(source, file, id));
+      const marker = readEvent(source.catalog, file.clientId, file.name, id);
       return marker?.type === "marker" && marker.id === id.id && marker.s3Version === "own" ? marker : undefined;
     }
   }
@@ -95,19 +93,4 @@ function findVersion(view: CatalogView, file: NamedFile, id: BlobId): S3Entry | 
 /** Returns an id that distinguishes the entry from any other past or future entry with the version id `null`. */
 export function uniqueIdOf(entry: S3Entry): BlobId {
   return entry.type === "version" ? firstBlobId(entry.record) : entry.id;
-}
-
-/** A level 3 delete marker has no row until its version is migrated, so only `HistoryReader` can produce it. */
-async function impliedMarkerAt(
-  source: HistorySource,
-  file: NamedFile,
-  { id, position }: Extract<VersionId, { type: "marker" }>,
-): Promise<S3Entry | undefined> {
-  const record = readVersionByBlob(source.catalog, id);
-  if (record === undefined || isMigrated(record)) return undefined;
-  for await (const entry of s3EntriesOf(source, file)) {
-    if (isCurrent(entry) || entry.position > position) continue;
-    return entry.position === position ? entry : undefined;
-  }
-  return undefined;
 }

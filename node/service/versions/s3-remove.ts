@@ -7,10 +7,8 @@ import { DepositoError } from "../../base/errors.ts";
 import { filterPaced } from "../../base/flow/pacer.ts";
 import type { FileCommand } from "../../catalog/commands/command-types.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
-import { hasFolderAndVersionRows } from "../../catalog/model/level.ts";
 import type { FileName } from "../../catalog/model/names.ts";
 import type { Outcome } from "../../catalog/model/types.ts";
-import { readLevel } from "../../catalog/tables/read-rows.ts";
 import type { S3Entry } from "../../catalog/versions/history-entries.ts";
 import type { VersionId } from "../../catalog/versions/s3-version-id.ts";
 import { BatchProposer } from "../request/batch-proposer.ts";
@@ -18,7 +16,6 @@ import { mayBypassGovernance, redactQuotaError, requireAction } from "../request
 import { proposeAllAs, proposeAs } from "../request/propose.ts";
 import type { RequestContext } from "../types.ts";
 import { compareEntries, refOf } from "./history-reader.ts";
-import { legacyRemovalCommand, migrateName } from "./legacy-versions.ts";
 import { historySourceOf, type VersionOptions } from "./options.ts";
 import { findS3Entry, firstS3Entry } from "./s3-find.ts";
 
@@ -98,7 +95,6 @@ async function planSteps(
   { grant: { clientId } }: RemoveVersionsRequest,
   removals: readonly VersionRemoval[],
 ): Promise<readonly Step[]> {
-  for (const name of new Set(removals.map(({ name }) => name))) await migrateName(options, { clientId, name });
   const steps: Step[] = [];
   for (const removal of removals) {
     const entry = await findS3Entry(historySourceOf(options), { clientId, name: removal.name }, removal.id);
@@ -107,15 +103,15 @@ async function planSteps(
   return steps.toSorted((one, other) => compareEntries(one.entry, other.entry));
 }
 
-/** Returns one outcome per step; undefined for a step that had nothing to do. */
+/** Returns one outcome per step. */
 async function executeSteps(
   options: VersionOptions,
   request: RemoveVersionsRequest,
   steps: readonly Step[],
-): Promise<readonly (Outcome | undefined)[]> {
+): Promise<readonly Outcome[]> {
   const { replication } = options;
   const { grant, isAborted } = request;
-  const outcomes: (Outcome | undefined)[] = [];
+  const outcomes: Outcome[] = [];
   let batch: FileCommand[] = [];
   const flush = async () => {
     const proposals = batch.map((command) => ({ ...command, requester: { isAborted } }));
@@ -124,21 +120,16 @@ async function executeSteps(
       outcomes.push(...(await proposeAllAs(grant, new BatchProposer(replication, undefined), proposals)));
   };
   for (const step of steps) {
-    const hasVersionRows = hasFolderAndVersionRows(readLevel(replication.catalog));
     const allowed = mayBypassGovernance(grant, step.removal.name) ? request : { ...request, mayShorten: undefined };
-    const command = hasVersionRows
-      ? await commandFor(options, allowed, step.entry)
-      : await legacyRemovalCommand(options, allowed, step.removal);
+    const command = await commandFor(options, allowed, step.entry);
     const id = step.removal.idempotency?.next();
-    if (hasVersionRows && id === undefined && command !== undefined) {
+    if (id === undefined) {
       if (batch.push(command) === commandsPerBatch) await flush();
       continue;
     }
     await flush();
-    const storeFlag = id === undefined ? {} : { storesResponse: true as const };
-    outcomes.push(
-      command && (await proposeAs(grant, replication, { ...command, ...storeFlag, requester: { isAborted, id } })),
-    );
+    const requester = { isAborted, id };
+    outcomes.push(await proposeAs(grant, replication, { ...command, storesResponse: true, requester }));
   }
   await flush();
   return outcomes;

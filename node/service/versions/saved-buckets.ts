@@ -7,10 +7,8 @@
 import { readDeletedBucket } from "../../catalog/folders/deleted-buckets.ts";
 import { bucketOf, type Folder } from "../../catalog/folders/folder.ts";
 import { isConfigured, readFolderRow } from "../../catalog/folders/read-folders.ts";
-import { hasFeature } from "../../catalog/model/level.ts";
 import type { FileName } from "../../catalog/model/names.ts";
 import { fileRange } from "../../catalog/tables/keys.ts";
-import { readLevel } from "../../catalog/tables/read-rows.ts";
 import {
   type FolderRules,
   ownS3VersionsMs,
@@ -131,10 +129,6 @@ export class SavedBuckets {
     const [kept, left] = [settingsIn(folders, returning), settingsIn(folders, omitted)];
     const hasSettings = kept.length + left.length > 0;
     if (!hasSettings && folders.every(({ createdAt }) => createdAt === undefined)) return undefined;
-    if (!hasFeature(readLevel(replication.catalog), "faithfulReverts")) {
-      if (hasSettings) this.returned.push({ name: bucket, restored: [], omitted: [...kept, ...left] });
-      return undefined;
-    }
     const protections = protectionsOf(bucket, folders);
     await checkNewBucket(this.#options, grant, bucket);
     if (protections.policy !== undefined)

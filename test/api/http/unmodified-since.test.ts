@@ -100,6 +100,6 @@ test("Conditions: a route that cannot evaluate a condition refuses the request i
   assert.equal((await file("get", "kept")).status, 200);
 });
 
-test("Conditions: a program that sends a condition with every request can still register", async () => {
-  assert.equal((await http.post("/v1/clients").set("If-None-Match", "*").send({})).status, 201);
+test("Conditions: a registration refuses a condition, which it would not evaluate", async () => {
+  assertProblem(await http.post("/v1/clients").set("If-None-Match", "*").send({}), "invalid-header");
 });

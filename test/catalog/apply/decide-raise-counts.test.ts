@@ -8,7 +8,7 @@ import { allFilesRange } from "../../../node/catalog/tables/keys.ts";
 import { readMeta } from "../../../node/catalog/tables/meta.ts";
 import { fileOfRow, readMembers } from "../../../node/catalog/tables/read-rows.ts";
 import type { RulesChange } from "../../../node/catalog/tables/rules.ts";
-import { markCappedCounts } from "../../../node/maintenance/leader/count-growth.ts";
+import { markCappedCounts } from "../../../node/migrations/folder-and-version-rows.ts";
 import {
   ann,
   count,

@@ -2,9 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { currentLevel } from "../../../node/catalog/model/level.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
-import { migrationKey } from "../../../node/catalog/tables/keys.ts";
 import { type ScriptedNode, simulate } from "../../simulator/scripted-world.ts";
 import { grantOf } from "../../support/grants.ts";
 import { chunksOf, noPreconditions } from "../../support/in-process-cluster.ts";
@@ -63,24 +61,4 @@ test("Drain: a new leader continues it, and the empty node remains a voter", () 
     await world.until("all replicas are on other nodes", () => replicasOn(drained, drained) === 0);
     assert.equal(drained.replicated.totals().present, 20);
     assert.ok(drained.replicated.configuration().voters.includes(drained.id));
-  }));
-
-test("Count growth: a node of an older release is upgraded and grown, and a new leader finishes the work", () =>
-  simulate({ nodes: 1, level: 3 }, async (world) => {
-    const [first] = world.roles;
-    const { spare } = world;
-    await depositFiles(first, 20);
-    await world.stop(first);
-    for (const { machine } of [first, spare]) machine.installedLevel = currentLevel;
-    await world.start(first);
-    await world.add(first);
-    await world.until("both vote", () => first.replicated.configuration().voters.length === 2);
-    await world.ready();
-    await first.replicated.propose({ type: "raise-level", level: currentLevel });
-    await world.until("the new node leads", () => {
-      if (first.replicated.raft().role === "leader") first.replicated.transferLeadership(spare.id);
-      return spare.replicated.raft().role === "leader";
-    });
-    await world.until("all files have two replicas", () => first.replicated.totals().present === 40);
-    await world.until("the upgrade has ended", () => first.replicated.catalog.get(migrationKey) === undefined);
   }));

@@ -16,7 +16,7 @@ import {
 import { silentLogger } from "../../../node/base/telemetry/logger.ts";
 import { foundingWrites, restoredWrites } from "../../../node/catalog/apply/apply.ts";
 import type { ReplicaReport } from "../../../node/catalog/commands/command-types.ts";
-import { currentLevel } from "../../../node/catalog/model/level.ts";
+import { currentLevel, oldestServedLevel } from "../../../node/catalog/model/level.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
 import type { Founding } from "../../../node/catalog/model/types.ts";
 import { stayingMembers } from "../../../node/catalog/placement/members.ts";
@@ -29,7 +29,6 @@ import type { NodeStatus } from "../../../node/peers/streams/node-status.ts";
 import { encodeConfiguration } from "../../../node/raft/configuration.ts";
 import type { DesiredMembers } from "../../../node/raft/types.ts";
 import { foundingOf, member, registerClient } from "../../consensus/support/node-disk.ts";
-import { firstReleaseFounding } from "../../support/first-release-founding.ts";
 import { InProcessLog, InProcessReplication } from "../../support/in-process-log.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
 import { MapCatalog } from "../../support/map-catalog.ts";
@@ -71,7 +70,6 @@ class SupervisorHarness {
       signal: new AbortController().signal,
       self: n1,
       saveLevelBackup: () => this.hasLevelBackup,
-      defaultReplicas: 2,
       cluster: Object.assign(this.replication, {
         changeMembership: (wanted: DesiredMembers) => {
           this.wanted.push(wanted);
@@ -293,8 +291,11 @@ describe("membership supervisor", () => {
     await cluster.supervisor.stop();
   });
 
-  test("the leader raises a first-release cluster to the level of its build, once, after all nodes have been up for a while", async () => {
-    const cluster = new SupervisorHarness(firstReleaseFounding, 1_000);
+  test("the leader raises a cluster of the last release to the level of its build, once, after all nodes have been up for a while", async () => {
+    const cluster = new SupervisorHarness(
+      (founding) => foundingWrites({ ...founding, level: oldestServedLevel }),
+      1_000,
+    );
     cluster.supervisor.start();
     await cluster.pass(2);
     assert.deepEqual(cluster.proposed, [], "no node has reported its level");
@@ -307,26 +308,16 @@ describe("membership supervisor", () => {
     assert.deepEqual(cluster.proposed, [], "the metadata is not saved yet");
     cluster.hasLevelBackup = true;
     await cluster.pass(10);
-    assert.deepEqual(cluster.proposed, ["raise-level", "finish-migration", "index-access", "count-files"]);
+    assert.deepEqual(cluster.proposed, ["raise-level"]);
     assert.equal(readLevel(cluster.replication.catalog), currentLevel);
     await cluster.supervisor.stop();
   });
 
-  test("the count of the buckets, which reads every file, does not hold up the scans that free space", async () => {
-    const cluster = new SupervisorHarness((founding) => foundingWrites({ ...founding, level: 5 }));
-    await cluster.deposit(n1);
-    await cluster.deleteOldFiles();
-    await cluster.replication.propose({ type: "raise-level", level: currentLevel });
-    const wallMs = cluster.clock.wallMs();
-    cluster.gossipOf = (node) => ({ status: nodeStatus(node, { wallMs }), lastSeenWallMs: 0, alive: true });
-    cluster.supervisor.start();
-    await cluster.pass(2);
-    assert.deepEqual(cluster.proposed.slice(4), ["index-access", "batch", "count-files"]);
-    await cluster.supervisor.stop();
-  });
-
   test("the wait for a higher level continues across leader changes", async () => {
-    const cluster = new SupervisorHarness(firstReleaseFounding, 1_000);
+    const cluster = new SupervisorHarness(
+      (founding) => foundingWrites({ ...founding, level: oldestServedLevel }),
+      1_000,
+    );
     const build = { version: "1.0.0", level: currentLevel };
     cluster.gossipOf = (node) => ({ status: nodeStatus(node, { build }), lastSeenWallMs: 0, alive: true });
     cluster.supervisor.start();
@@ -335,7 +326,7 @@ describe("membership supervisor", () => {
       cluster.replication.setLeader(leader);
       await cluster.pass(3);
     }
-    assert.deepEqual(cluster.proposed, ["raise-level", "finish-migration", "index-access", "count-files"]);
+    assert.deepEqual(cluster.proposed, ["raise-level"]);
     await cluster.supervisor.stop();
   });
 

@@ -256,21 +256,6 @@ test("Backup status: the files on a second remote count only while that one does
   assert.deepEqual([said("far/")?.state, said("other/")?.state], ["complete", "none"]);
 });
 
-test("Backup status: there is none below level 8, and an idle store gets one after the upgrade", async (t) => {
-  const { cluster, replication, record, said, save } = await start(t, {
-    level: 7,
-    settings: { backupEveryMs: 30_000 },
-  });
-  await cluster.until(() => record()?.backups[0]?.sizeBytes !== undefined, "the first backup is written");
-  await save("far/a");
-  assert.equal(said(), undefined);
-
-  await replication.propose({ type: "raise-level", level: 8 });
-
-  assert.equal(said()?.reason, "pending");
-  await cluster.until(() => said()?.state === "complete", "the next backup is written");
-});
-
 test("Backup status: with any number of buckets, the counts fit in a command and the store's are whole", async (t) => {
   const file = await (await start(t)).put("far/a", 10);
   const counter = new ContentsCounter(1, new Set());

@@ -85,7 +85,7 @@ test("Restore plan: a standby's mirror is no standby, because the old server doe
   await backUp();
   assert.equal((await plan()).standby, "following");
 
-  const self = { clusterId, keys, excludesOldReleases: true, mirrorId: 7 } as const;
+  const self = { clusterId, keys, mirrorId: 7 } as const;
   await claimOwner(store, { self, found: "damaged" }, systemRandom, signal);
 
   assert.equal((await plan()).standby, undefined);

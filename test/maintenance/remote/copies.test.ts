@@ -23,7 +23,7 @@ async function startCopy(t: TestContext) {
   const record = far.record() ?? assert.fail();
   const { clusterId } = readMeta(replication.catalog);
   const original = await createTestRemotes({ connect: async () => store, clusterId: () => clusterId }).open(record);
-  const log = Object.assign(new MemoryMarkLog(), { mark: record.mark, level: 6, isChanged: false });
+  const log = Object.assign(new MemoryMarkLog(), { mark: record.mark, isChanged: false });
   const raft = replication.raft.bind(replication);
   t.mock.method(replication, "raft", () => ({ ...raft(), term: term(2) }));
   const stored = () => [...store.objects.keys()].filter((key) => /^(data|backups)/.test(key));
@@ -90,15 +90,6 @@ test("Copies: a new remote stays if only its proof times out, since the leader m
   );
   const { record } = await service.remotes.add({ ...offsite, name: "other", bucket: "other" });
   assert.equal((await service.remotes.list()).at(-1)?.record.id, record.id);
-});
-
-test("Copies: below level 6, where none can be ruled out, a remote can be given up but not emptied", async (t) => {
-  const far = await startWithRemote(t, { level: 5 });
-  const { remotes } = far.service;
-  for (const isDryRun of [true, false])
-    await assert.rejects(remotes.remove("offsite", { ...emptying, isDryRun }), /raise-level/);
-  assert.equal(far.record()?.state, "active");
-  assert.equal((await remotes.remove("offsite", { acceptLoss: true })).state, "removed");
 });
 
 test("Copies: once the original has objected, only what was stored since is deleted, until a take-over", async (t) => {

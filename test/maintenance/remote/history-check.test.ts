@@ -73,27 +73,26 @@ test("History check: damage in a pack costs only the points that have the file, 
   assert.deepEqual([(await far.verify()).damaged, far.marks()], [0, [false, false, false]]);
 });
 
-for (const level of [9, 10])
-  test(`History check: it reads a replaced large file to its end, in pages, at level ${level}`, async (t) => {
-    const far = await start(t, { level, remoteTuning: { verifyPageMs: 0 } });
-    await far.put("far/dump", 20 * partBytes);
-    const points = [await far.point(), await far.point()];
-    const place = await far.placeOf("far/dump");
-    await far.put("far/dump", 10);
-    await far.point();
-    far.flip(place, 19 * partBytes);
+test("History check: it reads a replaced large file to its end, in pages", async (t) => {
+  const far = await start(t, { remoteTuning: { verifyPageMs: 0 } });
+  await far.put("far/dump", 20 * partBytes);
+  const points = [await far.point(), await far.point()];
+  const place = await far.placeOf("far/dump");
+  await far.put("far/dump", 10);
+  await far.point();
+  far.flip(place, 19 * partBytes);
 
-    assert.deepEqual(await far.verify(), {
-      damaged: 1,
-      historyFiles: 1,
-      losses: [["far/dump", ...points]],
-      skipped: [],
-    });
-
-    const { damagedAt } = far.record() ?? assert.fail();
-    await far.verify();
-    assert.deepEqual([far.marks(), far.record()?.damagedAt], [[true, true, false], damagedAt]);
+  assert.deepEqual(await far.verify(), {
+    damaged: 1,
+    historyFiles: 1,
+    losses: [["far/dump", ...points]],
+    skipped: [],
   });
+
+  const { damagedAt } = far.record() ?? assert.fail();
+  await far.verify();
+  assert.deepEqual([far.marks(), far.record()?.damagedAt], [[true, true, false], damagedAt]);
+});
 
 test("History check: its requests grow with the objects and the points, and not with their product", async (t) => {
   const far = await start(t, { remoteTuning: { verifyPageMs: 0 } });

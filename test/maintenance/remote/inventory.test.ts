@@ -40,18 +40,17 @@ test("Inventory: unknown objects, uploads and backups are counted, and only a pr
   await far.assertOnRemote();
 });
 
-for (const level of [4, 5])
-  test(`Inventory: at level ${level}, an unknown backup keeps the dead objects that it may need`, async (t) => {
-    const far = await startWithRemote(t, { level });
-    await far.put("far/file", 100);
-    await far.untilUploaded();
-    far.store.objects.set(`backups/${randomUUID()}`, bytes);
-    await far.remove("far/file");
-    await far.pass(10_000);
-    assert.equal(far.dataKeys().length, 1);
-    await prune(far);
-    await far.cluster.until(() => far.dataKeys().length === 0, "the object is deleted");
-  });
+test("Inventory: an unknown backup keeps the dead objects that it may need", async (t) => {
+  const far = await startWithRemote(t);
+  await far.put("far/file", 100);
+  await far.untilUploaded();
+  far.store.objects.set(`backups/${randomUUID()}`, bytes);
+  await far.remove("far/file");
+  await far.pass(10_000);
+  assert.equal(far.dataKeys().length, 1);
+  await prune(far);
+  await far.cluster.until(() => far.dataKeys().length === 0, "the object is deleted");
+});
 
 test("Inventory: an unknown backup holds older objects on every remote, but not those stored since", async (t) => {
   const far = await startWithRemote(t, { remoteTuning: often });
@@ -83,13 +82,6 @@ test("Inventory: a prune looks at the other remotes itself, and waits for one th
   far.cluster.remote.faults.clear();
   far.cluster.remote.objects.set(`backups/${randomUUID()}`, bytes);
   assert.deepEqual([(await prune(far)).keptFor, far.dataKeys().length], [["other"], 1]);
-});
-
-test("Inventory: it is repeated when the level rises, which lets the log record its result", async (t) => {
-  const far = await startWithRemote(t, { level: 4 });
-  far.store.objects.set(`backups/${randomUUID()}`, bytes);
-  await far.replication.propose({ type: "raise-level", level: 5 });
-  await far.cluster.until(() => far.record()?.unknown?.backups === 1, "the backup is counted");
 });
 
 test("Marks: no file turns cold under a mark that a copy from before that decision has too", async (t) => {
@@ -219,21 +211,12 @@ test("Verify: a backup that is gone or damaged is reported, and no longer counts
   assert.equal(far.store.objects.has(damaged), false);
 });
 
-for (const level of [4, 5])
-  test(`Verify: at level ${level}, a damaged owner ${level === 4 ? "is a failure" : "is written again"}`, async (t) => {
-    const far = await startWithRemote(t, { level });
-    far.lead(undefined);
-    const damaged = far.store.objects.get("owner")?.fill(0, 40, 50);
-    const verified = far.service.remotes.verify("offsite", undefined, signal);
-    await (level === 4 ? assert.rejects(verified, /"owner" is damaged/) : verified);
-    assert.equal(far.store.objects.get("owner") === damaged, level === 4);
-  });
-
-test("Marks: `owner` is written again as soon as the level rises to 6", async (t) => {
-  const far = await startWithRemote(t, { level: 5, remoteTuning: { probeEveryMs: 1e9 } });
-  const before = far.store.objects.get("owner");
-  await far.replication.propose({ type: "raise-level", level: 6 });
-  await far.cluster.until(() => far.store.objects.get("owner") !== before, "it excludes older releases");
+test("Verify: a damaged owner is written again", async (t) => {
+  const far = await startWithRemote(t);
+  far.lead(undefined);
+  const damaged = far.store.objects.get("owner")?.fill(0, 40, 50);
+  await far.service.remotes.verify("offsite", undefined, signal);
+  assert.notEqual(far.store.objects.get("owner"), damaged);
 });
 
 test("Marks: they advance with the catalog, and two remotes do not keep an idle cluster busy", async (t) => {

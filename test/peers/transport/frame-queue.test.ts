@@ -124,7 +124,7 @@ test("Frame queue: appends and proposals are bulk; heartbeats, votes, acknowledg
 
 test("Frame queue: a large frame is sent in parts, interleaved with urgent frames, and reassembled", async () => {
   const socket = new SlowSocket();
-  const queue = new FrameQueue(socket, { maxQueuedBytes: 64 << 20, supportsParts: true });
+  const queue = new FrameQueue(socket, { maxQueuedBytes: 64 << 20, splitsBulk: true });
   const large = encodeFrame("raft", 0, Buffer.alloc(600_000, 1), Buffer.alloc(7, 2));
   queue.offer(large, "bulk");
   await nextTick();
@@ -142,7 +142,7 @@ test("Frame queue: the send window limits bulk frames, but not urgent ones", asy
   const socket = new SlowSocket();
   const clock = new ManualClock();
   const window = new SendWindow(clock, 60);
-  const queue = new FrameQueue(socket, { maxQueuedBytes: 64 << 20, window, supportsParts: true });
+  const queue = new FrameQueue(socket, { maxQueuedBytes: 64 << 20, window, splitsBulk: true });
   queue.offer(encodeFrame("raft", 0, Buffer.alloc(1 << 20)), "bulk");
   const drained = async () => {
     for (let tick = 0; tick < 20; tick += 1) await socket.drain();

@@ -14,7 +14,6 @@ export async function checkOwner(store: RemoteStore, self: Claimant): Promise<vo
 export class MemoryMarkLog implements MarkLog {
   mark: Mark | undefined;
   isChanged = true;
-  level = 5;
   readOnly = false;
   isForeign = false;
   isContested = false;
@@ -39,7 +38,7 @@ export class MemoryMarkLog implements MarkLog {
   }
 
   async noteForeign(isForeign: boolean): Promise<void> {
-    this.isForeign = isForeign && this.hasMarks();
+    this.isForeign = isForeign;
   }
 
   async noteObjection(): Promise<void> {
@@ -48,14 +47,6 @@ export class MemoryMarkLog implements MarkLog {
 
   async noteProof(): Promise<void> {
     this.isProven = true;
-  }
-
-  excludesOldReleases(): boolean {
-    return this.level >= 6;
-  }
-
-  hasMarks(): boolean {
-    return this.level >= 5;
   }
 
   current(): Mark | undefined {

@@ -1,10 +1,11 @@
 /** What `table.long.test.ts` does not reach: machines that change together, and callers that must stop nothing. */
 
 import assert from "node:assert/strict";
+import { randomUUID } from "node:crypto";
 import { readdirSync } from "node:fs";
 import { test } from "node:test";
 import { systemClock } from "../../../node/base/clock.ts";
-import { newClientId, type Sha256 } from "../../../node/base/ids.ts";
+import { type ClusterId, newClientId, newIncarnation, type Sha256 } from "../../../node/base/ids.ts";
 import { noticeKeyOfRoot, sendNotice } from "../../../node/peers/invitations/member-notice.ts";
 import { readServerDirectory } from "../../../node/server/directory/server-directory.ts";
 import { slowHash } from "../../../node/service/access/chosen-secrets.ts";
@@ -58,7 +59,15 @@ test("Changed machine: only a caller with the root key stops a new store, and --
   const { site, servers } = await siteOf(t, 1);
   const [server] = servers;
   const keyId = newClientId();
-  const notice = { cluster: "another", node: node("n1"), hasMajority: true };
+  const standing = {
+    lineage: [{ clusterId: randomUUID() as ClusterId, changes: 5 }],
+    applied: 9,
+    state: "working",
+    hasSpreadVoters: true,
+    isSeparate: false,
+    hasRival: false,
+  } as const;
+  const notice = { cluster: "another", node: node("n1"), hasMajority: true, incarnation: newIncarnation(), standing };
   const call = (secretHash: Sha256) =>
     sendNotice(
       { host: "127.0.0.1", port: server.ports.peer },

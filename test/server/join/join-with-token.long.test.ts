@@ -194,12 +194,3 @@ test("Join: a token outlasts a restart of its node, and its use is refused by ev
 
   await assert.rejects(again, /already been used, by node n2/);
 });
-
-test("Join: a cluster below level 4 issues no invitation", async (t) => {
-  const node = (await InProcessServer.configured(t, "n1")).serve({ level: 3 });
-  await node.untilMembers(["n1"]);
-
-  const response = await node.request("POST", "/v1/cluster/invitations");
-
-  assert.match(await response.text(), /invitations need cluster level 4/);
-});

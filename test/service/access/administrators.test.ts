@@ -195,15 +195,6 @@ test("Administrators: the log refuses a change of groups that a promotion overto
   assert.equal((await replication.propose(command)).type, "refused");
 });
 
-test("Administrators: level 6 refuses a promotion, but not an edit that leaves a user ordinary", async () => {
-  const old = await InProcessCluster.start({ nodes: 1, level: 6, clusterSecret: "the secret of the cluster" });
-  const { add, set } = old.node(0).service.users;
-  await assert.rejects(add(old.grant, { name: "ana", password, isAdministrator: true }), /are upgraded/);
-  await add(old.grant, { name: "ana", password, isAdministrator: false });
-  await assert.rejects(set(old.grant, "ana", { isAdministrator: true }), /are upgraded/);
-  assert.equal((await set(old.grant, "ana", { isAdministrator: false, isDisabled: true })).isDisabled, true);
-});
-
 test("Administrators: detaching consoleAdmin demotes a user, and attaching it again does not promote", async () => {
   await users.add(root, { name: "imported", password, policies: ["consoleAdmin", "readonly"], isAdministrator: true });
   await users.set(root, "imported", { detach: ["readonly"] });
@@ -251,7 +242,7 @@ test("Administrators: only the last of the promoting groups demotes, and the aud
   assert.deepEqual([powersOf(await resume(user)), changes], [[], ["set-group", "set-group", "demote-user"]]);
 });
 
-test("Administrators: a promotion by name outlasts the group, and so does one that level 7 stored", async () => {
+test("Administrators: a promotion by name outlasts the group", async () => {
   const user = await addThroughGroups("kept", "former");
   await users.set(root, "kept", { isAdministrator: true });
   await groups.set(root, "former", { removeMembers: ["kept"] });
@@ -261,13 +252,6 @@ test("Administrators: a promotion by name outlasts the group, and so does one th
   await users.set(root, "holder", { attach: ["consoleAdmin"] });
   await groups.set(root, "earlier", { removeMembers: ["holder"] });
   assert.deepEqual(powersOf(await resume(holder)), everything);
-
-  const old = await InProcessCluster.start({ nodes: 1, level: 7, clusterSecret: "the secret of the cluster" });
-  const { service: at7 } = old.node(0);
-  await at7.users.add(old.grant, { name: "ana", password, isAdministrator: true, promotedThrough: ["team"] });
-  await at7.groups.set(old.grant, "team", { addMembers: ["ana"], policies: ["consoleAdmin"] });
-  await at7.groups.set(old.grant, "team", { removeMembers: ["ana"], policies: [] });
-  assert.equal((await at7.users.get(old.grant, "ana")).isAdministrator, true);
 });
 
 async function addAdminKey(by: Grant, id: string): Promise<Grant> {
@@ -318,14 +302,4 @@ test("Administrators: a key names its removed maker, and does not pass to a new 
   await addAdministrator("namesake");
   assert.equal((await service.keys(root)).find(({ name }) => name === "orphan")?.madeBy?.name, "namesake");
   assert.deepEqual(await users.lastingKeys(root, "namesake"), []);
-});
-
-test("Administrators: level 7 makes keys without a maker, and refuses to remove keys by their maker", async () => {
-  const old = await InProcessCluster.start({ nodes: 1, level: 7, clusterSecret: "the secret of the cluster" });
-  const { service: at7 } = old.node(0);
-  await at7.users.add(old.grant, { name: "ana", password, isAdministrator: true });
-  const ana = await at7.authenticate({ clientId: "ana", secret: password });
-  assert.equal((await at7.addKey(ana, { ...allFiles, isAdmin: true })).key.madeBy, undefined);
-  await assert.rejects(at7.users.set(old.grant, "ana", { removeKeys: true }), /are upgraded/);
-  await at7.users.remove(old.grant, "ana");
 });

@@ -174,31 +174,3 @@ test("Keys: the last places are kept for the owner", async (t) => {
   await assert.rejects(service.addKey(emil, writer), { code: "limit-reached", message: /kept for the owner/ });
   await service.addKey(owner, writer);
 });
-
-test("Keys: at level 5, released requests work as before, and new ones wait for the upgrade", async () => {
-  const old = await InProcessCluster.start({ nodes: 1, level: 5 });
-  const { service: before } = old.node(0);
-  const { key, secret } = await before.addKey(old.grant, { ...writer, isAdmin: true });
-  const admin = await before.authenticate({ clientId: key.keyId, secret });
-  assert.equal((await before.users.addServiceAccount(admin, { parent: key.keyId })).key.parent, old.grant.clientId);
-  await before.addKey(old.grant, { ...writer, can: "read", isAdmin: false });
-  await before.users.add(old.grant, { name: "anna", password });
-  await before.users.addServiceAccount(old.grant, { parent: "anna", id: "job" });
-  const anna = await before.authenticate({ clientId: "anna", secret: password });
-  for (const attempt of [
-    () => before.addKey(old.grant, writer),
-    () => before.addKey(anna, writer),
-    () => before.removeKey(anna, "job"),
-    () => before.groups.set(old.grant, "staff", {}),
-  ])
-    await assert.rejects(attempt, { code: "forbidden", message: /upgraded/ });
-});
-
-test("Keys: at level 6, edits and policies about making keys wait for the upgrade", async () => {
-  const old = await InProcessCluster.start({ nodes: 1, level: 6 });
-  const { service: before } = old.node(0);
-  await before.users.addServiceAccount(old.grant, { parent: old.grant.clientId, id: "job" });
-  await assert.rejects(before.users.editServiceAccount(old.grant, "job", { isDisabled: true }), /are upgraded/);
-  await assert.rejects(before.policies.set(old.grant, { name: "no-keys", document: noKeys }), /feature level 7/);
-  assert.throws(() => before.policies.checkTemporaryKey(old.grant, noKeys), /feature level 7/);
-});

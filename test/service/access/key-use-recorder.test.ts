@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { newClientId } from "../../../node/base/ids.ts";
 import { systemRandom } from "../../../node/base/random-source.ts";
-import { currentLevel } from "../../../node/catalog/model/level.ts";
 import { readAccessKey } from "../../../node/catalog/tables/access-keys.ts";
 import { readClient } from "../../../node/catalog/tables/read-rows.ts";
 import { InProcessCluster } from "../../support/in-process-cluster.ts";
@@ -56,20 +55,6 @@ test("Keys: a node that is about to stop writes the uses that wait", async () =>
   const { cluster, stored, lastMs } = await pollingKey();
   await cluster.node(1).service.flushUses();
   assert.deepEqual(stored(), [lastMs, lastMs]);
-});
-
-test("Keys: uses are recorded only once the cluster's level supports the command", async () => {
-  const cluster = await InProcessCluster.start({ nodes: 1, level: 2 });
-  const { service, replication } = cluster.node(0);
-  const use = () => {
-    service.recordUse(cluster.grant);
-    cluster.clock.advance(minuteMs);
-  };
-  use();
-  assert.ok(replication.proposed.every(({ type }) => type !== "note-uses"));
-  await replication.propose({ type: "raise-level", level: currentLevel });
-  use();
-  await cluster.until(async () => cluster.grant.client.usedAt !== undefined, "the use is recorded");
 });
 
 test("Keys: a closed service records no more uses", async () => {

@@ -167,25 +167,6 @@ test("People: the newest token counts although the provider's clock is far ahead
   assert.equal((await signIn("jo", ["readonly"], { iat: now + 600 })).may("add", "b/a"), false);
 });
 
-test("People: at level 6 the token used last counts, and no policy has a name of level 7", async () => {
-  const atLevel6 = await InProcessCluster.start({ nodes: 1, level: 6, clusterSecret: "the secret of level 6" });
-  const old = atLevel6.node(0).service;
-  const { grant } = await old.ensureRootKey(undefined);
-  const document = JSON.stringify({ Statement: get("Deny", { Resource: "*" }) });
-  await assert.rejects(old.policies.set(grant, { name: "no pay", document }), /level/);
-  const who = { issuer: "https://id.example", subject: "kim", untilMs: cluster.clock.wallMs() };
-  for (const [iat, name] of [
-    [20, "readonly"],
-    [10, "readwrite"],
-  ] as const) {
-    const person = await old.users.signInExternal({ ...who, claims: { iat }, policyNames: [name, "no pay"] });
-    assert.deepEqual(
-      [person.key?.policies, person.key?.authority, person.may("get", "b/a")],
-      [[name], undefined, true],
-    );
-  }
-});
-
 test("People: a claim gives a home folder, and one that is no plain name widens nothing", async () => {
   const home = arn(`home/${variable("jwt:preferred_username")}/*`);
   await setPolicy("home", { Effect: "Allow", Action: "s3:*", Resource: [home, arn("shared/*")] });

@@ -47,9 +47,3 @@ test("Clients: a slow removal reports what is left, and the next request continu
   await assert.rejects(cluster.deposit(1, "late", Buffer.from("1"), { grant }), { code: "unauthenticated" });
   assert.equal(await cluster.node(1).service.removeClient(client.clientId), undefined);
 });
-
-test("Clients: a removal does not start if the cluster's level is too low to finish it", async () => {
-  const older = await InProcessCluster.start({ nodes: 1, level: 2 });
-  await assert.rejects(older.node(0).service.removeClient(older.client), { code: "no-quorum" });
-  assert.equal((await older.node(0).service.client(older.client)).isDisabled, undefined);
-});

@@ -112,11 +112,3 @@ test("Root key: if each node has its own variables, no earlier key comes back on
     ["created", "changed", "superseded"],
   );
 });
-
-test("Root key: a node's own variables are refused at a level that would forget the key that they replace", async (t) => {
-  const { service } = (await InProcessCluster.start({ nodes: 1, level: 4 }, t)).node(0);
-  const own = { ...admin, isPerNode: true };
-  await assert.rejects(service.ensureRootKey(own), { code: "config-invalid", message: /node raise-level/ });
-  await service.ensureRootKey(admin);
-  assert.equal((await service.ensureRootKey(own)).outcome, "unchanged");
-});

@@ -19,19 +19,14 @@ async function entriesOf(cluster: InProcessCluster, act: () => Promise<unknown>)
   return replication.applied - before;
 }
 
-test("Batch operations: a batch is one log entry, or one entry per file at level 2", async () => {
-  for (const [level, entries] of [
-    [3, 1],
-    [2, 5],
-  ] as const) {
-    const cluster = await InProcessCluster.start({ nodes: 3, level });
-    const { service } = cluster.node(0);
-    const { grant } = cluster;
-    const files = ["a", "b", "c", "d", "e"].map((name) => file(name));
-    assert.equal(await entriesOf(cluster, () => service.depositBatch({ grant }, files)), entries);
-    const removals = files.map(({ name, preconditions }) => ({ type: "remove", name, preconditions }) as const);
-    assert.equal(await entriesOf(cluster, () => service.changeBatch({ grant }, removals)), entries);
-  }
+test("Batch operations: a batch is one log entry", async () => {
+  const cluster = await InProcessCluster.start({ nodes: 3 });
+  const { service } = cluster.node(0);
+  const { grant } = cluster;
+  const files = ["a", "b", "c", "d", "e"].map((name) => file(name));
+  assert.equal(await entriesOf(cluster, () => service.depositBatch({ grant }, files)), 1);
+  const removals = files.map(({ name, preconditions }) => ({ type: "remove", name, preconditions }) as const);
+  assert.equal(await entriesOf(cluster, () => service.changeBatch({ grant }, removals)), 1);
 });
 
 test("Batch operations: a retry that is split differently finds the stored response of each file", async () => {
@@ -75,36 +70,6 @@ test("Batch operations: several changes to one file are applied in order", async
   ]);
   assert.ok(results.every((result) => "value" in result));
   await assert.rejects(cluster.record(0, "a"), { code: "file-not-found" });
-});
-
-test("Batch operations: several changes to one file are also applied in order at level 2, where each is its own entry", async () => {
-  const cluster = await InProcessCluster.start({ nodes: 1, level: 2 });
-  const { service } = cluster.node(0);
-  const { grant } = cluster;
-  await service.depositBatch({ grant }, [file("a")]);
-  const common = { name: parseFileName("a"), preconditions: noPreconditions };
-  const results = await service.changeBatch({ grant }, [
-    { type: "edit", metadata: { contentType: "text/x-a" }, ...common },
-    { type: "remove", ...common },
-  ]);
-  assert.deepEqual(
-    results.map((result) => ("value" in result ? result.value.type : result.refusal.code)),
-    ["edited", "removed"],
-  );
-});
-
-test("Batch operations: at level 2, a second change of the same kind is not mistaken for a retry of the first", async (t) => {
-  const cluster = await InProcessCluster.start({ nodes: 1, level: 2 }, t);
-  const { service } = cluster.node(0);
-  const { grant } = cluster;
-  const common = { name: parseFileName("a"), preconditions: noPreconditions };
-  const edit = (contentType: string) => ({ type: "edit", metadata: { contentType }, ...common }) as const;
-  const context = () => ({ grant, idempotency: new BatchIdempotency({ grant, key: "a key" }) });
-  const editTwice = () => service.changeBatch(context(), [edit("text/x-a"), edit("text/x-b")]);
-  await service.depositBatch({ grant }, [file("a")]);
-  assert.ok((await editTwice()).every((result) => "value" in result));
-  assert.equal((await cluster.record(0, "a")).contentType, "text/x-b");
-  assert.equal(await entriesOf(cluster, editTwice), 0);
 });
 
 test("Batch operations: a quorum timeout delays a batch but fails no file, whether or not the entry was committed", async (t) => {

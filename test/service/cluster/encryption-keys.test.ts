@@ -8,7 +8,6 @@ import { OperatorKey } from "../../../node/encryption/operator-key.ts";
 import { adoptOperatorKey, encryptionKeyOperations } from "../../../node/service/cluster/encryption-keys.ts";
 import { keyTrouble } from "../../../node/service/cluster/key-trouble.ts";
 import { foundingOf } from "../../consensus/support/node-disk.ts";
-import { firstReleaseFounding } from "../../support/first-release-founding.ts";
 import { InProcessLog, InProcessReplication } from "../../support/in-process-log.ts";
 import { nodeStatus } from "../../support/node-status.ts";
 
@@ -47,15 +46,12 @@ test("Cluster keys: nodes that race make one key, and none reports meanwhile tha
   assert.equal(new Set(nodes.map(({ keyring }) => keyring.current().id)).size, 1);
 });
 
-test("Cluster keys: without a key or the level, the refusal names the next step", async () => {
-  const log = new InProcessLog(foundingOf("n1"), firstReleaseFounding);
-  const [keyless, early] = [nodeOf(log, "n1", []), nodeOf(log, "n1", [key])];
-  await adoptOperatorKey(early);
+test("Cluster keys: without a key, the refusal names the next step", async () => {
+  const keyless = nodeOf(new InProcessLog(foundingOf("n1")), "n1", []);
 
   const code = "encryption-not-set-up";
   assert.throws(() => keyless.keyring.current(), { code, message: /DEPOSITO_ENCRYPTION_KEY=NAME:BASE64/ });
-  assert.throws(() => early.keyring.current(), { code, message: /deposito node raise-level/ });
-  await assert.rejects(encryptionKeyOperations(early).finishRotation(), /has no encryption key/);
+  await assert.rejects(encryptionKeyOperations(keyless).finishRotation(), /has no encryption key/);
 });
 
 test("Cluster keys: no change drops a key or its last wrap, and a rotation waits for nodes that are down", async () => {

@@ -21,12 +21,3 @@ test("Machine removal: locked files are not given up while any node of the machi
   cluster.takeDown(2);
   await assert.rejects(service.removeMachine("c", { acceptLoss: true }), { message: /^node n4 is up and may hold/ });
 });
-
-test("Machine removal: at level 4, only a machine with one node can be removed", async (t) => {
-  const { service } = (await InProcessCluster.start({ nodes: 4, hosts, level: 4 }, t)).node(0);
-  await assert.rejects(service.removeMachine("c", { acceptLoss: false }), {
-    code: "node-mismatch",
-    message: /starting with deposito node remove n3$/,
-  });
-  assert.deepEqual(await service.removeMachine("b", { acceptLoss: false }), ["n2"]);
-});

@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { test } from "node:test";
-import { type NodeId, newIncarnation } from "../../../node/base/ids.ts";
-import { blankHello } from "../../../node/consensus/membership/founding.ts";
+import { type NodeId } from "../../../node/base/ids.ts";
 import { InProcessCluster } from "../../support/in-process-cluster.ts";
 
 const [n1, n2, n3, n4] = ["n1", "n2", "n3", "n4"] as NodeId[] as [NodeId, NodeId, NodeId, NodeId];
@@ -30,15 +29,4 @@ test("Changing a node: a role is refused if it leaves no reachable majority, but
   await assert.rejects(service.setMember(n1, { role: "storage" }), { code: "last-voter" });
   await assert.rejects(service.setMember(n3, { role: "voter" }), { code: "node-unreachable", message: /n3 is down/ });
   await assert.rejects(service.setMember(n4, { role: "auto" }), { code: "node-not-found" });
-});
-
-test("Changing a node: below level 4 it is refused, and so is adding a node with a machine", async (t) => {
-  const cluster = await InProcessCluster.start({ nodes: 3, level: 3 }, t);
-  const { service } = cluster.node(0);
-  const refusal = { code: "node-mismatch", message: /from level 4: upgrade all nodes/ };
-  await assert.rejects(service.setMember(n2, { zone: "cellar" }), refusal);
-  const peer = { host: "127.0.0.1", port: 4104 };
-  cluster.onHello = () =>
-    blankHello({ id: n4, incarnation: newIncarnation(), role: "voter", zone: "d", machine: "m", api: peer, peer });
-  await assert.rejects(service.addMember(n4, peer), refusal);
 });

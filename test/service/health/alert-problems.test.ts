@@ -24,10 +24,6 @@ test("Alert problems: each fault is listed once, and neither a known nor an unkn
   assert.deepEqual(problemsOf([{ alerts }, { alerts: [twin] }]), ["node-duplicated n3", "other-store b:9000"]);
 });
 
-test("Alert problems: only an older node's text is a problem of its own", () => {
-  assert.deepEqual(problemsOf([{ trouble: "why", alerts: [] }, { trouble: "why" }]), ["node-trouble n2"]);
-});
-
 test("Alert problems: the last alerts of a node that is down do not count", () => {
   assert.deepEqual(problemsOf([{ alerts: [twin] }], "down"), []);
 });

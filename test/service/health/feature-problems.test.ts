@@ -179,7 +179,6 @@ test("Problems: a remote's faults are warnings, and its backlog and foreign cont
     ],
   ];
   for (const [change, expected] of cases) assert.equal(added({ remotes: [{ ...remote, ...change }] }), expected);
-  assert.doesNotMatch(added({ level: 8, remotes: [{ ...remote, record: recordWith({ isBackup: true }) }] }), /history/);
 
   // A rehearsal must not be advised to take the backup from the server that is in use.
   for (const [isReadOnly, expected] of [

@@ -10,10 +10,3 @@ test("Remove: a removed file is gone on every node", async () => {
   await cluster.node(2).service.remove(parseFileName("gone"), { ...noPreconditions, grant: cluster.grant });
   for (const at of [0, 1, 2]) await assert.rejects(cluster.retrieve(at, "gone"), { code: "file-not-found" });
 });
-
-test("Remove: a name that the cluster's level does not allow yet is reported as not found", async () => {
-  const old = await InProcessCluster.start({ nodes: 1, level: 2 });
-  const name = parseFileName("Icon\r");
-  const removal = old.node(0).service.remove(name, { ...noPreconditions, grant: old.grant });
-  await assert.rejects(removal, { code: "file-not-found" });
-});

@@ -87,40 +87,15 @@ test("Policies: a bucket's policy needs a principal, stays in its bucket, and le
   assert.deepEqual({ reads, lists, allowsWrites }, { reads: ["*"], lists: [""], allowsWrites: false });
 });
 
-test("Policies: below level 6 a policy is stored as rights on folders, or refused if those cannot say it", () => {
-  const store = (level: number) => (document: object) => storedPolicy(JSON.stringify(document), level);
-  const beyondFolders = [
-    deny("GetObject", "b/p/*"),
-    allow("GetObject", "b/state"),
-    allow("PutObjectRetention PutObjectLegalHold", "b/*"),
-    allow("PutBucketVersioning", "b"),
-    allow("GetObject", "b/*/public/*"),
-    allow("GetObject", `b/\${aws:username}/*`),
-    { ...read, Resource: undefined, NotResource: `${arn}b/*` },
-    when({ IpAddress: { "aws:SourceIp": "192.0.2.0/24" } }),
-    allow("ListBucket", "b", { StringNotLike: { "s3:prefix": "p/*" } }),
-    { Effect: "Allow", Action: "admin:Prometheus" },
-  ];
-  const reason = /needs feature level 6, and the cluster is at level 5: .*deposito node raise-level/;
-  assertRefusals(
-    store(5),
-    read,
-    beyondFolders.map((statement) => [statement, reason]),
-  );
-  assert.equal(store(6)(documentOf(...beyondFolders)).isExact, true);
-
-  const { rights, isExact } = store(5)(documentOf(allow("GetObject", "b/p/*"), allow("ListBucket", "b", like("p/*"))));
-  assert.deepEqual([rights, isExact], [[{ prefix: "b/p/", actions: ["list", "get"] }], undefined]);
-  const many = documentOf(allow("ListBucket", "b", like(...Array.from({ length: 101 }, (_, at) => `${at}/*`))));
-  assert.throws(() => store(5)(many), { message: /^the policy needs feature level 6/ });
-  assert.throws(() => storedPolicy(" ".repeat(maxPolicyBytes + 1), 6), { message: /at most \d+ bytes/ });
+test("Policies: an oversized policy is refused before it is parsed", () => {
+  assert.throws(() => storedPolicy(" ".repeat(maxPolicyBytes + 1)), { message: /at most \d+ bytes/ });
 });
 
 test("Policies: a user's policy with everyone as its Principal is stored and compared as one without", () => {
   const plain = JSON.stringify(documentOf(read));
   for (const Principal of ["*", { AWS: "*" }, { AWS: ["*"] }]) {
     const document = JSON.stringify(documentOf({ ...read, Principal }));
-    assert.deepEqual(storedPolicy(document, 6), storedPolicy(plain, 6));
+    assert.deepEqual(storedPolicy(document), storedPolicy(plain));
     assert.ok(isSameDocument(plain, document));
   }
 });

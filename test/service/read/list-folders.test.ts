@@ -3,15 +3,15 @@ import { test } from "node:test";
 import fc from "fast-check";
 import { systemClock } from "../../../node/base/clock.ts";
 import { TickLimiter } from "../../../node/base/flow/tick-limiter.ts";
+import { currentLevel } from "../../../node/catalog/model/level.ts";
 import type { CatalogReader } from "../../../node/catalog/model/types.ts";
-import { readRecount } from "../../../node/catalog/tables/bucket-totals.ts";
 import { accessKeyRange, parseAccessKeyKey } from "../../../node/catalog/tables/keys.ts";
 import { list } from "../../../node/service/read/list.ts";
 import type { ListRequest } from "../../../node/service/read/list-types.ts";
 import { ann, founding, nodes, remove, TestCatalog } from "../../catalog/support/fixture.ts";
 import { folderRowsRange } from "../../catalog/support/folder-invariants.ts";
 import { byKey, put } from "../../catalog/support/history-fixture.ts";
-import { allFiles, checkCatalog } from "../../catalog/support/invariant-checker.ts";
+import { checkCatalog } from "../../catalog/support/invariant-checker.ts";
 import { grantOf, grantTo } from "../../support/grants.ts";
 import { examples } from "../../support/long-form.ts";
 import { MapCatalog } from "../../support/map-catalog.ts";
@@ -25,20 +25,6 @@ test("Folder rows: a listing reads one row for each entry, however full the fold
   const cost = await listing(catalogOf(names), { prefix: "t/" });
   assert.deepEqual(cost.page, { records: ["t/", "t/_SUCCESS", "t/z"], prefixes: folders, next: undefined });
   assert.deepEqual([cost.rows, cost.seeks], [23, 0]);
-});
-
-test("Folder rows: a listing shows the folders of an earlier level before, while and after they are counted", async () => {
-  const names = folders.map((folder) => `${folder}old`);
-  const catalog = catalogOf(names, 5);
-  catalog.apply({ type: "raise-level", level: 6 });
-  const { since } = readRecount(catalog) ?? assert.fail("no count is due");
-  for (const { clientId, name } of allFiles(catalog)) {
-    assert.deepEqual((await listing(catalog, { prefix: "t/" })).page.prefixes, folders);
-    catalog.apply({ type: "count-files", since, files: [{ clientId, name }], isLast: name === names.at(-1) });
-  }
-  put(catalog, "t/p10/new", "x", 100);
-  const { page, rows } = await listing(catalog, { prefix: "t/" });
-  assert.deepEqual([page.prefixes, rows], [folders, folders.length]);
 });
 
 test("Folder rows: a key sees only the folders that it may list", async () => {
@@ -96,7 +82,7 @@ test("Folder rows: every page equals that of a catalog without them, after depos
   );
 });
 
-function catalogOf(names: readonly string[], level = 6): TestCatalog {
+function catalogOf(names: readonly string[], level = currentLevel): TestCatalog {
   const catalog = new TestCatalog({ ...founding(nodes(3)), level });
   for (const [at, name] of names.entries()) assert.equal(put(catalog, name, "x", 1000 + at).type, "deposited");
   return catalog;

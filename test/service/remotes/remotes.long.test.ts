@@ -99,12 +99,6 @@ test("Remotes: a name must differ from remotes, nodes and storage classes, ignor
     await assert.rejects(remotes.add({ ...offsite, name, prefix: "two/" }), { code: "name-taken" }, name);
 });
 
-test("Remotes: below level 4, adding names the next step and contacts no store", async () => {
-  const { store, remotes } = await start({ level: 3 });
-  await assert.rejects(remotes.add(offsite), { message: /level 4.*deposito node raise-level/ });
-  assert.deepEqual(store.calls, []);
-});
-
 test("Remotes: a retry on any node gets the same recovery key, even a concurrent one, and no other request does", async () => {
   const { cluster, remotes } = await start();
   const context = { key: randomUUID() };

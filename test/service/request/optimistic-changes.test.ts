@@ -4,8 +4,6 @@ import { afterEach, test } from "node:test";
 import { DepositoError } from "../../../node/base/errors.ts";
 import type { NodeId, ReplicaCount } from "../../../node/base/ids.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
-import { levelKey } from "../../../node/catalog/tables/keys.ts";
-import { encodeLevel } from "../../../node/catalog/tables/row-codec.ts";
 import { RequestIdempotency } from "../../../node/service/request/idempotency.ts";
 import type { DepositResult } from "../../../node/service/types.ts";
 import {
@@ -262,18 +260,6 @@ test("Optimistic changes: a retry succeeds if the other attempt's optimistic pro
     idempotency: keyed(name, key),
   });
   assert.equal(again.outcome, "replaced");
-});
-
-test("Optimistic changes: while an older release may serve a retry, no proposal is made that stale state could get refused", async (t) => {
-  const { catalog, proposed } = cluster.node(1).replication;
-  const newer = catalog.get(levelKey);
-  t.after(() => catalog.write([{ key: levelKey, value: newer }]));
-  catalog.write([{ key: levelKey, value: encodeLevel(2) }]);
-  const before = proposed.length;
-  const more = { idempotency: keyed("mixed", randomUUID()) };
-  const createExisting = () => cluster.deposit(0, "mixed", someBytes(10));
-  const { outcome, barriers } = await depositOnStaleNode(createExisting, "mixed", someBytes(11), more);
-  assert.deepEqual([outcome, barriers, proposed.length - before], ["replaced", 1, 1]);
 });
 
 function failStoresOnOtherNodes() {

@@ -59,14 +59,3 @@ test("Oversized commands: the rules of one bucket have a limit, and those of all
   await replace("a/", 1);
   assert.equal((await rules.changeable(cluster.grant)).length, 16);
 });
-
-test("Oversized commands: at level 3, rules beyond a client's limit are refused, and fewer are accepted again", async () => {
-  const cluster = await InProcessCluster.start({ nodes: 1, level: 3 });
-  const { rules } = cluster.node(0).service;
-  const add = (folder: string) => rules.replace(cluster.grant, folder, () => [{ folder, lifecycle }]);
-  for (let at = 0; at < 15; at++) await add(`b${at}/`);
-  await assert.rejects(add("more/"), { code: "limit-reached", message: /rules of all folders/ });
-  await rules.replace(cluster.grant, "b0/", () => []);
-  await add("more/");
-  assert.equal((await rules.changeable(cluster.grant)).length, 15);
-});

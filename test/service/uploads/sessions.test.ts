@@ -48,17 +48,6 @@ test("Uploads: after a later sign-in with more rights, a session uploads with it
   }
 });
 
-test("Uploads: at level 7, whose nodes would ignore its limits, such a session must sign in again", async () => {
-  const atLevel7 = await InProcessCluster.start({ nodes: 1, level: 7, clusterSecret: "the secret of level 7" });
-  const old = atLevel7.node(0).service;
-  await old.ensureRootKey(undefined);
-  const weak = await signIn(["writeonly"], old);
-  const { uploadId } = await old.uploads.create(await weak(), infoOf("a/old", 1));
-  await signIn(["readwrite"], old);
-  await assert.rejects(old.uploads.append(await weak(), uploadId as UploadId, partOf("a")), /sign in again/);
-  await assert.rejects(old.uploads.create(await weak(), infoOf("a/old", 0)), /sign in again/);
-});
-
 test("Sessions: one makes no key once a later sign-in lacks its policy with a Deny", async () => {
   const Statement = { Effect: "Deny", Action: "s3:GetObject", Resource: "*" };
   await service.policies.set(root, { name: "blind", document: JSON.stringify({ Statement }) });

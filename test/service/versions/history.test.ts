@@ -2,20 +2,17 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { ownEntries } from "../../../client/base/follow-moves.ts";
 import { TickLimiter } from "../../../node/base/flow/tick-limiter.ts";
-import { version } from "../../../node/base/ids.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
-import type { S3Entry } from "../../../node/catalog/versions/history-entries.ts";
-import type { VersionId } from "../../../node/catalog/versions/s3-version-id.ts";
 import { BatchIdempotency } from "../../../node/service/request/batch-idempotency.ts";
 import type { Grant } from "../../../node/service/request/grant.ts";
 import { type VersionsRequest, versionRefOf } from "../../../node/service/versions/list-versions.ts";
 import type { RevertFolderRequest } from "../../../node/service/versions/revert-folder.ts";
-import { s3EntriesOf, uniqueIdOf } from "../../../node/service/versions/s3-find.ts";
+import { s3EntriesOf } from "../../../node/service/versions/s3-find.ts";
 import { InProcessCluster, noPreconditions } from "../../support/in-process-cluster.ts";
 
 /** Starts a cluster that keeps an undo history. Each change advances the clock by one second. */
-async function start(t: TestContext, level?: number) {
-  const cluster = await InProcessCluster.start({ nodes: 2, ...(level && { level }) }, t);
+async function start(t: TestContext) {
+  const cluster = await InProcessCluster.start({ nodes: 2 }, t);
   const { service, replication } = cluster.node(0);
   const { grant, clock } = cluster;
   await service.rules.set(grant, "", { restorableMs: 1e9 });
@@ -225,46 +222,6 @@ test("Purge: a retry keeps the versions that became noncurrent in the meantime",
     (await list({ prefix: "" })).versions.map((each) => each.record.blob.blobId),
     [record.blob.blobId],
   );
-});
-
-const idOf = (entry: S3Entry | undefined): VersionId =>
-  entry?.type === "marker"
-    ? { type: "marker", id: entry.id, position: entry.position }
-    : { type: "version", blobId: uniqueIdOf(entry ?? assert.fail()) };
-
-for (const isRaised of [false, true])
-  test(`S3 versions from level 3 can be deleted by their original ids, ${isRaised ? "before they are migrated" : "at level 3"}`, async (t) => {
-    const { put, remove, service, grant, cluster, s3Entries, files } = await start(t, 3);
-    await service.rules.set(grant, "b/", { s3Versions: "enabled" });
-    for (const text of ["one", "two", "three"]) {
-      await put("b/a", text);
-      if (text !== "two") await remove("b/a");
-    }
-    const [top, three, two, between] = (await s3Entries("b/a")).map(idOf);
-    if (isRaised) await cluster.node(0).replication.propose({ type: "raise-level", level: 4 });
-    const after = async (id: VersionId | undefined) => {
-      const refusals = await service.versions.s3.remove({
-        grant,
-        removals: [{ name: parseFileName("b/a"), id: id ?? assert.fail() }],
-      });
-      assert.equal(refusals.size, 0);
-      return (await files())["b/a"];
-    };
-    assert.deepEqual(
-      [await after(between), await after(top), await after(three), await after(two)],
-      [undefined, "three", "two", "one"],
-    );
-  });
-
-test("Revert: at level 3 a version is restored as in that release, but never over bytes that would not be kept", async (t) => {
-  const { put, files, service, grant } = await start(t, 3);
-  const { record } = await put("a", "one");
-  const second = await put("a", "two");
-  await service.versions.revert({ grant, name: record.name, version: record.version });
-  assert.deepEqual(await files(), { a: "one" });
-  await service.rules.set(grant, "", { restorableMs: 0 });
-  const back = service.versions.revert({ grant, name: record.name, version: version(second.record.version) });
-  await assert.rejects(back, { code: "precondition-failed" });
 });
 
 test("Folder revert: extending the retention does not report history as complete that a shorter rule had dropped", async (t) => {

@@ -163,7 +163,6 @@ export class ReplicaChecks {
       return `${command.type} is proposed before the cluster has reached its level`;
     });
     if (command.type === "raise-level") this.#coverage.count("levels raised");
-    if (command.type === "migrate") this.#coverage.count("versions migrated", command.versions.length);
     if (command.type === "deposit" || command.type === "edit") {
       this.#track(readFile(catalog, command.clientId, command.name));
       const { name, replicas } = command;

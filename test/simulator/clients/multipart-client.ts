@@ -7,8 +7,6 @@
 import { hash } from "node:crypto";
 import { DepositoError, type ErrorCode } from "../../../node/base/errors.ts";
 import { type NodeId, newBlobId } from "../../../node/base/ids.ts";
-import { hasFeature } from "../../../node/catalog/model/level.ts";
-import { isSortedId } from "../../../node/catalog/model/multipart-names.ts";
 import { type FileName, parseFileName } from "../../../node/catalog/model/names.ts";
 import { sizeOf } from "../../../node/catalog/model/seal.ts";
 import { type FileRecord, type SealKind, sealKinds } from "../../../node/catalog/model/types.ts";
@@ -54,8 +52,6 @@ interface StartedUpload {
   readonly id: string;
   readonly target: FileName;
   readonly kind: SealKind | undefined;
-  /** False if the cluster may have been at a level that does not record how an upload ends. */
-  readonly endsOnce: boolean;
   /** The ending that a response has shown. */
   ending?: string;
 }
@@ -120,10 +116,9 @@ class MultipartClient {
   async #create(target: FileName): Promise<StartedUpload | undefined> {
     const { plan, timeline } = this.#world;
     const random = this.#random;
-    const wanted = random.happens(0.4) ? random.pick(sealKinds) : undefined;
+    const kind = random.happens(0.4) ? random.pick(sealKinds) : undefined;
     const replicas = random.pick([plan.minReplicas, plan.nodes]);
     return await this.#call(async (uploads): Promise<StartedUpload> => {
-      const kind = uploads.service.buckets.allowsEncryption() ? wanted : undefined;
       const encryption = encryptionOf(uploads.service, kind);
       const id = await writeUpload(uploads, newUploadId(uploads.context.grant, toRandomSource(random)), {
         bucket: allFilesBucket,
@@ -134,7 +129,7 @@ class MultipartClient {
         checksum: undefined,
         encryption: encryption && { kind: encryption.kind, keyId: encryption.key.id },
       });
-      return { id, target, kind, endsOnce: isSortedId(id) || hasFeature(plan.startLevel, "uploadOutcomes") };
+      return { id, target, kind };
     });
   }
 
@@ -297,7 +292,7 @@ function noteEnding(upload: StartedUpload, ending: string): void {
   upload.ending ??= ending;
   assertCheck(
     "Uploads",
-    upload.ending === ending || !upload.endsOnce,
+    upload.ending === ending,
     () => `upload ${upload.id} ended with ${upload.ending} and with ${ending}`,
   );
 }

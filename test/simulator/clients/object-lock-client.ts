@@ -66,7 +66,6 @@ export class ObjectLockClient {
   async tryAllRemovals(coordinator: NodeId | undefined): Promise<void> {
     const client = this.#client;
     if (client === undefined || coordinator === undefined) return;
-    // If nodes are lost, the cluster may still be at an older level, which cannot disable clients.
     const deadlineMs = this.#world.timeline.nowMs + enableTimeoutMs;
     while (!(await this.#enable(client, coordinator))) {
       if (this.#world.timeline.nowMs > deadlineMs) return;

@@ -7,7 +7,7 @@ import { createPublicationModel, type PublicationOperation, type PublicationResu
 
 type Call = Invocation<PublicationOperation, PublicationResult>;
 
-const model = createPublicationModel({ invalidatesAcls: true });
+const model = createPublicationModel();
 const publish: PublicationOperation = { type: "publish", client: "p1", name: "show", opens: "marked" };
 const withdraw: PublicationOperation = { type: "withdraw", client: "p1" };
 const mark = (isPublic: boolean): PublicationOperation => ({ type: "mark", client: "p1", isPublic });

@@ -33,16 +33,11 @@ interface Folder {
 }
 
 /**
- * From level 4 on, turning off a folder's ACLs invalidates them. In a run that starts at a lower level, an ACL may
- * survive that.
+ * Turning off a folder's ACLs invalidates them.
  */
-export function createPublicationModel({
-  invalidatesAcls,
-}: {
-  readonly invalidatesAcls: boolean;
-}): Model<PublicationOperation, PublicationResult> {
+export function createPublicationModel(): Model<PublicationOperation, PublicationResult> {
   return {
-    perform: (state, operation) => perform(state, operation, invalidatesAcls),
+    perform,
     sameResult: (expected, found) => expected === found || expected === found.replace(/^(shown|hidden)/, "either"),
     isReadOnly: ({ type }) => type === "look",
     provesNoChange: (result) => result !== "done",
@@ -52,7 +47,6 @@ export function createPublicationModel({
 function perform(
   state: State,
   operation: PublicationOperation,
-  invalidatesAcls: boolean,
 ): { readonly state: State; readonly result: PublicationResult } {
   const folders = state === undefined ? [] : (JSON.parse(state) as readonly Folder[]);
   if (operation.type === "look") {
@@ -68,7 +62,7 @@ function perform(
   // The key order is fixed, so that equal states serialize to equal strings.
   const before: Folder = { client, name: undefined, opens: undefined, acl: "hidden", hadPublic: false, ...existing };
   const changed = applyOperation(before, operation);
-  const all = [...others, changed.opens === "marked" ? changed : withoutAcls(changed, invalidatesAcls)];
+  const all = [...others, changed.opens === "marked" ? changed : withoutAcls(changed)];
   return { state: JSON.stringify(all.toSorted((one, other) => (one.client < other.client ? -1 : 1))), result: "done" };
 }
 
@@ -85,7 +79,6 @@ function applyOperation(folder: Folder, operation: Exclude<PublicationOperation,
   }
 }
 
-function withoutAcls(folder: Folder, invalidatesAcls: boolean): Folder {
-  if (invalidatesAcls) return { ...folder, acl: "hidden", hadPublic: false };
-  return { ...folder, acl: folder.acl === "shown" ? "either" : folder.acl };
+function withoutAcls(folder: Folder): Folder {
+  return { ...folder, acl: "hidden", hadPublic: false };
 }

@@ -5,7 +5,6 @@
 
 import { hasCode } from "../../../node/base/errors.ts";
 import type { ClientId, NodeId, Version } from "../../../node/base/ids.ts";
-import { hasFolderAndVersionRows } from "../../../node/catalog/model/level.ts";
 import { type PublicName, parseFileName } from "../../../node/catalog/model/names.ts";
 import type { Service } from "../../../node/service/service.ts";
 import { checkHistoryOf, type Invocation } from "../../linearizability/checker.ts";
@@ -56,10 +55,7 @@ export class PublishingClients {
   }
 
   verify(): void {
-    const verdict = checkHistoryOf(
-      createPublicationModel({ invalidatesAcls: hasFolderAndVersionRows(this.#world.plan.startLevel) }),
-      this.#history,
-    );
+    const verdict = checkHistoryOf(createPublicationModel(), this.#history);
     assertCheck("Published", verdict.type === "linearizable", () => JSON.stringify(verdict));
   }
 

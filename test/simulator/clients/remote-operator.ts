@@ -9,7 +9,7 @@ import type { SimulatedClient } from "./simulated-client.ts";
 const pollIntervalMs = 300;
 export const remoteCredentials = { accessKeyId: "simulated", secretAccessKey: "the key of a simulated bucket" };
 
-/** Adds each bucket that is not a remote. Below level 4, the cluster refuses. */
+/** Adds each bucket that is not a remote. */
 export async function runRemoteOperator(world: World, isDone: () => boolean): Promise<void> {
   const random = new SeededRandom(world.plan.seed, "remote operator");
   // Scenarios need cold files on the first bucket, and a fork needs them on all.

@@ -1,12 +1,11 @@
 /**
  * A client with a versioned bucket, which gives each name a short version history and then leaves it alone. S3's
- * listing of that history, including ids and times, must survive faults, the migration to level 4, full disks and an
+ * listing of that history, including ids and times, must survive faults, upgrades, full disks and an
  * exceeded quota.
  */
 
 import { isDeepStrictEqual } from "node:util";
 import type { NodeId } from "../../../node/base/ids.ts";
-import { hasFolderAndVersionRows } from "../../../node/catalog/model/level.ts";
 import { type FileName, parseFileName } from "../../../node/catalog/model/names.ts";
 import { modifiedAtOf } from "../../../node/catalog/model/record-updates.ts";
 import type { RulesChange } from "../../../node/catalog/tables/rules.ts";
@@ -108,10 +107,7 @@ export class S3VersioningClient {
     );
     const listing = refusals?.size === 0 ? await this.#list(name) : undefined;
     if (listing === undefined) return undefined;
-    // Level 3 gives the restored version a new time.
-    const comparable = (items: readonly ListedVersion[]) =>
-      hasFolderAndVersionRows(this.#world.plan.startLevel) ? items : items.map((item) => item.id);
-    this.#assertSame(name, comparable(listing), comparable(versions));
+    this.#assertSame(name, listing, versions);
     const record = await this.#call(
       async (service, grant) => (await service.list({ grant, ...listRequest(name) })).records,
     );

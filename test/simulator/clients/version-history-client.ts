@@ -40,7 +40,6 @@ export class VersionHistoryClient {
     const { timeline, coverage } = this.#world;
     const random = this.#random;
     this.#client = await SimulatedClient.register(this.#world, random, isDone);
-    // Below level 3, the cluster refuses rules.
     while (!isDone() && !(await this.#setRetention(longRetentionMs))) await timeline.sleep(pollIntervalMs);
     const rule = this.#client && runRemoteRule(this.#world, this.#client, isDone);
     for (let sent = 0; !isDone(); sent++) {

@@ -95,7 +95,6 @@ export class Workload {
     this.subscribingClient = others.includes("subscriber") ? new SubscribingClient(world) : undefined;
     this.tieringClient = world.plan.remotes > 0 ? new TieringClient(world) : undefined;
     this.#names = Array.from({ length: world.plan.names }, (_, at) => `f${at + 1}`);
-    // Level 1 does not support this name, so there it is refused until every node has been upgraded.
     if (world.plan.upgradesAfter !== undefined) this.#names.push("folder/");
     this.#stableNames = Array.from({ length: world.plan.stableFiles }, (_, at) => `kept-${at + 1}`);
   }

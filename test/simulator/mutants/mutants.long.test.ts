@@ -12,8 +12,7 @@ test("Mutants: a failure of a check that is not in foundBy does not count as det
 // Bugs of different layers that the first seeds find. `npm run simulate -- --mutants` plants all of them.
 for (const name of [
   "an acknowledgement is sent before the sync",
-  "a coordinator proposes a command above the cluster's level",
-  "history: the migration drops delete markers",
+  "an unreachable node does not block raising the level",
   "a small blob is acknowledged without a sync",
   "health: the forecast ignores keys",
   "remote: the inventory after a fork deletes unknown objects",

@@ -2,6 +2,7 @@
  * All mutants: known bugs in consensus, storage and replication, each planted in the production code as it is loaded.
  */
 
+import { oldestServedLevel } from "../../../node/catalog/model/level.ts";
 import type { CheckName } from "../checkers/violation.ts";
 import { encryptionMutants } from "./encryption.ts";
 import { eventMutants } from "./events.ts";
@@ -201,7 +202,7 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: "an unreachable node does not block raising the level",
-    upgradesFrom: 1,
+    upgradesFrom: oldestServedLevel,
     foundBy: ["KnownLevel"],
     edits: [
       {
@@ -219,57 +220,8 @@ export const mutants: readonly Mutant[] = [
     ],
   },
   {
-    name: "a coordinator proposes a command above the cluster's level",
-    upgradesFrom: 1,
-    foundBy: ["KnownLevel"],
-    edits: [
-      {
-        file: "consensus/replicated-catalog.ts",
-        from: "if (levelOfCommand(proposal) > level)",
-        to: "if (Number.isNaN(level))",
-      },
-    ],
-  },
-  {
-    name: "a catalog is converted again at every start",
-    upgradesFrom: 1,
-    foundBy: ["EqualCatalogs"],
-    edits: [
-      {
-        file: "catalog/tables/format-upgrade.ts",
-        from: "return readMeta(view).format < currentFormat;",
-        to: "return readMeta(view).format <= currentFormat;",
-      },
-    ],
-  },
-  {
-    name: "a row gets a new field before the cluster's level allows it",
-    upgradesFrom: 1,
-    foundBy: ["KnownLevel"],
-    edits: [
-      {
-        file: "catalog/model/record-updates.ts",
-        from: 'isUnchangedForReaders && hasFeature(change.level, "separateModifiedTime");',
-        to: "isUnchangedForReaders;",
-      },
-    ],
-  },
-  {
-    name: "the last row of each page is converted twice",
-    upgradesFrom: 1,
-    foundBy: ["EqualCatalogs"],
-    edits: [
-      { file: "storage/catalog/format-migration.ts", from: "const rowsPerPage = 2000;", to: "const rowsPerPage = 8;" },
-      {
-        file: "storage/catalog/format-migration.ts",
-        from: "from: keyAfter(last.key)",
-        to: "from: last.key",
-      },
-    ],
-  },
-  {
     name: "a removed node still blocks raising the level",
-    upgradesFrom: 1,
+    upgradesFrom: oldestServedLevel,
     foundBy: ["Liveness"],
     edits: [
       {
@@ -294,8 +246,8 @@ export const mutants: readonly Mutant[] = [
       // `decide` refuses a removal that is marked as an expiry and comes too early.
       {
         file: "maintenance/leader/version-expiry.ts",
-        from: 'const isExpiry = (isExpired && hasFeature(level, "guardedPeriods")) || undefined;',
-        to: "const isExpiry = undefined;",
+        from: "isExpired || undefined]",
+        to: "undefined]",
       },
     ],
   },
@@ -761,8 +713,8 @@ export const mutants: readonly Mutant[] = [
       },
       {
         file: "peers/streams/outgoing-stream.ts",
-        from: "supportsParts: supportsParts(version)",
-        to: "supportsParts: false",
+        from: "splitsBulk: true",
+        to: "splitsBulk: false",
       },
       {
         file: "peers/streams/peer-streams.ts",

@@ -1,9 +1,8 @@
-/** Planted bugs in the version history and ACL rules of level 4, and in the migration to that level. */
+/** Planted bugs in the version history and ACL rules. */
 
 import type { Mutant } from "./mutant.ts";
 
 const versioningDefaults = { others: ["versioner"], durationMs: 4000, foundBy: ["HistoryStays"] } as const;
-const migrationDefaults = { ...versioningDefaults, upgradesFrom: 3, durationMs: 8000 } as const;
 
 export const storedModelMutants: readonly Mutant[] = [
   {
@@ -34,29 +33,6 @@ export const storedModelMutants: readonly Mutant[] = [
     ...versioningDefaults,
     upgrades: false,
     edits: [{ file: "catalog/apply/decide-remove.ts", from: "modifiedAt: modifiedAtOf(file)", to: "modifiedAt: at" }],
-  },
-  {
-    name: "history: the migration drops delete markers",
-    ...migrationDefaults,
-    edits: [
-      {
-        file: "catalog/apply/migrate.ts",
-        from: "changeEvent(draft, undefined, impliedMarker(",
-        to: "void (draft, undefined, impliedMarker(",
-      },
-    ],
-  },
-  {
-    name: "history: the migration drops folder rules",
-    ...migrationDefaults,
-    foundBy: ["HistoryStays", "VersionsKept"],
-    edits: [
-      {
-        file: "catalog/apply/migrate.ts",
-        from: "putFolders(draft, index, clientId, folders);",
-        to: "void folders;",
-      },
-    ],
   },
   {
     name: "history: an ACL stays valid after its folder is unpublished",

@@ -5,7 +5,6 @@
 
 import { DepositoError } from "../../../node/base/errors.ts";
 import type { NodeId } from "../../../node/base/ids.ts";
-import { hasFeature } from "../../../node/catalog/model/level.ts";
 import type { FileRecord, MemberRecord } from "../../../node/catalog/model/types.ts";
 import { isStaying } from "../../../node/catalog/placement/members.ts";
 import { digestHex } from "../../../node/catalog/tables/digest.ts";
@@ -58,7 +57,7 @@ export async function runScenario(world: World): Promise<void> {
   const credentials = await register(world, random);
   const workload = new Workload(world, credentials);
   // Under faults, subscribing would take most of a short run.
-  if (hasFeature(world.plan.startLevel, "events")) await workload.subscribingClient?.subscribe(() => false);
+  await workload.subscribingClient?.subscribe(() => false);
   const working = workload.run();
   const deadlineMs = world.timeline.nowMs + world.plan.durationMs;
   const isDone = () => world.timeline.nowMs >= deadlineMs;

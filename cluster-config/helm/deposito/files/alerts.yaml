@@ -4,7 +4,7 @@ groups:
     rules:
       # The nodes decide what is a problem (docs/problems.md). These rules only say how long one may last.
       - alert: DepositoNoMajority
-        # Fires unless a leader is scraped and lists neither problem. A node of release 0.6 lists none even without a leader.
+        # Fires unless a leader is scraped and lists neither problem.
         # A cluster whose nodes are all down has no metrics. Recognize its job by name, or by its metrics from the last week.
         expr: >
           (

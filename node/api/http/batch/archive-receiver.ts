@@ -6,8 +6,8 @@
 import { TarError } from "../../../../client/tar/format.ts";
 import { type TarEntry, TarReader } from "../../../../client/tar/read.ts";
 import { DepositoError, type ErrorCode } from "../../../base/errors.ts";
+import { contextForFile } from "../../../service/batch/items.ts";
 import type { BatchContext, ItemResult, SmallDeposit } from "../../../service/batch/types.ts";
-import { contextForFile } from "../../../service/batch/unbatched.ts";
 import type { DepositResult } from "../../../service/types.ts";
 import type { ApiOptions } from "../../options.ts";
 import { parseOrRefuse, type Refused, runValidItems } from "./item-refusals.ts";
@@ -166,7 +166,7 @@ export class ArchiveReceiver {
     const { service, clock, latencies } = this.#options;
     let startMs = clock.monotonicMs();
     const deposited = service.deposit({
-      ...contextForFile(this.#context, "deposit", file),
+      ...contextForFile(this.#context, file),
       ...file,
       body,
       declaredBytes: sizeBytes,

@@ -6,17 +6,15 @@
 import { z } from "zod";
 import { approximateBytes } from "../../../base/approximate-bytes.ts";
 import { webhookArn } from "../../../catalog/events/webhooks.ts";
-import { S3Error } from "../../../s3-format/errors.ts";
 import { spaceOf } from "../../../service/cluster/monitoring.ts";
 import type { BucketUsage } from "../../../service/folders/bucket-usage.ts";
 import { forecast } from "../../../service/health/forecast.ts";
 import type { ClusterStatus } from "../../../service/types.ts";
-import { listBucketPage, usageOfBuckets } from "../../bucket-listing.ts";
+import { usageOfBuckets } from "../../bucket-listing.ts";
 import { isoTime } from "../../iso-time.ts";
 import { endpointOf } from "../minio-compat.ts";
 import { type AdminCalls, type AdminRequest, adminCall } from "./call.ts";
 
-const bucketsPerPage = 1000;
 const query = { metrics: z.literal("false", "must be false: scrape /metrics on each node instead").optional() };
 
 export const infoCalls: AdminCalls = {
@@ -62,27 +60,15 @@ function driveOf({ member, state, status }: ClusterStatus["nodes"][number], isOp
   return { endpoint: member.id, state: "ok", totalspace, usedspace: totalspace - availspace, availspace };
 }
 
-async function usageFields(request: AdminRequest): Promise<object> {
-  const { options, grant } = request;
+async function usageFields({ options, grant }: AdminRequest): Promise<object> {
   const buckets = await usageOfBuckets(options.service, grant.clientId);
-  if (buckets !== undefined) {
-    const { objectsCount, versionsCount, size } = sumOf(buckets);
-    const [objects, versions] = [{ count: objectsCount }, { count: versionsCount }];
-    return { buckets: { count: buckets.length }, objects, versions, usage: { size } };
-  }
-  // The client's own totals are known at every level.
-  const { files, bytes } = await options.service.account(grant);
-  return { buckets: { count: await countBuckets(request) }, objects: { count: files }, usage: { size: bytes } };
+  const { objectsCount, versionsCount, size } = sumOf(buckets);
+  const [objects, versions] = [{ count: objectsCount }, { count: versionsCount }];
+  return { buckets: { count: buckets.length }, objects, versions, usage: { size } };
 }
 
-/** @throws {S3Error} `InvalidRequest` while the totals are unknown. `mc stat` would retry a 503 for 90 s. */
 async function dataUsage({ options, grant }: AdminRequest): Promise<object> {
   const buckets = await usageOfBuckets(options.service, grant.clientId);
-  if (buckets === undefined)
-    throw new S3Error(
-      "InvalidRequest",
-      "the buckets are counted once all nodes are upgraded, and that has not ended yet: use mc du",
-    );
   const { size: objectsTotalSize, ...counts } = sumOf(buckets);
   return {
     lastUpdate: isoTime(options.clock.wallMs()),
@@ -102,15 +88,4 @@ function sumOf(buckets: readonly BucketUsage[]): Record<"size" | "objectsCount" 
     objectsCount: sum(({ current }) => current.files),
     versionsCount: sum(({ current, versions }) => current.files + versions.files),
   };
-}
-
-async function countBuckets({ options, grant, context }: AdminRequest): Promise<number> {
-  let count = 0;
-  let after: string | undefined;
-  do {
-    const page = await listBucketPage(options.service, grant, { prefix: "", after, limit: bucketsPerPage });
-    count += page.buckets.length;
-    after = page.next;
-  } while (after !== undefined && context.isAborted?.() !== true);
-  return count;
 }

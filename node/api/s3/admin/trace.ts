@@ -84,7 +84,7 @@ function gapsOf({ missed, silentNodes }: LiveRequestsJson, previous: LiveRequest
   const silent = silentNodes.filter((node) => !previous?.silentNodes.includes(node));
   return [
     ...(missed > 0 ? [`requests came faster than they were read; not shown: ${missed}`] : []),
-    ...silent.map((node) => `the requests of node ${node} are missing: it does not respond, or runs an older release`),
+    ...silent.map((node) => `the requests of node ${node} are missing: it does not respond`),
   ];
 }
 

@@ -49,9 +49,6 @@ export async function createUpload(options: S3Options, exchange: S3Exchange): Pr
   const { buckets, multipart } = options.service;
   const encryption =
     requestedEncryption(options, request) ?? buckets.defaultEncryption(exchange.grant, fileNameOf(exchange));
-  // A node of an earlier release would store plain parts.
-  if (encryption !== undefined && !buckets.allowsEncryption())
-    throw new S3Error("ServiceUnavailable", "the cluster is upgrading and does not take this yet; retry the request");
   const id = await writeUpload(uploads, newUploadId(exchange.grant, options.random), {
     bucket,
     key,

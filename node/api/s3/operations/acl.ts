@@ -99,10 +99,7 @@ async function changeObjectAcl(options: S3Options, exchange: S3Exchange, record:
   const isAlreadySet = isPublic
     ? options.service.publications.hasPublicAcl(record)
     : record.attributes?.isPublic !== true;
-  const changed = isAlreadySet ? undefined : await editRequestedVersion(options, exchange, { isPublic });
-  // A cluster at level 3 cannot make noncurrent versions public.
-  if (changed !== undefined && (changed.attributes?.isPublic === true) !== isPublic)
-    throw new S3Error("NotImplemented", "only the current version of an object can be made public");
+  if (!isAlreadySet) await editRequestedVersion(options, exchange, { isPublic });
 }
 
 async function changeBucketAcl(options: S3Options, exchange: S3Exchange, acl: Acl): Promise<void> {

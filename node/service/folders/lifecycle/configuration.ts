@@ -25,8 +25,6 @@ export interface LifecycleConfiguration {
    * before stays.
    */
   readonly remoteFolders?: readonly string[];
-  /** The client put the inherited rule for uploads too, so it reads that rule back. See `own-rules.ts`. */
-  readonly repeatsInheritedUploads?: true;
 }
 
 interface StoredConfiguration extends Omit<LifecycleConfiguration, "rules"> {

@@ -35,9 +35,7 @@ interface FolderPeriods {
 
 /** The rules that a GET lists after those of the stored configuration. */
 export function reportedRules(rows: readonly FolderRules[], bucket: string): readonly LifecycleRule[] {
-  const reportsAll = findConfiguration(rows, bucket)?.repeatsInheritedUploads === true;
-  const reported = reportsAll ? ownPeriods(rows, bucket) : alwaysReportedPeriods(rows, bucket);
-  return reported.map((each) => toReportedRule(each, bucket));
+  return reportedPeriods(rows, bucket).map((each) => toReportedRule(each, bucket));
 }
 
 /**
@@ -58,8 +56,6 @@ export function withoutReported(
   // If nothing else changes, the PUT was sent to remove the rule that it omits, and must not seem to have succeeded.
   if (haveSameEffects(toStore, findConfiguration(rows, bucket)?.rules ?? []))
     requireNoneOmitted(repeated, rows, bucket);
-  if (repeatsInheritedUploads(repeated, rows, bucket))
-    return { ...configuration, rules: toStore, repeatsInheritedUploads: true };
   return toStore.length === 0 ? undefined : { ...configuration, rules: toStore };
 }
 
@@ -90,7 +86,7 @@ function finitePeriod(rows: readonly FolderRules[], row: FolderRules, kind: Peri
  * Leaves the bucket's rule out if it holds only an inherited period for uploads, which deletes no object. Terraform
  * waits until it reads back exactly what it put, so `deposito rule set / --uploads 7d` would stall it in every bucket.
  */
-function alwaysReportedPeriods(rows: readonly FolderRules[], bucket: string): readonly FolderPeriods[] {
+function reportedPeriods(rows: readonly FolderRules[], bucket: string): readonly FolderPeriods[] {
   const hidden = inheritedUploads(rows, bucket);
   return ownPeriods(rows, bucket).filter((each) => !isDeepStrictEqual(each, hidden));
 }
@@ -100,17 +96,6 @@ function inheritedUploads(rows: readonly FolderRules[], bucket: string): FolderP
   if (rows.some(({ folder, endUploadsMs }) => folder === bucket && endUploadsMs !== undefined)) return undefined;
   const periodMs = rulesFor(rows, bucket).endUploadsMs;
   return periodMs === undefined ? undefined : { folder: bucket, periods: [{ kind: "endUploadsMs", periodMs }] };
-}
-
-/** Release 0.6.0 always reported the inherited rule for uploads. A program that still puts it expects to read it back. */
-function repeatsInheritedUploads(
-  repeated: readonly LifecycleRule[],
-  rows: readonly FolderRules[],
-  bucket: string,
-): boolean {
-  const uploads = inheritedUploads(withConfiguration(rows, bucket, undefined), bucket);
-  const uploadsId = uploads && toReportedRule(uploads, bucket).s3Rule.ID;
-  return repeated.some(({ s3Rule }) => s3Rule.ID === uploadsId);
 }
 
 /** S3 counts whole days, so only the id has the exact periods. */
@@ -156,7 +141,7 @@ function nonEmptySubsets(periods: readonly Period[]): readonly (readonly Period[
 
 function requireNoneOmitted(repeated: readonly LifecycleRule[], rows: readonly FolderRules[], bucket: string): void {
   const repeatedFolders = new Set(repeated.map(({ effect }) => effect?.folder));
-  const omitted = alwaysReportedPeriods(rows, bucket).find(({ folder }) => !repeatedFolders.has(folder));
+  const omitted = reportedPeriods(rows, bucket).find(({ folder }) => !repeatedFolders.has(folder));
   if (omitted !== undefined)
     throw new DepositoError(
       "precondition-failed",

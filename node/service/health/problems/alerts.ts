@@ -16,7 +16,6 @@ const codes = [
   "listed-machine-refuses",
   "minio-still-writes",
   "disk-unused",
-  "node-trouble",
 ] as const;
 type Found = Finding<(typeof codes)[number]>;
 
@@ -27,11 +26,7 @@ export const alertProblems = problemSource(codes, ({ nodes }) => {
 });
 
 function reportedBy({ member, status }: NodeFacts): readonly Found[] {
-  if (status?.alerts !== undefined) return status.alerts.map((alert) => problemOf(alert, member));
-  if (status?.trouble === undefined) return [];
-  // An older node sends only a text, which includes its advice.
-  const values = { node: member.id, text: status.trouble };
-  return [{ code: "node-trouble", severity: "warning", subject: member.id, values, steps: [], forClients: true }];
+  return (status?.alerts ?? []).map((alert) => problemOf(alert, member));
 }
 
 const step = (code: string, values: Values = {}): Step => ({ code, values, reversible: true });

@@ -71,18 +71,9 @@ function lacksKey(facts: Facts, { id, keys = [] }: ReportedKeys, key: KeyView): 
 function waiting(facts: Facts): readonly Finding<"encryption-waiting">[] {
   const known = keyFacts(facts);
   const [need] = known.nodes.flatMap(({ keys = [] }) => keyNeed(known, keys) ?? []);
-  if (need === undefined) return [];
-  const about = {
-    code: "encryption-waiting",
-    severity: "warning",
-    subject: "cluster",
-    values: {},
-    forClients: true,
-  } as const;
-  if (need.type === "same-key")
-    return [{ ...about, steps: [restartWithKey(facts, need.nodes, [labelText(need.key)])] }];
-  const command = "deposito node raise-level";
-  return [{ ...about, steps: [{ code: "upgrade-for-encryption", values: {}, command, reversible: false }] }];
+  if (need?.type !== "same-key") return [];
+  const steps = [restartWithKey(facts, need.nodes, [labelText(need.key)])];
+  return [{ code: "encryption-waiting", severity: "warning", subject: "cluster", values: {}, steps, forClients: true }];
 }
 
 function restartWithKey(facts: Facts, nodes: readonly NodeId[], keys: readonly string[]): Step {
@@ -98,7 +89,7 @@ function restartWithKey(facts: Facts, nodes: readonly NodeId[], keys: readonly s
   };
 }
 
-function keyFacts({ level, keys, nodes }: Facts): KeyFacts {
+function keyFacts({ keys, nodes }: Facts): KeyFacts {
   const reports = nodes
     .filter(({ member }) => isStaying(member))
     .map(({ member: { id }, state, status }) => ({
@@ -106,5 +97,5 @@ function keyFacts({ level, keys, nodes }: Facts): KeyFacts {
       isUp: state === "up",
       keys: status && (status.encryptionKeys ?? []),
     }));
-  return { level, keys, nodes: reports };
+  return { keys, nodes: reports };
 }

@@ -1,6 +1,5 @@
 /** The problems of remotes and of their metadata backups. */
 
-import { hasFeature } from "../../../catalog/model/level.ts";
 import { isPoint, listedBackups } from "../../../catalog/remotes/backups.ts";
 import { protectionMs } from "../../../catalog/remotes/protection.ts";
 import { keptBackups } from "../../../maintenance/remote-backup/retention.ts";
@@ -148,7 +147,7 @@ function* problemsOf(status: RemoteStatus, facts: Facts): Generator<Finding<(typ
     };
   const isOwnBackup = record.isBackup && record.state === "active" && !record.isReadOnly && state !== "foreign";
   const { protection } = record;
-  if (isOwnBackup && (record.historyMs ?? protection) === undefined && hasFeature(facts.level, "recoveryPoints"))
+  if (isOwnBackup && (record.historyMs ?? protection) === undefined)
     yield {
       ...info,
       code: "remote-history-unset",
@@ -156,7 +155,7 @@ function* problemsOf(status: RemoteStatus, facts: Facts): Generator<Finding<(typ
       forClients: false,
     };
   const protect = (code: string) => (record.isBackup ? [run(code, `set ${remote} --protect`)] : []);
-  if (isOwnBackup && protection === undefined && hasFeature(facts.level, "protection"))
+  if (isOwnBackup && protection === undefined)
     yield { ...info, code: "remote-unprotected", steps: protect("protect-backup"), forClients: false };
   for (const [code, since] of [
     ["remote-history-shrinking", protection?.shortening],

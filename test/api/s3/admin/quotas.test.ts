@@ -1,9 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DepositoClient } from "../../../../client/index.ts";
-import { InProcessCluster } from "../../../support/in-process-cluster.ts";
 import { HttpClient } from "../support/http-client.ts";
-import { S3Client } from "../support/s3-client.ts";
 import { startS3Server } from "../support/start-server.ts";
 
 const { cluster, s3 } = await startS3Server(1);
@@ -102,15 +100,6 @@ test("Bucket usage: mc gets each bucket's size and counts, and a key for a part 
     { files: 2, bytes: 3, replicaBytes: 3, folderMarkers: 1, ...noncurrent },
   ]);
   assert.deepEqual(await usageFor("counted/d/"), [undefined]);
-});
-
-test("Bucket usage: below level 6, mc gets a refusal that it does not retry, and the client's totals", async () => {
-  const old = await S3Client.open(await InProcessCluster.start({ nodes: 1, level: 5, clusterSecret: "a secret" }), 0);
-  await old.request("PUT", "/photos");
-  await old.request("PUT", "/photos/a", { body: "123" });
-  assert.equal((await old.request("GET", "/minio/admin/v3/datausageinfo")).status, 400);
-  const { buckets, objects, usage } = JSON.parse((await old.request("GET", "/minio/admin/v3/info")).text);
-  assert.deepEqual([buckets, objects, usage], [{ count: 1 }, { count: 1 }, { size: 3 }]);
 });
 
 test("Bucket quota: the dry run of a move into the bucket gets the refusal of the move", async () => {

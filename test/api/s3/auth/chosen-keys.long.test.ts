@@ -4,7 +4,6 @@ import { test } from "node:test";
 import { shareLink } from "../../../../client/operations/share-link.ts";
 import type { ClientKeys, NewKey } from "../../../../client/wire.ts";
 import { signPolicy } from "../../../../node/api/s3/auth/signature-v4.ts";
-import { levelOfCommand } from "../../../../node/catalog/commands/command-layouts.ts";
 import { guessesPerMinute } from "../../../../node/service/access/guess-limit.ts";
 import { HttpClient } from "../support/http-client.ts";
 import { startS3Server } from "../support/start-server.ts";
@@ -139,16 +138,4 @@ test("Chosen keys: a node that has not hashed the secret yet accepts many first 
   const get = async (as: Key) => (await otherApi.request("GET", "/v1/records", { as })).status;
   assert.equal(await get({ ...key, secret: `${key.secret}\0` }), 401);
   assert.deepEqual(new Set(await Promise.all(Array.from({ length: 40 }, () => get(key)))), new Set([200]));
-});
-
-test("Chosen keys: only a chosen id and a second folder need level 4", async () => {
-  const levels: number[] = [];
-  cluster.node(0).replication.intercept = (command, propose) => {
-    // Only a cluster at level 8 records the maker.
-    if (command.type === "add-key") levels.push(levelOfCommand({ ...command, madeBy: undefined }));
-    return propose();
-  };
-  for (const key of [{ keyId: "app", admin: true }, { folders: ["a/", "b/"] }, { folders: ["a/"] }, { admin: true }])
-    await addKey(key);
-  assert.deepEqual(levels, [4, 4, 3, 3]);
 });

@@ -227,7 +227,7 @@ test("STS: session tags are accepted, because no policy can depend on them", asy
     }
 });
 
-test("STS: a policy's Principal stays out of the token, which a node of release 0.6.0 may have to read", async () => {
+test("STS: a policy's Principal stays out of the token", async () => {
   const plain = policyOf("s3:GetObject", "photos/a/*");
   const key = await assume(client, { Policy: plain.replace('"Effect"', '"Principal":{"AWS":["*"]},"Effect"') });
   assert.deepEqual([await attempt(key), await attempt(key, "GET /photos/b/dog")], ["ok", "403 AccessDenied"]);

@@ -4,7 +4,6 @@ import { test } from "node:test";
 import { DepositoClient } from "../../../../client/index.ts";
 import { signPolicy } from "../../../../node/api/s3/auth/signature-v4.ts";
 import type { FileEvent } from "../../../../node/catalog/events/event.ts";
-import { InProcessCluster } from "../../../support/in-process-cluster.ts";
 import { HttpClient } from "../support/http-client.ts";
 import { uploadIdOf } from "../support/responses.ts";
 import { S3Client } from "../support/s3-client.ts";
@@ -102,7 +101,7 @@ for (const [title, expected, act] of changes)
 
 test("Events: a tus upload has one event, when it is complete", async () => {
   const source = () => new Blob(["tus"]).stream();
-  const events = await eventsDuring(() => library.put("box/tus", source, { size: 3, inParts: true }));
+  const events = await eventsDuring(() => library.put("box/tus", source, { size: 3, resumable: true }));
   assert.deepEqual(
     events.map(({ name, file, principal }) => [name, file, principal]),
     [["ObjectCreated:Put", "box/tus", clientId]],
@@ -132,21 +131,5 @@ test("Events: a retry from another program has no second event", async () => {
   assert.deepEqual(
     events.map(({ name }) => name),
     ["ObjectCreated:Put", "ObjectRemoved:Delete"],
-  );
-});
-
-test("Events: below level 6 a copy works, and listeners see it as a put", async (t) => {
-  const older = await InProcessCluster.start({ nodes: 2, level: 5 }, t);
-  const olderHttp = await HttpClient.open(older, 0);
-  const client = new DepositoClient({
-    endpoints: [`http://127.0.0.1:${olderHttp.port}`],
-    clientId: older.client,
-    secret: older.secret,
-  });
-  await client.put("box/a", "a");
-  const events = await eventsDuring(() => client.copy("box/a", "box/copy"), older.node(1).replication);
-  assert.deepEqual(
-    events.map(({ name }) => name),
-    ["ObjectCreated:Put"],
   );
 });

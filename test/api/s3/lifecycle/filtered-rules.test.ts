@@ -196,14 +196,6 @@ test("S3: filtered rules stay beside an overridden period, and the HTTP API show
   assert.deepEqual([version?.keptUntil, version?.whileAmongNewest], [version?.endedAt, 3]);
 });
 
-test("S3: filtered rules are refused below level 6", async () => {
-  const { s3, requestOk } = await openBuckets(5);
-  await requestOk("PUT", "/box");
-  const { status, text } = await s3.request("PUT", "/box?lifecycle", { body: documentOf([rule("a", "", newest(1))]) });
-  assert.equal(status, 409);
-  assert.match(text, /need cluster level 6/);
-});
-
 test("S3: a user who may not delete cannot put a stored version under a rule by tagging it", async () => {
   const { owner, user, allow } = await openWithUser();
   await owner("PUT /box");

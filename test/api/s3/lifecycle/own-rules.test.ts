@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
+import { currentLevel } from "../../../../node/catalog/model/level.ts";
 import { parseFileName } from "../../../../node/catalog/model/names.ts";
 import { restorableMsOf } from "../../../../node/service/folders/trash.ts";
 import { type Buckets, lifecycle, openBuckets, versioning } from "../support/buckets.ts";
@@ -129,36 +130,21 @@ test("Own rules: inherited rules that delete no object are not reported, and sta
   assert.equal(context.uploadsMs(), 7 * dayMs);
 });
 
-test("Own rules: the inherited upload rule that 0.6.0 reported can be put, reads back, and stays inherited", async () => {
-  const context = await openInheriting();
-  const end = "</LifecycleConfiguration>";
-  const rule =
-    "<Rule><ID>deposito-rule-uploads-7d-e3b0c44298fc</ID><Filter></Filter><Status>Enabled</Status>" +
-    "<AbortIncompleteMultipartUpload><DaysAfterInitiation>7</DaysAfterInitiation></AbortIncompleteMultipartUpload></Rule>";
-  for (const [body, expected] of [
-    [lifecycle(noncurrent(5)).replace(end, rule + end), ["logs/ NoncurrentDays 5", "* DaysAfterInitiation 7"]],
-    [lifecycle(noncurrent(5)), ["logs/ NoncurrentDays 5"]],
-    [`<LifecycleConfiguration>${rule}${end}`, ["* DaysAfterInitiation 7"]],
-  ] as const) {
-    await context.requestOk("PUT", "/docs?lifecycle", { body });
-    assert.deepEqual(await reported(context, "docs"), expected);
-  }
-  await context.service.rules.set(context.cluster.grant, "", { endUploadsMs: 9 * dayMs });
-  assert.equal(context.uploadsMs(), 9 * dayMs);
-  await context.requestOk("DELETE", "/docs?lifecycle");
-  assert.equal(await context.status("GET", "/docs?lifecycle"), 404);
-});
-
 test("Own rules: a period from before level 6 stays that of S3 versions only in a bucket that had versioning", async () => {
   const context = await openBuckets(5);
   const { service, cluster, replication, requestOk } = context;
   for (const folder of ["early/", "late/", "late/d/", "listed/", "listed/logs/"])
     await service.rules.set(cluster.grant, folder, { restorableMs: 30 * dayMs });
-  await requestOk("PUT", "/early?versioning", enable);
+  await replication.propose({
+    type: "set-rules",
+    clientId: cluster.client,
+    folder: "early/",
+    s3Versions: "enabled",
+    at: 0,
+  });
   await requestOk("PUT", "/listed?lifecycle", { body: lifecycle(noncurrent(5)) });
-  assert.equal(await context.status("GET", "/early?lifecycle"), 404, "an older node could be sent the rule back");
 
-  await replication.propose({ type: "raise-level", level: 6 });
+  await replication.propose({ type: "raise-level", level: currentLevel });
   assert.deepEqual(await reported(context, "early"), ["* NoncurrentDays 30"]);
   for (const bucket of ["early", "late", "listed"]) await requestOk("PUT", `/${bucket}?versioning`, enable);
   const days = (name: string) => {

@@ -28,8 +28,11 @@ async function open(level?: number) {
   return {
     ...context,
     newJob,
-    async begin(name: string, options: S3RequestOptions = {}) {
-      const id = uploadIdOf(await requestOk("POST", `/${name}?uploads`, options));
+    async begin(name: string, { isUnsorted, ...options }: S3RequestOptions & { isUnsorted?: boolean } = {}) {
+      const [bucket = "", ...key] = name.split("/");
+      const id = isUnsorted
+        ? await context.beginUnsorted(bucket, key.join("/"))
+        : uploadIdOf(await requestOk("POST", `/${name}?uploads`, options));
       const path = `/${name}?uploadId=${id}`;
       let tag = "";
       const putPart = async () => {
@@ -90,11 +93,10 @@ test("Abandoned uploads: an upgraded store keeps them until its operator sets a 
   const { cluster, api, begin, expire, raiseLevel, countHidden } = await open(5);
   const headers = { authorization: `Bearer ${operatorToken}`, "content-type": "application/json" };
   const setPeriod = () => api.request("PATCH", "/v1/cluster/settings", { headers, body: '{"idleUploadsDays":2}' });
-  const [idle, busy] = [await begin("one/idle"), await begin("one/busy")];
+  const [idle, busy] = [await begin("one/idle", { isUnsorted: true }), await begin("one/busy", { isUnsorted: true })];
   await idle.putPart();
   cluster.clock.advance(9 * dayMs);
   await busy.putPart();
-  assert.match((await setPeriod()).text, /deposito node raise-level/);
   await raiseLevel();
   assert.deepEqual(await expire(), ["one/busy", "one/idle"]);
   assert.equal((await setPeriod()).text.trim(), '{"idleUploadsDays":2}');
@@ -102,9 +104,9 @@ test("Abandoned uploads: an upgraded store keeps them until its operator sets a 
 });
 
 test("Abandoned uploads: a rule counts an upload's age from its start, whatever parts arrive", async () => {
-  for (const level of [4, currentLevel]) {
-    const { cluster, service, begin, expire, countHidden } = await open(level);
-    const [old] = [await begin("one/old"), await begin("one/kept/old"), await begin("two/old")];
+  for (const isUnsorted of [true, false]) {
+    const { cluster, service, begin, expire, countHidden } = await open();
+    const [old] = [await begin("one/old", { isUnsorted }), await begin("one/kept/old"), await begin("two/old")];
     cluster.clock.advance(3 * dayMs);
     await Promise.all([old.putPart(), begin("one/young")]);
     await service.rules.set(cluster.grant, "one/kept/", { endUploadsMs: 0 });
@@ -213,13 +215,14 @@ test("Uploads: neither a new upload nor the listing of a key or of a page reads 
 });
 
 test("Uploads: those from before level 6 are listed in order with the later ones, continued, completed and aborted", async () => {
-  const { cluster, begin, raiseLevel, requestOk, status, countHidden } = await open(5);
+  const { cluster, begin, requestOk, status, countHidden } = await open();
+  let isUnsorted = true;
   const beginLater = async (key: string) => {
     cluster.clock.advance(1);
-    return await begin(`one/${key}`);
+    return await begin(`one/${key}`, { isUnsorted });
   };
   const [b1, b2, d] = [await beginLater("b"), await beginLater("b"), await beginLater("d"), await beginLater("c/old")];
-  await raiseLevel();
+  isUnsorted = false;
   const [b3, b4, a] = [await beginLater("b"), await beginLater("b"), await beginLater("a"), await beginLater("c/new")];
   const listed: string[] = [];
   for (let markers: string | undefined = ""; markers !== undefined; ) {
@@ -234,16 +237,6 @@ test("Uploads: those from before level 6 are listed in order with the later ones
   await requestOk("DELETE", "/one/b");
   await requestOk("DELETE", "/one");
   assert.equal(await countHidden(), 0);
-});
-
-test("Uploads: below level 6, the refusal at the limit is one that SDKs do not retry", async (t) => {
-  const { cluster, service, s3, begin } = await open(5);
-  const record = await service.record(cluster.grant, uploadName({ id: (await begin("one/a")).id, target: "" }));
-  const records = Array.from({ length: 10_000 }, () => record);
-  t.mock.method(service, "list", async () => ({ records, prefixes: [], next: undefined }));
-  const { status, text } = await s3.request("POST", "/one/b?uploads");
-  assert.equal(status, 400);
-  assert.match(text, /10000 multipart uploads are unfinished.*abort some/);
 });
 
 test("Uploads: an object's name cannot hand its upload to another key, and may have the greatest length", async () => {

@@ -16,8 +16,8 @@ import { S3Client } from "../support/s3-client.ts";
 
 const [first, last] = [someBytes(5 * 2 ** 20), someBytes(100_000)];
 
-async function startUpload(level: number, headers: Readonly<Record<string, string>> = {}) {
-  const cluster = await InProcessCluster.start({ nodes: 2, level, clusterSecret: "the secret of the cluster" });
+async function startUpload(headers: Readonly<Record<string, string>> = {}) {
+  const cluster = await InProcessCluster.start({ nodes: 2, clusterSecret: "the secret of the cluster" });
   const s3 = await S3Client.open(cluster, 0);
   await s3.request("PUT", "/films");
   const id = uploadIdOf(await s3.request("POST", "/films/a?uploads", { headers }));
@@ -46,11 +46,10 @@ for (const [kind, headers, algorithm] of [
   ["a plain", {}, "sha256"],
   ["an encrypted", { "x-amz-server-side-encryption": "AES256" }, "crc64nvme"],
 ] as const)
-  test(`S3 parts: ${kind} upload that began at level 6 completes at level 7 with both kinds of digest`, async () => {
-    const upload = await startUpload(6, headers);
+  test(`S3 parts: ${kind} upload completes with parts that have both kinds of digest`, async () => {
+    const upload = await startUpload(headers);
     const { cluster } = upload;
-    assert.deepEqual(await upload.put(1, first), ["sha256", "sha256"]);
-    await cluster.node(0).replication.propose({ type: "raise-level", level: 7 });
+    assert.deepEqual(await upload.put(1, first, sha256Of(first)), [algorithm, "sha256"]);
     assert.deepEqual(await upload.put(2, last), ["crc64nvme", "crc64nvme"]);
     assert.equal(await upload.complete(), undefined);
     const [{ blob }, whole] = [await cluster.record(0, "films/a"), Buffer.concat([first, last])];
@@ -60,7 +59,7 @@ for (const [kind, headers, algorithm] of [
   });
 
 test("S3 parts: a flipped byte in a linked encrypted blob is found and healed", async () => {
-  const upload = await startUpload(7, { "x-amz-server-side-encryption": "AES256" });
+  const upload = await startUpload({ "x-amz-server-side-encryption": "AES256" });
   const { cluster } = upload;
   await upload.put(1, first);
   assert.equal(await upload.complete(), undefined);
@@ -78,7 +77,7 @@ test("S3 parts: a flipped byte in a linked encrypted blob is found and healed", 
 });
 
 test("S3 parts: a signed part keeps its SHA-256", async () => {
-  const upload = await startUpload(7);
+  const upload = await startUpload();
   assert.deepEqual(await upload.put(1, last, sha256Of(last)), ["sha256", "sha256"]);
 });
 
@@ -87,7 +86,7 @@ for (const [what, resent, code] of [
   ["other bytes is refused", someBytes(last.length), "InvalidPart"],
 ] as const)
   test(`S3 parts: a part that is sent again during the completion with ${what}`, async (t) => {
-    const upload = await startUpload(7);
+    const upload = await startUpload();
     const { service } = upload.cluster.node(0);
     await upload.put(1, last);
     const deposit = t.mock.method(service, "deposit", async (request: Parameters<typeof service.deposit>[0]) => {

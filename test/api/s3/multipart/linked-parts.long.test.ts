@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
-import { existsSync, truncateSync } from "node:fs";
+import { truncateSync } from "node:fs";
 import { afterEach, test } from "node:test";
 import { DepositoError } from "../../../../node/base/errors.ts";
 import { type NodeId, newBlobId, type ReplicaCount } from "../../../../node/base/ids.ts";
@@ -248,14 +248,4 @@ test("S3 parts: an abort during completion leaves no object and no links", async
   assert.equal(codeOf(await upload.complete()), "NoSuchUpload");
   assert.equal((await s3.request("HEAD", "/films/aborted")).status, 404);
   assert.deepEqual(await linkFolders(), before);
-});
-
-test("S3 parts: below level 4 the object is a plain file, which the previous release can read", async () => {
-  const older = await InProcessCluster.start({ nodes: 1, clusterSecret, level: 3 });
-  const olderS3 = await S3Client.open(older, 0);
-  await olderS3.request("PUT", "/films");
-  await (await Upload.start("plain", [first, last], {}, [olderS3])).complete();
-  const { blob } = await older.record(0, "films/plain");
-  const { path, lengthBytes } = await locateBlob(older.node(0).dataDir, blob.blobId);
-  assert.deepEqual([lengthBytes > blob.sizeBytes, existsSync(`${path}.links`)], [true, false]);
 });

@@ -6,8 +6,8 @@ import { openBuckets } from "../support/buckets.ts";
 import { codeOf, elements, uploadIdOf } from "../support/responses.ts";
 
 /** Begins an upload of `/docs/big` whose file is lost, or whose holders are all down. */
-async function unreadableUpload(level: number | undefined, state: string) {
-  const context = await openBuckets(level, 5);
+async function unreadableUpload(kind: string, state: string) {
+  const context = await openBuckets(undefined, 5);
   const { cluster, requestOk, replication } = context;
   const stored = async () =>
     (await replication.catalog.range({ ...allFilesRange(undefined), limit: 9 })).map(fileOfRow);
@@ -15,7 +15,10 @@ async function unreadableUpload(level: number | undefined, state: string) {
   // The coordinator must stay up, so it is given no replica.
   await context.service.drainMember(cluster.node(0).id, { cancel: false });
   const headers = { "x-amz-storage-class": "REPLICAS_2" };
-  const id = uploadIdOf(await requestOk("POST", "/docs/big?uploads", { headers }));
+  const id =
+    kind === "sorted"
+      ? uploadIdOf(await requestOk("POST", "/docs/big?uploads", { headers }))
+      : await context.beginUnsorted("docs", "big", 2);
   const [file = assert.fail("no file")] = await stored();
   if (state === "lost") await cluster.loseReplicas(file);
   else for (const { node } of file.holders) cluster.takeDown(cluster.ids.indexOf(node));
@@ -23,10 +26,10 @@ async function unreadableUpload(level: number | undefined, state: string) {
   return { ...context, id, listed };
 }
 
-for (const level of [5, undefined])
+for (const kind of ["unsorted", "sorted"])
   for (const state of ["unreachable", "lost"])
-    test(`Uploads: one that is ${state} is listed, can be aborted, and is no lost file (level ${level ?? "latest"})`, async () => {
-      const { service, s3, status, id, listed } = await unreadableUpload(level, state);
+    test(`Uploads: one that is ${state} is listed, can be aborted, and is no lost file (${kind})`, async () => {
+      const { service, s3, status, id, listed } = await unreadableUpload(kind, state);
 
       assert.deepEqual(await listed(), [id]);
       assert.equal((await service.clusterStatus()).risk.lost, 0);

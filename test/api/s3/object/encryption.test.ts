@@ -278,15 +278,6 @@ test("S3 encryption: a policy can demand it of uploads, parts and forms, and eve
   assert.deepEqual([got.text, got.headers.etag], [body, md5Tag]);
 });
 
-test("S3 encryption: below level 6, where a node may store plain parts, no encrypted upload starts", async () => {
-  const old = await InProcessCluster.start({ nodes: 1, clusterSecret: "the secret of the cluster", level: 5 });
-  const client = await S3Client.open(old, 0);
-  await client.request("PUT", "/old");
-  const headers = { [sse]: "AES256" };
-  assert.equal(codeOf(await client.request("POST", "/old/a?uploads", { headers })), "ServiceUnavailable");
-  assert.equal(codeOf(await client.request("PUT", "/old/a", { headers, body: "text" })), "ServiceUnavailable");
-});
-
 test("S3 encryption: an SSE-KMS object that was stored with an opaque ETag keeps it, also in conditions", async () => {
   const s3Tag = testKey.opaqueTag(hash("md5", body));
   const encryption = { kind: "kms", key: testKey } as const;

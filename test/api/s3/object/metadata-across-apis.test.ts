@@ -11,12 +11,10 @@ import {
 import { DepositoClient } from "../../../../client/index.ts";
 import type { FileRecordJson, RecordPage } from "../../../../client/wire.ts";
 import { signPolicy } from "../../../../node/api/s3/auth/signature-v4.ts";
-import { levelOfCommand } from "../../../../node/catalog/commands/command-layouts.ts";
 import { parseFileName } from "../../../../node/catalog/model/names.ts";
 import { readFile } from "../../../../node/catalog/tables/read-rows.ts";
 import { parseIsoTime } from "../../../../node/s3-format/object/lock.ts";
 import { backupOf, contentOf } from "../../../backup/support.ts";
-import { InProcessCluster } from "../../../support/in-process-cluster.ts";
 import { HttpClient } from "../support/http-client.ts";
 import { S3Client } from "../support/s3-client.ts";
 import { startS3Nodes } from "../support/start-server.ts";
@@ -33,8 +31,8 @@ const fields = Object.fromEntries(
   Object.entries(metadataHeaders(sampleMetadata)).map(([name, value]) => [name, String(value)]),
 );
 
-let cluster = await startS3Nodes(2);
-let [http, s3] = [await HttpClient.open(cluster, 0), await S3Client.open(cluster, 1)];
+const cluster = await startS3Nodes(2);
+const [http, s3] = [await HttpClient.open(cluster, 0), await S3Client.open(cluster, 1)];
 await s3.request("PUT", "/said");
 
 type Step = () => Promise<{ readonly status: number; readonly text: string }>;
@@ -86,7 +84,7 @@ const depositByApi: Readonly<Record<string, (name: string) => Promise<void>>> = 
   library: async (name) => void (await library().put(`said/${name}`, name, sampleMetadata)),
   "library-in-parts": async (name) => {
     const { size } = new Blob([name]);
-    await library().put(`said/${name}`, () => new Blob([name]).stream(), { ...sampleMetadata, size, inParts: true });
+    await library().put(`said/${name}`, () => new Blob([name]).stream(), { ...sampleMetadata, size, resumable: true });
   },
   "library-many": async (name) => {
     for await (const result of library().putMany([{ name: `said/${name}`, source: name, ...sampleMetadata }]))
@@ -186,7 +184,7 @@ test("File metadata: a multi-line description is refused with the reason", async
 test("File metadata: an empty description removes the existing one when the same bytes are uploaded, whole or in parts", async () => {
   for (const inParts of [false, true]) {
     await library().put("said/emptied", "same", { description: "a cat" });
-    const { description } = await library().put("said/emptied", "same", { description: "", inParts });
+    const { description } = await library().put("said/emptied", "same", { description: "", resumable: inParts });
     assert.equal(description, undefined, `in parts: ${inParts}`);
   }
 });
@@ -206,28 +204,5 @@ test("File metadata: a backup includes it", async () => {
       metadataOf({ ...file.attributes, replicas: file.replicas, contentType: file.contentType }),
       sampleMetadata,
     );
-  }
-});
-
-test("File metadata: a cluster whose level lacks a field refuses it before storing bytes, and accepts uploads that can omit it", async () => {
-  const [previousCluster, previousHttp, previousS3] = [cluster, http, s3];
-  cluster = await InProcessCluster.start({ nodes: 1, clusterSecret: "another secret", level: 2 });
-  [http, s3] = [await HttpClient.open(cluster, 0), await S3Client.open(cluster, 0)];
-  try {
-    assert.equal((await inParts("parts", { [tusMetadataKeys.description]: "a cat" })).status, 503);
-    assert.equal((await http.request("PUT", "/v1/files/whole", { headers: fields, body: "a cat" })).status, 503);
-    assert.deepEqual(await cluster.blobsOn(0), [], "no bytes were stored");
-    const sourceFields = Object.entries(fields).filter(([name]) => name.includes("-source-"));
-    const headers = { ...Object.fromEntries(sourceFields), "idempotency-key": "own" };
-    for (const _ of ["first", "again"])
-      await runSteps(() => http.request("PUT", "/v1/files/own", { headers, body: "deposited without its own time" }));
-    await runSteps(() => inParts("theirs", { description: "what a program\nkeeps there for itself" }));
-    await runSteps(() => s3.request("PUT", "/said"));
-    const replaced = { "x-amz-copy-source": "/said/old", "x-amz-metadata-directive": "REPLACE", expires: "never" };
-    await runSteps(depositStep("old"), () => s3.request("PUT", "/said/old", { headers: replaced }));
-    assert.equal((await s3.request("HEAD", "/said/old")).headers.expires, "never");
-    assert.equal(Math.max(...cluster.node(0).replication.proposed.map(levelOfCommand)), 2);
-  } finally {
-    [cluster, http, s3] = [previousCluster, previousHttp, previousS3];
   }
 });

@@ -2,10 +2,8 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { describePublicParts } from "../../../../client/display/public-parts.ts";
 import type { PublicFolders } from "../../../../client/wire/publish.ts";
-import { levelOfCommand } from "../../../../node/catalog/commands/command-layouts.ts";
-import { InProcessCluster } from "../../../support/in-process-cluster.ts";
 import { HttpClient } from "../support/http-client.ts";
-import { S3Client, type S3RequestOptions } from "../support/s3-client.ts";
+import { type S3RequestOptions } from "../support/s3-client.ts";
 import { startS3Server } from "../support/start-server.ts";
 
 const { cluster, s3 } = await startS3Server(1, { publicReadsPerMinute: 100_000 });
@@ -142,21 +140,6 @@ describe("bucket policy: size", () => {
     await fill("saved", ["a"]);
     assert.equal(await outcome("PUT", "/saved?policy", { body: `\uFEFF${policyOf(allow("saved/?"))}\r\n` }), 204);
     assert.deepEqual(await readable("saved", ["a"]), ["a"]);
-  });
-
-  test("level 3 takes only what the previous release can apply, and names the cause", async (t) => {
-    const old = await InProcessCluster.start({ nodes: 1, level: 3, clusterSecret: "a cluster secret" }, t);
-    const client = await S3Client.open(old, 0);
-    const put = (body: string) => client.request("PUT", "/large?policy", { body });
-    await client.request("PUT", "/large");
-    const newer = [policyOf(allow("large/*/pictures/*")), policyOf(allow("large/?")), text];
-    for (const body of newer) assert.match((await put(body)).text, /needs feature level 4/);
-    assert.equal((await put(policyOf(allow("large/*.jpg")))).status, 204);
-    assert.equal((await client.request("DELETE", "/large?policy")).status, 204);
-    const { replication } = old.node(0);
-    assert.equal(Math.max(...replication.proposed.map(levelOfCommand)), 3);
-    await replication.propose({ type: "raise-level", level: 4 });
-    for (const body of newer) assert.equal((await put(body)).status, 204);
   });
 });
 

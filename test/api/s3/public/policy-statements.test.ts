@@ -4,7 +4,7 @@ import { publicPartOf } from "../../../../client/display/public-parts.ts";
 import type { PublicFolders } from "../../../../client/wire/publish.ts";
 import type { ClusterStatusJson } from "../../../../client/wire.ts";
 import { bucketPoliciesKey } from "../../../../node/catalog/tables/keys.ts";
-import { openBuckets, publicRead, versioning } from "../support/buckets.ts";
+import { publicRead, versioning } from "../support/buckets.ts";
 import { elements } from "../support/responses.ts";
 import { S3Client, type S3RequestOptions } from "../support/s3-client.ts";
 import { openWithUser, type Send } from "../support/users.ts";
@@ -99,21 +99,6 @@ describe("bucket policy: signed requests", () => {
       const policy = policyOf(statement("Allow", "GetObject", "foreign/*", { Principal: { AWS } }));
       assert.match((await s3.request("PUT", "/foreign?policy", policy)).text, reason);
     }
-  });
-
-  test("below level 6 it is refused, and the error names the level", async () => {
-    const old = await openBuckets(5);
-    await old.requestOk("PUT", "/old");
-    for (const each of [statement("Deny", "GetObject", "old/*"), statement("Allow", "PutObject", "old/*")])
-      assert.match((await old.s3.request("PUT", "/old?policy", policyOf(each))).text, /needs feature level 6/);
-    await old.requestOk("PUT", "/old?policy", policyOf(statement("Allow", "GetObject", "old/*")));
-  });
-
-  test("an action without effect on a bucket waits for level 9, because 0.8.0 could not read the policy", async () => {
-    const old = await openBuckets(8);
-    await old.requestOk("PUT", "/old");
-    const policy = policyOf(statement("Allow", "ListAllMyBuckets", "*"));
-    assert.match((await old.s3.request("PUT", "/old?policy", policy)).text, /needs feature level 9/);
   });
 });
 

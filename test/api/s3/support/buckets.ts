@@ -1,7 +1,9 @@
 /** Request helpers and XML documents for the bucket tests. */
 import assert from "node:assert/strict";
+import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { type IncomingMessage, request } from "node:http";
+import { targetNameAttributes, uploadName } from "../../../../node/catalog/model/multipart-names.ts";
 import type { Permission } from "../../../../node/catalog/model/rights.ts";
 import { InProcessCluster } from "../../../support/in-process-cluster.ts";
 import { HttpClient } from "./http-client.ts";
@@ -49,6 +51,14 @@ export async function openBuckets(level?: number, nodes = 1) {
       const response = await s3.request(method, path, options);
       assert.ok(response.status < 300, `${method} ${path}: ${response.status} ${response.text}`);
       return response;
+    },
+    /** Stores an upload as releases before level 6 did, and returns its id. */
+    async beginUnsorted(bucket: string, key: string, replicas?: number) {
+      const [id, target] = [randomBytes(11).toString("hex"), `${bucket}/${key}`];
+      const bytes = Buffer.from(JSON.stringify({ bucket, key, startedAt: cluster.clock.wallMs(), replicas }));
+      const metadata = { replicas, attributes: targetNameAttributes(target) };
+      await cluster.deposit(0, target, bytes, { name: uploadName({ id, target }), ...metadata });
+      return id;
     },
     async anonymousStatus(path: string) {
       const sent = request({ host: "127.0.0.1", port: s3.port, path, agent: false }).end();

@@ -156,7 +156,7 @@ function createRoute({ service, config }: ApiOptions): Route {
       const rulesNow = () => service.rules.of({ clientId: grant.clientId, name: folder });
       // Checked first, so that a refusal leaves no bucket behind.
       if (restorableMsOf(rulesNow()) < trashMs) requireConfigure(grant, folder, "give a bucket a trash");
-      await service.buckets.create(grant, folder, {}, { ...step("creation"), step });
+      await service.buckets.create(grant, folder, {}, step("creation"));
       const createdAt = await creationTimeOf(service, grant, folder);
       if (createdAt === undefined)
         throw new DepositoError("bucket-not-found", `${name} was created, and another request has deleted it since`);

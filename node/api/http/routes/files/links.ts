@@ -5,11 +5,10 @@
 
 import { type SharedFile, shareLink } from "../../../../../client/operations/share-link.ts";
 import { link, linkRequest } from "../../../../../client/wire/session.ts";
-import { DepositoError, hasCode } from "../../../../base/errors.ts";
+import { DepositoError } from "../../../../base/errors.ts";
 import { parseFileName } from "../../../../catalog/model/names.ts";
 import type { FileRecord } from "../../../../catalog/model/types.ts";
 import { namedAtOf } from "../../../../catalog/versions/history-entries.ts";
-import { unauthenticated } from "../../../../service/access/authentication.ts";
 import type { Grant } from "../../../../service/request/grant.ts";
 import { GuestRefusal } from "../../../../service/request/link-deposits.ts";
 import { isoTime } from "../../../iso-time.ts";
@@ -26,7 +25,6 @@ type Signer = Pick<SharedFile, "clientId" | "secret" | "token">;
 export function linkRoute(options: RouteOptions): Route {
   const { service, config, clock, sessions } = options;
   const signerOf = async (grant: Grant, file: FileRecord, expiresAtMs: number): Promise<Signer> => {
-    if (!service.users.canEndLinks()) return { clientId: grant.publicId, secret: await secretOf(service, grant) };
     const limits = { ...grant.sessionLimits, link: { name: file.name, namedAt: namedAtOf(file) } };
     const fingerprint = grant.fingerprintFor(limits);
     const { accessKeyId, ...key } = await sessions.issueKey({ id: grant.publicId, fingerprint, expiresAtMs, limits });
@@ -70,18 +68,4 @@ export function endLinksRoute({ service }: ApiOptions): Route {
       await service.folderLinks.endOwn(grant);
       await service.users.endLinks(grant, context);
     });
-}
-
-/**
- * Nodes of earlier releases know no temporary keys, so until all are upgraded, the caller's own secret signs.
- * @throws {DepositoError} `forbidden`: the cluster has no readable copy of the secret; `unauthenticated`
- */
-async function secretOf(service: ApiOptions["service"], grant: Grant): Promise<string> {
-  const signer = await service.signer(grant.publicId).catch((error: unknown) => {
-    if (!hasCode(error, "unauthenticated")) throw error;
-    throw new DepositoError("forbidden", "this secret is not known to S3 yet: sign in with it again, then retry");
-  });
-  // If the secret was replaced while the body arrived, the caller must not get a link under the new one.
-  if (signer === undefined || signer.grant.provenBy !== grant.provenBy) throw unauthenticated();
-  return signer.secret;
 }

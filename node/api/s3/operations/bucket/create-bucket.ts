@@ -54,8 +54,7 @@ export async function createBucket(options: S3Options, exchange: S3Exchange): Pr
   const { buckets } = options.service;
   const name = parsePublicName(bucket);
   if (name === undefined) throw invalidBucketName(bucket);
-  const step = (fingerprint: string) => idempotentBucketContext(exchange, fingerprint);
-  const context = { ...step("creation"), step };
+  const context = idempotentBucketContext(exchange, "creation");
   const isRetry = isSdkRetry(exchange) && buckets.wasApplied(context);
   const isNew = isRetry || (await isMissing(options, exchange));
   const settings = await readRequest(options, exchange, isNew ? name : undefined);

@@ -5,9 +5,7 @@ import { DepositoClient, OperatorClient, presetActions } from "../../../../../cl
 import { user as userSchema } from "../../../../../client/wire/user.ts";
 import { guessesPerMinute } from "../../../../../node/service/access/guess-limit.ts";
 import { useCheapKeyDerivation } from "../../../../support/cheap-key-derivation.ts";
-import { InProcessCluster } from "../../../../support/in-process-cluster.ts";
 import { SteadyClock } from "../../../../support/steady-clock.ts";
-import { HttpClient } from "../../../s3/support/http-client.ts";
 import { adminToken, basicOf, newClient, startApi } from "../../../support/running-api.ts";
 
 useCheapKeyDerivation();
@@ -188,17 +186,6 @@ describe("Users", async () => {
     await owner.setUser("parent", { disabled: true });
     assert.deepEqual(await summary(), [["parent", [], "read", "(none)"]]);
   });
-});
-
-test("Users: a cluster below level 5 has none, and says so at once", async () => {
-  const cluster = await InProcessCluster.start({ nodes: 1, level: 4 });
-  const endpoints = [`http://127.0.0.1:${(await HttpClient.open(cluster, 0)).port}`];
-  const retry = { onRetry: () => assert.fail("a retry cannot help") };
-  const client = new DepositoClient({ endpoints, clientId: cluster.client, secret: cluster.secret, retry });
-
-  assert.deepEqual(await client.users(), []);
-  await assert.rejects(client.addUser({ name: "ana", password }), { detail: /upgraded/ });
-  await assert.rejects(client.endSessions(), { detail: /upgraded/ });
 });
 
 describe("Users and the owner", async () => {

@@ -88,13 +88,10 @@ test("Machines: on one machine with three disks files are safe, and status says 
 
 test("Machines: a single node's loss costs everything", async (t) => {
   const { cluster, lines } = await start(t, a);
-  assert.equal((await lines())[2], "Losing the machine 10.0.0.1 would stop the cluster.");
+  assert.equal((await lines())[2], "Losing the machine 10.0.0.1 would stop the server.");
   await cluster.deposit(0, "file", someBytes(100));
-  assert.equal((await lines())[2], "Losing the machine 10.0.0.1 would lose 1 file (100 B) and stop the cluster.");
-  assert.equal(
-    (await lines(portuguese))[2],
-    "A perda da máquina 10.0.0.1 custaria 1 arquivo (100 B) e pararia o cluster.",
-  );
+  assert.equal((await lines())[2], "Losing the machine 10.0.0.1 would lose 1 file (100 B).");
+  assert.equal((await lines(portuguese))[2], "A perda da máquina 10.0.0.1 custaria 1 arquivo (100 B).");
 });
 
 test("Status: a client's view of a new server has no term, no false zero, and no versions counted as files", async (t) => {
@@ -106,11 +103,11 @@ test("Status: a client's view of a new server has no term, no false zero, and no
   cluster.statusOverrides.set(id, { bytes: 135 });
   const output = new Output({ texts: english, isJson: false, isQuiet: false });
   const lines = await describeCluster(await status("client"), output);
-  assert.match(lines[0] ?? "", /: n1 is the leader$/);
-  assert.equal(lines[2], "1 file and 2 earlier versions (< 1 MiB), 3 of 3 replicas present");
-  assert.match(lines[3] ?? "", / would lose 3 file versions and stop the cluster\.$/);
-  assert.match(lines.at(-1) ?? "", / < 1 MiB +~910 GiB /);
-  assert.match((await describeCluster(await status(), output)).at(-1) ?? "", / 135 B +920 GiB /);
+  assert.match(lines[0] ?? "", /: one server, at [\d.:]+$/);
+  assert.equal(lines[1], "1 file and 2 earlier versions (< 1 MiB), 3 of 3 replicas present");
+  assert.match(lines[3] ?? "", / would lose 3 file versions\.$/);
+  assert.match(lines[2] ?? "", /< 1 MiB.* ~910 GiB/);
+  assert.match((await describeCluster(await status(), output))[2] ?? "", /135 B.* 920 GiB/);
 });
 
 test("Machines: a failure costs nothing only while every file has a readable replica elsewhere and the voters survive", async (t) => {

@@ -37,26 +37,23 @@ const versioning = (status: string) => ({
   body: `<VersioningConfiguration><Status>${status}</Status></VersioningConfiguration>`,
 });
 
-for (const level of [3, 4, 5])
-  test(`Buckets: at level ${level}, a bucket with a trash is S3's bucket, keeps a deleted file, and can be deleted`, async () => {
-    const { client, s3, trashes } = await setUp({ level });
-    await client.createBucket("photos", { trashDays: 30 });
-    assert.deepEqual(await trashes(), ["photos 30"]);
-    assert.equal((await s3.request("HEAD", "/photos")).status, 200);
+test("Buckets: a bucket with a trash is S3's bucket, keeps a deleted file, and can be deleted", async () => {
+  const { client, s3, trashes } = await setUp();
+  await client.createBucket("photos", { trashDays: 30 });
+  assert.deepEqual(await trashes(), ["photos 30"]);
+  assert.equal((await s3.request("HEAD", "/photos")).status, 200);
 
-    await client.put("photos/a", "a photo");
-    await assert.rejects(client.deleteBucket("photos"), { slug: "bucket-not-empty" });
-    await client.remove("photos/a");
-    const kept = async () => (await Array.fromAsync(client.versions.history("photos/a"))).length;
-    assert.equal(await kept(), 1);
+  await client.put("photos/a", "a photo");
+  await assert.rejects(client.deleteBucket("photos"), { slug: "bucket-not-empty" });
+  await client.remove("photos/a");
+  const kept = async () => (await Array.fromAsync(client.versions.history("photos/a"))).length;
+  assert.equal(await kept(), 1);
 
-    // Level 4 cannot keep the period of a removed rule.
-    if (level === 4) return await assert.rejects(client.deleteBucket("photos"), { slug: "precondition-failed" });
-    await client.deleteBucket("photos");
-    assert.deepEqual(await trashes(), []);
-    assert.equal(await kept(), 1);
-    await assert.rejects(client.deleteBucket("photos"), { slug: "bucket-not-found" });
-  });
+  await client.deleteBucket("photos");
+  assert.deepEqual(await trashes(), []);
+  assert.equal(await kept(), 1);
+  await assert.rejects(client.deleteBucket("photos"), { slug: "bucket-not-found" });
+});
 
 test("Buckets: the list has the top-level folders with bucket names, in pages", async () => {
   const { client, send } = await setUp();
@@ -79,27 +76,24 @@ test("Buckets: only a bucket name can be created, but any top-level folder can b
   assert.deepEqual(await client.rules.list(), []);
 });
 
-for (const level of [5, 6])
-  test(`Buckets: at level ${level}, a trash only lengthens a period, whether own, inherited or that of S3 versions`, async () => {
-    const { client, s3, trashes } = await setUp({ level });
-    await client.rules.set({ folder: "long/", keepVersionsDays: 90 });
-    await client.rules.set({ folder: "short/", keepVersionsDays: 7, replicas: 1 });
-    for (const name of ["suspended", "versioned"]) {
-      await client.createBucket(name);
-      await s3.request("PUT", `/${name}?versioning`, versioning("Enabled"));
-    }
-    await s3.request("PUT", "/suspended?versioning", versioning("Suspended"));
+test("Buckets: a trash only lengthens a period, whether own, inherited or that of S3 versions", async () => {
+  const { client, s3, trashes } = await setUp();
+  await client.rules.set({ folder: "long/", keepVersionsDays: 90 });
+  await client.rules.set({ folder: "short/", keepVersionsDays: 7, replicas: 1 });
+  for (const name of ["suspended", "versioned"]) {
+    await client.createBucket(name);
+    await s3.request("PUT", `/${name}?versioning`, versioning("Enabled"));
+  }
+  await s3.request("PUT", "/suspended?versioning", versioning("Suspended"));
 
-    for (const name of ["long", "short", "versioned"]) await client.createBucket(name, { trashDays: 30 });
-    const suspended = client.createBucket("suspended", { trashDays: 30 });
-    await (level === 5 ? assert.rejects(suspended, { slug: "precondition-failed" }) : suspended);
-    assert.equal((await s3.request("GET", "/suspended?lifecycle")).status, 404);
-    assert.deepEqual(await trashes(), ["long 90", "short 30", `suspended ${level === 5 ? 0 : 30}`, "versioned 36500"]);
-    assert.equal((await client.rules.list()).find(({ folder }) => folder === "short/")?.replicas, 1);
+  for (const name of ["long", "short", "suspended", "versioned"]) await client.createBucket(name, { trashDays: 30 });
+  assert.equal((await s3.request("GET", "/suspended?lifecycle")).status, 404);
+  assert.deepEqual(await trashes(), ["long 90", "short 30", "suspended 30", "versioned 36500"]);
+  assert.equal((await client.rules.list()).find(({ folder }) => folder === "short/")?.replicas, 1);
 
-    await client.rules.set({ folder: "", keepVersionsDays: 60 });
-    assert.equal((await client.createBucket("heir", { trashDays: 30 })).trashDays, 60);
-  });
+  await client.rules.set({ folder: "", keepVersionsDays: 60 });
+  assert.equal((await client.createBucket("heir", { trashDays: 30 })).trashDays, 60);
+});
 
 test("Buckets: a key that may not change rules is refused a trash, and nothing is created", async () => {
   const { client, clientOf, trashes } = await setUp();
@@ -208,15 +202,6 @@ test("Buckets: a setting needs the right to configure the whole bucket, and the 
   await client.editBucket("app", { quotaBytes: 1 });
   await assert.rejects(manager.deleteBucket("app"), { slug: "forbidden", detail: /quota/ });
 });
-
-for (const level of [3, 5])
-  test(`Buckets: at level ${level}, the settings of level 6 are refused until the upgrade is done`, async () => {
-    const { client } = await setUp({ level });
-    await client.createBucket("app");
-    for (const edit of [{ minioKeys: true }, { idleUploadsDays: 1 }, { quotaBytes: 1 }])
-      await assert.rejects(client.editBucket("app", edit), { slug: "forbidden", detail: /upgraded/ });
-    assert.deepEqual(settingsOf(await client.bucket("app")), [false, 0, null]);
-  });
 
 test("Buckets: MinIO's keys wait for an upload whose key begins with /, and no other API writes such a key afterwards", async () => {
   const { client, s3 } = await setUp();

@@ -139,23 +139,6 @@ test("Links: one of a person from a provider keeps the limits of its session, an
   assert.deepEqual([key.expiresAtMs, linkExpiryMs(link)], [grant.key?.endsAt, grant.key?.endsAt]);
 });
 
-test("Links: below level 6, the caller's secret signs them, and they cannot be ended", async () => {
-  const { port, client: owner } = await startApi({
-    cluster: { nodes: 1, level: 5, clusterSecret: "the secret of the cluster" },
-    s3: { url: "https://s3.example.org" },
-  });
-  const endpoints = [`http://127.0.0.1:${port}`];
-  const client = new DepositoClient({ endpoints, ...owner });
-  await client.put("a", "shared");
-  const session = new DepositoClient({ endpoints, ...owner, secret: (await client.openSession()).token });
-
-  for (const each of [client, session]) {
-    assert.match(await each.share("a", { seconds: 60 }), new RegExp(`X-Amz-Credential=${owner.clientId}%2F`));
-    assert.match(await each.share("a", { seconds: 60, contentType: "audio/wav" }), /response-content-type=audio%2Fwav/);
-  }
-  await assert.rejects(client.endLinks(), { detail: /upgraded/ });
-});
-
 test("Links: a node without S3 refuses, and says why", async () => {
   const { http, client } = await startApi();
   await http.put("/v1/files/a").set("authorization", client.basic).send("text").expect(201);

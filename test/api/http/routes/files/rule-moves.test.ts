@@ -97,18 +97,6 @@ test("Rule moves: the destination's trash keeps its period", async () => {
   assert.deepEqual(await keptDays("new/a"), [30]);
 });
 
-for (const level of [3, 4])
-  test(`Rule moves: at level ${level}, the source keeps its rules, and a destination with a trash gets none`, async () => {
-    const { client, rules, ruled } = await setUp({ level });
-    await rules.set({ folder: "", keepVersionsDays: 30 });
-    await rules.set({ folder: "old/", keepVersionsDays: 7 });
-    await client.put("trash/a", "a");
-    await client.remove("trash/a");
-    assert.deepEqual(await rules.move("old/", "trash/"), { outcome: "stayed", reason: "destination-has-files" });
-    assert.deepEqual(await rules.move("old/", "new/"), { outcome: "copied", reason: "old-level" });
-    assert.deepEqual(await ruled(), ["", "new/", "old/"]);
-  });
-
 test("Rule moves: a bucket keeps its lock and its lifecycle configuration, and only own rules move", async () => {
   const { rules, s3 } = await setUp();
   await rules.set({ folder: "vault/", lock: {} });

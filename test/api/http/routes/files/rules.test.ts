@@ -78,13 +78,6 @@ test("Rules: only a top-level folder can have a lock, and it cannot be removed",
   assert.deepEqual(await client.rules.list(), []);
 });
 
-test("Rules: at level 3 too, a lock makes an empty folder a bucket", async () => {
-  const { client, s3 } = await setUp({ level: 3 });
-  await client.rules.set({ folder: "vault/", lock });
-  assert.match((await s3.request("GET", "/vault?object-lock")).text, /<Mode>COMPLIANCE<\/Mode><Days>30<\/Days>/);
-  assert.notEqual((await client.put("vault/a", "x")).lockedUntil, undefined);
-});
-
 test("Rules: encryption reaches subfolders, outlasts the other rules, and ends when it is named", async () => {
   const { client, cluster } = await setUp();
   const kindOf = async (name: string) => (await cluster.deposit(0, name, Buffer.from("x"))).record.blob.seal?.kind;
@@ -107,11 +100,8 @@ test("Rules: a renamed folder takes its encryption along, and a bucket also keep
   );
 });
 
-test("Rules: encryption is refused without a key and below level 6, where there is none to remove", async (t) => {
+test("Rules: encryption is refused without a key", async (t) => {
   const rule = { folder: "vault/", encryption: "sse-s3" } as const;
-  const old = await setUp({ level: 5 });
-  await assert.rejects(old.client.rules.set(rule), { detail: /raise-level/ });
-  assert.deepEqual(await old.client.rules.set({ ...rule, encryption: null }), { folder: "vault/" });
 
   const { client, cluster } = await setUp();
   t.mock.method(testKeys, "current", () => {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type Buckets, lifecycle, openBuckets, publicRead, versioning } from "../../support/buckets.ts";
+import { type Buckets, lifecycle, openBuckets, publicRead } from "../../support/buckets.ts";
 
 const dayMs = 86_400_000;
 const send = ({ api }: Buckets, method: string, path: string, body: object) =>
@@ -48,18 +48,6 @@ test("Side effects: without an epoch for a subfolder, it is unpublished only if 
     for (const folder of ["staff/", "upload/", "shared/"]) statuses.push(await unpublish(context, `mixed/${folder}`));
     assert.deepEqual(statuses, [403, 403, 204]);
   }
-});
-
-test("Side effects: level 4, which cannot keep a period, refuses a setting that would shorten one", async () => {
-  const { service, cluster, requestOk, status } = await openBuckets(4);
-  const enable = { body: versioning("Enabled") };
-  for (const bucket of ["used", "unused"])
-    await service.rules.set(cluster.grant, `${bucket}/`, { restorableMs: 36_500 * dayMs });
-  await requestOk("PUT", "/used/a", { body: "x" });
-  await requestOk("DELETE", "/used/a");
-  assert.deepEqual([await status("PUT", "/used?versioning", enable), await status("DELETE", "/used")], [409, 409]);
-  assert.deepEqual([await status("PUT", "/unused?versioning", enable), await status("DELETE", "/unused")], [200, 204]);
-  for (const restorableMs of [dayMs, null]) await service.rules.set(cluster.grant, "", { restorableMs });
 });
 
 test("Side effects: a folder's own rule outlives a lifecycle configuration with the same period", async () => {

@@ -1,24 +1,9 @@
-/**
- * Runs the items of a batch request through the single-file operations. `batch-operations.ts` uses these adapters for
- * every item, and falls back to `unbatchedOperations` if the cluster's level does not support batch commands.
- */
+/** Runs the items of a batch request through the single-file operations. */
 
 import { DepositoError } from "../../base/errors.ts";
-import type { Preconditions } from "../../catalog/commands/command-types.ts";
-import type { FileName } from "../../catalog/model/names.ts";
 import type { Body, FileOperations } from "../request/file-requests.ts";
 import type { DepositResult, RequestContext } from "../types.ts";
-import type { BatchContext, BatchOperations, ChangeResult, FileChange, ItemResult, SmallDeposit } from "./types.ts";
-
-/** Proposes each change as its own log entry. The changes run concurrently, so they still share Raft round trips. */
-export function unbatchedOperations(service: FileOperations): BatchOperations {
-  return {
-    depositBatch: (context, files) =>
-      settleEach(files, (file) => depositOne(service, contextForFile(context, "deposit", file), file)),
-    changeBatch: (context, changes) =>
-      settleEach(changes, (change) => changeOne(service, contextForFile(context, change.type, change), change)),
-  };
-}
+import type { BatchContext, ChangeResult, FileChange, ItemResult, SmallDeposit } from "./types.ts";
 
 /**
  * Runs all items concurrently. Expected failures become results; a client disconnect and all other errors are thrown.
@@ -100,18 +85,12 @@ async function depositWithoutBytes(
   }
 }
 
-interface FileIdentity {
-  readonly name: FileName;
-  readonly preconditions: Preconditions;
-  readonly newName?: FileName | undefined;
-}
-
-/** The context for one file of a batch request. Each file gets its own command ids, which a retry finds again. */
+/** The context for a file that is too large for a batch. It gets its own command ids, which a retry finds again. */
 export function contextForFile(
   { idempotency: batchIdempotency, ...context }: BatchContext,
-  operation: "deposit" | "edit" | "remove",
-  { name, preconditions, newName }: FileIdentity,
+  { name, preconditions }: Pick<SmallDeposit, "name" | "preconditions">,
 ): RequestContext {
-  const fingerprint = JSON.stringify([preconditions, newName]);
-  return { ...context, idempotency: batchIdempotency?.forFile({ name, operation, fingerprint }) };
+  // The fingerprint is a part of stored ids, so its form must not change.
+  const fingerprint = JSON.stringify([preconditions, null]);
+  return { ...context, idempotency: batchIdempotency?.forFile({ name, operation: "deposit", fingerprint }) };
 }

@@ -1,15 +1,15 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
-import { restoredWrites } from "../../../node/catalog/apply/founding.ts";
-import { FormatUpgrade, isFirstFormat } from "../../../node/catalog/tables/format-upgrade.ts";
-import { isFileKey, isTaskKey, keyText } from "../../../node/catalog/tables/keys.ts";
-import type { Row } from "../../../node/catalog/tables/read-rows.ts";
-import { isPresentReplicaRow } from "../../../node/catalog/tables/row-codec.ts";
-import { rowsOfFirstFormat } from "../../support/first-format.ts";
-import { examples } from "../../support/long-form.ts";
-import { ann, bob, count, deposit, founding, n1, n2, nodes, TestCatalog } from "../support/fixture.ts";
-import { anyWalk, commandOf, walkMembers } from "../support/random-commands.ts";
+import { restoredWrites } from "../../node/catalog/apply/founding.ts";
+import { isFileKey, isTaskKey, keyText } from "../../node/catalog/tables/keys.ts";
+import type { Row } from "../../node/catalog/tables/read-rows.ts";
+import { isPresentReplicaRow } from "../../node/catalog/tables/row-codec.ts";
+import { FormatUpgrade, isFirstFormat } from "../../node/migrations/format-upgrade.ts";
+import { ann, bob, count, deposit, founding, n1, n2, nodes, TestCatalog } from "../catalog/support/fixture.ts";
+import { anyWalk, commandOf, walkMembers } from "../catalog/support/random-commands.ts";
+import { rowsOfFirstFormat } from "../support/first-format.ts";
+import { examples } from "../support/long-form.ts";
 
 test("First format: upgrading a first-release catalog gives the same rows as applying its log, with any page size", () => {
   const states = new Set<string>();

@@ -11,16 +11,23 @@
  * Each row is converted independently, so the result is the same as if the whole log had been applied in the current
  * format.
  */
-import { DepositoError } from "../../base/errors.ts";
-import { RowCursor } from "../codec/row-cursor.ts";
-import { uuidSizeBytes } from "../codec/uuid-bytes.ts";
-import type { CatalogView, Write } from "../model/types.ts";
-import { DigestAccumulator } from "./digest.ts";
-import { clientIdOffset, fileNameOffset, type KeyRange } from "./key-space.ts";
-import { blobKey, blobKeyFromBytes, isFileKey, isMetaKey, isTaskKey, rangesWithTasksOf } from "./keys.ts";
-import { type CatalogMeta, currentFormat, metaWrite, readMeta } from "./meta.ts";
-import { fileOfRow, type Row } from "./read-rows.ts";
-import { encodeBlob, isPresentCode, isPresentReplicaRow } from "./row-codec.ts";
+import { DepositoError } from "../base/errors.ts";
+import { RowCursor } from "../catalog/codec/row-cursor.ts";
+import { uuidSizeBytes } from "../catalog/codec/uuid-bytes.ts";
+import type { CatalogView, Write } from "../catalog/model/types.ts";
+import { DigestAccumulator } from "../catalog/tables/digest.ts";
+import { clientIdOffset, fileNameOffset, type KeyRange } from "../catalog/tables/key-space.ts";
+import {
+  blobKey,
+  blobKeyFromBytes,
+  isFileKey,
+  isMetaKey,
+  isTaskKey,
+  rangesWithTasksOf,
+} from "../catalog/tables/keys.ts";
+import { type CatalogMeta, currentFormat, metaWrite, readMeta } from "../catalog/tables/meta.ts";
+import { fileOfRow, type Row } from "../catalog/tables/read-rows.ts";
+import { encodeBlob, isPresentCode, isPresentReplicaRow } from "../catalog/tables/row-codec.ts";
 
 const sha256SizeBytes = 32;
 

@@ -4,14 +4,14 @@
  * starts over.
  */
 
-import type { Logger } from "../../base/telemetry/logger.ts";
-import type { CatalogReader } from "../../catalog/model/types.ts";
-import { FormatUpgrade, isFirstFormat } from "../../catalog/tables/format-upgrade.ts";
-import type { KeyRange } from "../../catalog/tables/key-space.ts";
-import { keyAfter } from "../../catalog/tables/keys.ts";
-import { readMeta } from "../../catalog/tables/meta.ts";
-import type { Row } from "../../catalog/tables/read-rows.ts";
-import type { CatalogInstaller, CatalogStore } from "../types.ts";
+import type { Logger } from "../base/telemetry/logger.ts";
+import type { CatalogReader } from "../catalog/model/types.ts";
+import type { KeyRange } from "../catalog/tables/key-space.ts";
+import { keyAfter } from "../catalog/tables/keys.ts";
+import { readMeta } from "../catalog/tables/meta.ts";
+import type { Row } from "../catalog/tables/read-rows.ts";
+import type { CatalogInstaller, CatalogStore } from "../storage/types.ts";
+import { FormatUpgrade, isFirstFormat } from "./format-upgrade.ts";
 
 const rowsPerPage = 2000;
 

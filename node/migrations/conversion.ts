@@ -1,0 +1,145 @@
+/**
+ * Brings a catalog from below `oldestServedLevel` up to date, before the node serves. Every node runs this job beside
+ * Raft, and the leader does the work through the log:
+ *
+ *   save a backup ─► raise-level ─► folders and versions ─► count the files ─► index the keys ─► the node may serve
+ *
+ * The catalog shows which steps remain, so the next leader goes on where the last one has stopped.
+ */
+
+import type { Job, Jobs } from "../base/flow/job.ts";
+import type { NodeId } from "../base/ids.ts";
+import type { Logger } from "../base/telemetry/logger.ts";
+import { currentLevel, firstLevel, oldestServedLevel } from "../catalog/model/level.ts";
+import { accessIndexingKey, migrationKey, recountKey } from "../catalog/tables/keys.ts";
+import { readLevel } from "../catalog/tables/read-rows.ts";
+import type { Replication } from "../consensus/types.ts";
+import type { LevelBackup } from "../maintenance/disk/level-backup.ts";
+import { indexAccess } from "./access-indexing.ts";
+import { countFiles } from "./bucket-count.ts";
+import { migrateFoldersAndVersions, type RowMigrationOptions } from "./folder-and-version-rows.ts";
+
+export interface ConversionOptions extends RowMigrationOptions {
+  readonly cluster: RowMigrationOptions["cluster"] & Pick<Replication, "barrier" | "raft" | "readiness">;
+  readonly levelBackup: Pick<LevelBackup, "save" | "lacksRoom">;
+  readonly jobs: Jobs;
+  readonly logger: Logger;
+}
+
+/** Raising the level writes the key of each step that is due, and the step deletes it. The count needs the first step. */
+const steps = [
+  { key: migrationKey, run: migrateFoldersAndVersions },
+  { key: recountKey, run: countFiles },
+  { key: accessIndexingKey, run: indexAccess },
+] as const;
+
+const pollMs = 100;
+const logEveryMs = 5000;
+
+export class Conversion {
+  readonly #options: ConversionOptions;
+  #job: Job | undefined;
+  #onWait: ((reason: string) => void) | undefined;
+  #loggedAtMs = 0;
+  /** What this node is doing as the leader. Its status carries this to the other nodes. */
+  progress: string | undefined;
+
+  constructor(options: ConversionOptions) {
+    this.#options = options;
+  }
+
+  get isDone(): boolean {
+    const { catalog } = this.#options.cluster;
+    return readLevel(catalog) >= oldestServedLevel && steps.every(({ key }) => catalog.get(key) === undefined);
+  }
+
+  /**
+   * Resolves once this node's catalog is converted, and never if the node stops first. Raft must be running.
+   * `onWait` is told again and again what the node waits for.
+   */
+  run(onWait: (reason: string) => void): Promise<void> {
+    this.#onWait = onWait;
+    this.#loggedAtMs = this.#options.clock.wallMs();
+    const { promise, resolve } = Promise.withResolvers<void>();
+    const { jobs, logger } = this.#options;
+    const step = async (signal: AbortSignal, job: Job): Promise<number | undefined> => {
+      if (this.#isLeader) await this.#lead(signal);
+      else this.#report(undefined);
+      if (!this.isDone) return pollMs;
+      this.progress = undefined;
+      logger.info("the metadata is converted");
+      void job.close();
+      resolve();
+      return undefined;
+    };
+    this.#job = jobs.add({ name: "conversion", step });
+    this.#job.wake();
+    return promise;
+  }
+
+  /** Resolves when no proposal is in flight. The caller must make sure that pending proposals settle. */
+  async stop(): Promise<void> {
+    await this.#job?.close();
+  }
+
+  #state(): string {
+    const { cluster, gossipOf } = this.#options;
+    const old = [...this.#connectedLevels()].flatMap(([id, level]) => (level < oldestServedLevel ? id : []));
+    if (old.length > 0) return `waiting until this release is installed on ${old.join(", ")}`;
+    const { leader } = cluster.raft();
+    const progress = this.#isLeader ? this.progress : leader && gossipOf(leader)?.status.conversion;
+    return progress ?? cluster.readiness().reasons[0] ?? "waiting for the leader";
+  }
+
+  get #isLeader(): boolean {
+    return this.#options.cluster.raft().role === "leader";
+  }
+
+  /** The highest level that each connected member supports, including this node. */
+  #connectedLevels(): ReadonlyMap<NodeId, number> {
+    const { cluster, gossipOf } = this.#options;
+    const connected = cluster.members().filter(({ id, state }) => state !== "lost" && gossipOf(id)?.alive === true);
+    return new Map(connected.map(({ id }) => [id, gossipOf(id)?.status.build?.level ?? firstLevel]));
+  }
+
+  async #lead(signal: AbortSignal): Promise<void> {
+    const { catalog } = this.#options.cluster;
+    await this.#options.cluster.barrier();
+    if (readLevel(catalog) < oldestServedLevel) return await this.#raiseLevel();
+    for (const { key, run } of steps) {
+      if (catalog.get(key) === undefined) continue;
+      for await (const progress of run(this.#options)) {
+        if (signal.aborted || !this.#isLeader) return;
+        this.#report(progress);
+      }
+    }
+  }
+
+  /**
+   * Does not wait for absent members, because one dead node would keep the store closed. If such a node returns with an
+   * older release, it exits at this entry. The level goes as high as it can, because a second raise would replace the
+   * backup that leads back to the older release.
+   */
+  async #raiseLevel(): Promise<void> {
+    const { cluster, levelBackup, logger } = this.#options;
+    const level = Math.min(currentLevel, ...this.#connectedLevels().values());
+    if (level < oldestServedLevel) return this.#report(undefined);
+    if (!levelBackup.save()) {
+      if (!levelBackup.lacksRoom) return this.#report("saving a backup");
+      // Only a store that serves lets its users delete files, so waiting would not end.
+      logger.warn("the disk is too full for a backup of the metadata: converting without one");
+    }
+    await cluster.propose({ type: "raise-level", level });
+  }
+
+  #report(progress: string | undefined): void {
+    const { clock, logger } = this.#options;
+    this.progress = progress;
+    const reason = `converting the metadata of an older release: ${this.#state()}`;
+    this.#onWait?.(reason);
+    if (clock.wallMs() - this.#loggedAtMs < logEveryMs) return;
+    this.#loggedAtMs = clock.wallMs();
+    // A server shows only warnings by default, and its operator is waiting for it.
+    logger.warn(reason);
+  }
+}
