@@ -20,8 +20,9 @@ import { countFiles } from "./bucket-count.ts";
 import { migrateFoldersAndVersions, type RowMigrationOptions } from "./folder-and-version-rows.ts";
 
 export interface ConversionOptions extends RowMigrationOptions {
-  readonly cluster: RowMigrationOptions["cluster"] & Pick<Replication, "barrier" | "raft" | "readiness">;
-  readonly levelBackup: Pick<LevelBackup, "save" | "lacksRoom">;
+  readonly cluster: RowMigrationOptions["cluster"] &
+    Pick<Replication, "barrier" | "configuration" | "raft" | "readiness" | "transferLeadership">;
+  readonly levelBackup: Pick<LevelBackup, "failure" | "save" | "skipIfNoRoom">;
   readonly jobs: Jobs;
   readonly logger: Logger;
 }
@@ -35,12 +36,15 @@ const steps = [
 
 const pollMs = 100;
 const logEveryMs = 5000;
+/** Each attempt blocks the writes of the older nodes for up to an election timeout. */
+const handOverEveryMs = 30_000;
 
 export class Conversion {
   readonly #options: ConversionOptions;
   #job: Job | undefined;
   #onWait: ((reason: string) => void) | undefined;
   #loggedAtMs = 0;
+  #nextHandOverMs = 0;
   /** What this node is doing as the leader. Its status carries this to the other nodes. */
   progress: string | undefined;
 
@@ -84,9 +88,10 @@ export class Conversion {
 
   #state(): string {
     const { cluster, gossipOf } = this.#options;
-    const old = [...this.#connectedLevels()].flatMap(([id, level]) => (level < oldestServedLevel ? id : []));
-    if (old.length > 0) return `waiting until this release is installed on ${old.join(", ")}`;
     const { leader } = cluster.raft();
+    // A leader of an older release raises the level late, and never while a member is absent.
+    const old = this.#connectedBelow((id) => (id === leader ? currentLevel : oldestServedLevel));
+    if (old.length > 0) return `waiting until this release is installed on ${old.join(", ")}`;
     const progress = this.#isLeader ? this.progress : leader && gossipOf(leader)?.status.conversion;
     return progress ?? cluster.readiness().reasons[0] ?? "waiting for the leader";
   }
@@ -100,6 +105,21 @@ export class Conversion {
     const { cluster, gossipOf } = this.#options;
     const connected = cluster.members().filter(({ id, state }) => state !== "lost" && gossipOf(id)?.alive === true);
     return new Map(connected.map(({ id }) => [id, gossipOf(id)?.status.build?.level ?? firstLevel]));
+  }
+
+  #connectedBelow(needed: (id: NodeId) => number): readonly NodeId[] {
+    return [...this.#connectedLevels()].flatMap(([id, level]) => (level < needed(id) ? id : []));
+  }
+
+  /** The older nodes still serve. Repair, expiry and backups are the leader's jobs, and this node has not started them. */
+  #handOver(): void {
+    const { cluster, clock } = this.#options;
+    const successor = this.#connectedBelow(() => oldestServedLevel).find((id) =>
+      cluster.configuration().voters.includes(id),
+    );
+    if (successor === undefined || clock.wallMs() < this.#nextHandOverMs) return;
+    this.#nextHandOverMs = clock.wallMs() + handOverEveryMs;
+    cluster.transferLeadership(successor);
   }
 
   async #lead(signal: AbortSignal): Promise<void> {
@@ -123,9 +143,14 @@ export class Conversion {
   async #raiseLevel(): Promise<void> {
     const { cluster, levelBackup, logger } = this.#options;
     const level = Math.min(currentLevel, ...this.#connectedLevels().values());
-    if (level < oldestServedLevel) return this.#report(undefined);
+    if (level < oldestServedLevel) {
+      this.#handOver();
+      return this.#report(undefined);
+    }
     if (!levelBackup.save()) {
-      if (!levelBackup.lacksRoom) return this.#report("saving a backup");
+      const { failure } = levelBackup;
+      if (!levelBackup.skipIfNoRoom())
+        return this.#report(failure ? `cannot save a backup: ${failure}` : "saving a backup");
       // Only a store that serves lets its users delete files, so waiting would not end.
       logger.warn("the disk is too full for a backup of the metadata: converting without one");
     }

@@ -6,7 +6,7 @@ import { type Problem, type ProblemKind, problemKinds } from "./problems.ts";
 /** A start lists this many of each kind, so that an encrypted volume does not flood the log at each restart. */
 export const listedAtStart = 20;
 
-/**  @throws {DepositoError} `config-invalid` */
+/** @throws {DepositoError} `config-invalid` */
 export function parseSkips(text: string | undefined): ReadonlySet<ProblemKind> {
   const names = text?.match(/[^\s,"']+/g) ?? [];
   const unknown = names.find((name) => !Object.hasOwn(problemKinds, name));

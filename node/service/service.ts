@@ -116,7 +116,7 @@ export interface Service extends FileOperations, KeyOperations, BatchOperations,
   readonly space: SpaceOperations;
   /** The stored totals of a bucket, or undefined: see `bucketTotalsFor`. */
   bucketTotals(grant: Grant, bucket: string): BucketTotals | undefined;
-  /** The buckets of one client or of all, whatever the caller's rights. Undefined while their totals are unknown. */
+  /** The buckets of one client or of all, whatever the caller's rights. */
   allBucketUsage(request: BucketUsageRequest): Promise<readonly BucketUsage[]>;
   readonly rules: RuleOperations;
   readonly moves: Pick<FolderMoves, keyof FolderMoves>;

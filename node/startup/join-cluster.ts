@@ -104,8 +104,11 @@ export async function joinCluster(
     disk: environment.disk,
     snapshotCatalog: () => replicated.catalog.snapshot(),
     async hasRoom() {
+      const { catalogBytes, freeBytes } = await stores.space();
+      // A conversion cannot wait for space, so its backup may take half of the reserve, as a spare may.
+      if (!conversion.isDone) return freeBytes - catalogBytes > config.limits.minFreeBytes / 2;
       const space = { freeBytes: disk.holder.freeBytes(), usedBytes: disk.blobs.usage().bytes };
-      return spaceDeficit(space, config.limits) + (await stores.space()).catalogBytes <= 0;
+      return spaceDeficit(space, config.limits) + catalogBytes <= 0;
     },
     onSaved: (backedUpAt) => disk.coverage.raise({ backedUpAt }),
     clients: clientTraffic,

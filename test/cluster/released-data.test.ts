@@ -7,7 +7,8 @@
  */
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync, readFileSync, statfsSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
@@ -79,6 +80,15 @@ test("Upgrade: the first release's data opens with one node absent, which then c
   const expected = JSON.parse(readFileSync(join(cluster.folder, "expected.json"), "utf8")) as Expected;
   await assertFiles(cluster, expected);
   await assertWritable(cluster, expected);
+});
+
+test("Upgrade: the leader saves its backup although the disks are too full for new files", async (t) => {
+  const { bavail, bsize } = statfsSync(tmpdir());
+  const config = { cluster: "format-1", limits: { minFreeBytes: bavail * bsize } };
+  const cluster = await startCluster(t, { config, secrets }, async ({ folder }) => {
+    execFileSync("tar", ["-xzf", archive(1), "-C", folder, "./n1", "./n2", "./n3"]);
+  });
+  assert.ok(cluster.members.some(({ dataDir }) => existsSync(layoutOf(dataDir).levelBackup)));
 });
 
 test("Upgrade: level 3 data gives its release's responses, although the leader is killed in each step of the conversion", async (t) => {

@@ -29,17 +29,19 @@ function start(catalog: TestCatalog) {
     /** The levels of the members with another release; null for an absent one. */
     levels: {} as Record<string, number | null>,
     progressOfLeader: undefined as string | undefined,
-    backup: { save: () => true, lacksRoom: false },
+    backup: { save: () => true, skipIfNoRoom: () => false, failure: undefined as string | undefined },
     /** Whether the first attempt of each command takes effect, but its outcome is lost. */
     losesOutcomes: false,
   };
-  const [commands, reasons]: [Command[], string[]] = [[], []];
+  const [commands, reasons, successors]: [Command[], string[], string[]] = [[], [], []];
   const cluster = {
     catalog: { get: (key) => catalog.get(key), range: async (range) => catalog.range(range).slice(0, range.limit) },
     members: () => readMembers(catalog),
     totals: () => catalog.meta.totals,
     barrier: async () => undefined,
     raft: () => ({ role: state.leader === "n1" ? "leader" : "follower", leader: state.leader }),
+    configuration: () => ({ voters: nodes(3), learners: [] }),
+    transferLeadership: (to) => void successors.push(to),
     readiness: () => ({ ready: true, reasons: [] }),
     async propose(command) {
       const isNew = !commands.some((earlier) => isDeepStrictEqual(earlier, command));
@@ -78,7 +80,7 @@ function start(catalog: TestCatalog) {
     }
     return false;
   }
-  return { state, commands, reasons, run };
+  return { state, commands, reasons, successors, run };
 }
 
 const atLevel = (level: number) => new TestCatalog({ ...founding(nodes(3)), level });
@@ -143,6 +145,20 @@ test("Conversion: it waits for a connected node of an older release, but not for
   assert.equal(await run(), true);
 });
 
+test("Conversion: a leader that must wait hands over to an older node, whose jobs still run", async () => {
+  const { state, successors, run } = start(atLevel(9));
+  state.levels = { n3: 9 };
+  await run(3);
+  assert.deepEqual(successors, ["n3"]);
+});
+
+test("Conversion: a follower names a leader of the last release, which does not convert at once", async () => {
+  const { state, reasons, run } = start(atLevel(9));
+  Object.assign(state, { leader: "n2", levels: { n2: oldestServedLevel, n3: oldestServedLevel } });
+  await run(3);
+  assert.equal(reasons.at(-1), "waiting until this release is installed on n2");
+});
+
 test("Conversion: the level stays at what a connected node of the last release supports", async () => {
   const catalog = atLevel(9);
   const { state, run } = start(catalog);
@@ -158,7 +174,11 @@ test("Conversion: the level stays until the backup is saved, unless the disk has
   assert.equal(await run(3), false);
   assert.deepEqual([readLevel(catalog), reasons.at(-1)], [9, "saving a backup"]);
 
-  state.backup.lacksRoom = true;
+  state.backup.failure = "EDQUOT";
+  assert.equal(await run(3), false);
+  assert.deepEqual([readLevel(catalog), reasons.at(-1)], [9, "cannot save a backup: EDQUOT"]);
+
+  state.backup.skipIfNoRoom = () => true;
   assert.equal(await run(), true);
 });
 

@@ -26,7 +26,7 @@ export const currentLevel = 11;
 export const oldestServedLevel = 10;
 
 /**
- * The level at which each rule or feature takes effect. Code asks `hasFeature`,  and the layouts of commands and rows
+ * The level at which each rule or feature takes effect. Code asks `hasFeature`, and the layouts of commands and rows
  * take their levels from here.
  */
 export const featureLevels = {

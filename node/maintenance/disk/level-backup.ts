@@ -20,7 +20,7 @@ export interface LevelBackupOptions extends Pick<MaintenanceOptions, "clients" |
   readonly dataDir: string;
   readonly disk: StorageDisk;
   readonly snapshotCatalog: CatalogStore["snapshot"];
-  /** Whether a copy of the catalog fits without an eviction. */
+  /** Whether there is space for a copy of the catalog. */
   readonly hasRoom: () => Promise<boolean>;
   /** Called with the last log index in the backup. */
   readonly onSaved: (index: number) => void;
@@ -66,9 +66,15 @@ export class LevelBackup {
     return false;
   }
 
-  /** Whether the last attempt to save found too little space. */
-  get lacksRoom(): boolean {
+  /** Withdraws the request if the last attempt found too little space, and returns whether it did. */
+  skipIfNoRoom(): boolean {
+    if (this.#waitsForSpace) this.#askedAtMs = Number.NEGATIVE_INFINITY;
     return this.#waitsForSpace;
+  }
+
+  /** Why the last attempt has failed, if it has. */
+  get failure(): string | undefined {
+    return this.#job?.failing && this.#job.status().lastError?.message;
   }
 
   /** Starts to delete the backup. Returns true once there is none. */

@@ -67,7 +67,7 @@ async function outdatesBackup(options: ServiceOptions): Promise<boolean> {
 
 /**
  * Starts the leader's job anew, or stops it.
- * @throws {DepositoError}  `consent-required`; `no-quorum`; as `ClusterKeys.current` does
+ * @throws {DepositoError} `consent-required`; `no-quorum`; as `ClusterKeys.current` does
  */
 export async function requestEncryption(options: ServiceOptions, isRunning: boolean, consent?: Consent): Promise<void> {
   const { replication, clusterKeys } = options;

@@ -28,7 +28,7 @@ export interface BucketUsageRequest {
   readonly isWanted: (name: string) => boolean;
 }
 
-/** Undefined if  the key may not list all of the bucket. `bucket` ends with `/`. */
+/** Undefined if the key may not list all of the bucket. `bucket` ends with `/`. */
 export function bucketTotalsFor(catalog: CatalogView, grant: Grant, bucket: string): BucketTotals | undefined {
   if (!listsWhole(grant, bucket)) return undefined;
   return readBucketTotals(catalog, grant.clientId, bucket);

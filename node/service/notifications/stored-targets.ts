@@ -24,7 +24,7 @@ export async function readStoredTargets({
 
 /**
  * A list that is sealed under another secret counts as empty.
- * @throws {DepositoError}  `node-busy` if the list was changed meanwhile
+ * @throws {DepositoError} `node-busy` if the list was changed meanwhile
  */
 export async function changeStoredTargets(
   options: ServiceOptions,

@@ -49,6 +49,24 @@ test("Level backup: it waits for space, is a whole backup, and goes for an erasu
   assert.ok(!existsSync(path));
 });
 
+test("Level backup: one that was skipped is not saved later, when the level has been raised", async (t) => {
+  const { cluster, jobs, path, state, backup } = await start(t);
+  state.hasRoom = false;
+  await cluster.until(() => !backup.save() && backup.skipIfNoRoom(), "it is skipped");
+  state.hasRoom = true;
+
+  await cluster.until(() => jobs.spaceReport().waitingForSpace.length === 0, "it waits no longer");
+  await cluster.until(() => jobs.list().some((job) => job.name === "level-backup" && job.state === "idle"), "it rests");
+  assert.ok(!existsSync(path));
+});
+
+test("Level backup: it tells why it cannot be written", async (t) => {
+  const { cluster, path, backup } = await start(t);
+  mkdirSync(`${path}.new`);
+  await cluster.until(() => !backup.save() && backup.failure !== undefined, "it fails");
+  assert.match(String(backup.failure), /^cannot write .*before-upgrade: .*EISDIR/);
+});
+
 test("Level backup: it stays for 30 days, also across a restart", async (t) => {
   const { cluster, path, open, backup } = await start(t);
   await cluster.until(() => backup.save(), "it is saved");
