@@ -121,6 +121,13 @@ test("Chart: a release loses no acknowledged write in its whole life", { skip },
     await healed(3);
     await namespace.helm(["test", "store"]);
   });
+
+  await step("all pods are stopped before an upgrade, as from an old release", async () => {
+    await namespace.send("DELETE", "statefulsets", "deposito", { propagationPolicy: "Foreground" });
+    await waitUntil("the StatefulSet is gone", async () => (await namespace.list("statefulsets")).length === 0);
+    await upgrade({});
+    await healed(3);
+  });
 });
 
 interface Status {

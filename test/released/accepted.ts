@@ -229,12 +229,12 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
   {
     reason: "Each request and job had to allow for ten levels.",
     changelog: "a store converts its metadata before it serves",
-    matches: [],
+    matches: [/^(openapi|library) .* has lost the value "?old-level"?$/],
   },
   {
     reason: "The clients had a second path for each older server.",
     changelog: "need a server of 0.10.0 or later",
-    matches: [],
+    matches: [/^library .* has lost the value old-node$/],
   },
   {
     reason: "A pipe hid authors, totals and warnings.",
@@ -244,12 +244,15 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
   {
     reason: "The manual showed only their replacements.",
     changelog: "Three options are gone",
-    matches: [],
+    matches: [/^command deposito .* --(former|patience|authors) is gone$/],
   },
   {
     reason: "The manual showed only their replacements.",
     changelog: "deprecated names are gone",
-    matches: [],
+    matches: [
+      /^library type (Together|GroupLevel|MadeKey|DepositAnswerJson|BrokenAttempt|Publishing) is gone$/,
+      /^library .*\.(limitMs|silenceMs|inParts|onBegun|isAskedFirst|together|heldFiles) is gone$/,
+    ],
   },
   {
     reason: "A wide kind accepted losses that the operator had not seen.",
