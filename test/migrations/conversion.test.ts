@@ -40,7 +40,7 @@ function start(catalog: TestCatalog) {
     totals: () => catalog.meta.totals,
     barrier: async () => undefined,
     raft: () => ({ role: state.leader === "n1" ? "leader" : "follower", leader: state.leader }),
-    configuration: () => ({ voters: nodes(3), learners: [] }),
+    configuration: () => ({ voters: nodes(3), learners: [], outgoing: [], learnersNext: [] }),
     transferLeadership: (to) => void successors.push(to),
     readiness: () => ({ ready: true, reasons: [] }),
     async propose(command) {
