@@ -188,7 +188,7 @@ describe("Command line: no local file is lost or truncated, and no deposit mixes
     for (const command of ["put said --parallel 1", "cat said/1 large said/2", "status --watch --json"])
       assert.equal((await runShell(`deposito ${command} | head -c 1`, environment, { folder })).code, 0, command);
     assert.match((await run("check", "said")).stderr, /^20 identical/);
-    const { code, stderr } = await runShell("deposito ls > /dev/full", environment);
+    const { code, stderr } = await runShell("deposito ls said/ > /dev/full", environment);
     assert.deepEqual([code, /^error: ENOSPC.*\n$/.test(stderr)], [1, true], stderr);
   });
 
