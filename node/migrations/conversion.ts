@@ -91,7 +91,8 @@ export class Conversion {
     const { leader } = cluster.raft();
     // A leader of an older release raises the level late, and never while a member is absent.
     const old = this.#connectedBelow((id) => (id === leader ? currentLevel : oldestServedLevel));
-    if (old.length > 0) return `waiting until this release is installed on ${old.join(", ")}`;
+    if (old.length > 0)
+      return `waiting until the older release stops on ${old.join(", ")}; then only a backup leads back`;
     const progress = this.#isLeader ? this.progress : leader && gossipOf(leader)?.status.conversion;
     return progress ?? cluster.readiness().reasons[0] ?? "waiting for the leader";
   }

@@ -139,7 +139,10 @@ test("Conversion: it waits for a connected node of an older release, but not for
   const { state, reasons, run } = start(catalog);
   state.levels = { n3: 9 };
   assert.equal(await run(3), false);
-  assert.deepEqual([readLevel(catalog), reasons.at(-1)], [9, "waiting until this release is installed on n3"]);
+  assert.deepEqual(
+    [readLevel(catalog), reasons.at(-1)],
+    [9, "waiting until the older release stops on n3; then only a backup leads back"],
+  );
 
   state.levels = { n3: null };
   assert.equal(await run(), true);
@@ -156,7 +159,7 @@ test("Conversion: a follower names a leader of the last release, which does not 
   const { state, reasons, run } = start(atLevel(9));
   Object.assign(state, { leader: "n2", levels: { n2: oldestServedLevel, n3: oldestServedLevel } });
   await run(3);
-  assert.equal(reasons.at(-1), "waiting until this release is installed on n2");
+  assert.equal(reasons.at(-1), "waiting until the older release stops on n2; then only a backup leads back");
 });
 
 test("Conversion: the level stays at what a connected node of the last release supports", async () => {
