@@ -267,7 +267,9 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
   {
     reason: "A guard was ignored.",
     changelog: "refuse conditional headers",
-    matches: [],
+    matches: [
+      /^request (POST|PUT|PATCH|DELETE) \/v1\/(clients|cluster)\S*, with header if-[a-z-]+: .* became 400 invalid-header$/,
+    ],
   },
   {
     reason: "The rule deletes no object, and only programs for 0.6.0 put it.",

@@ -55,10 +55,10 @@ test("Simulator: a sole node survives damage to each file of its metadata, and t
 
 test("Simulator: every recovery point of a store in use restores the files of its time", async () => {
   const run = (seed: number, nodes: number) => runSeed(seed, { restoresPoints: true, nodes, durationMs: 6000 });
-  const [first, other] = [await run(5, 1), await run(6, 3)];
+  const runs = [await run(5, 1), await run(6, 3), await run(7, 1)];
 
-  assert.deepEqual([first.violation, other.violation], [undefined, undefined]);
-  const reached = new Map([...first.coverage, ...other.coverage]);
+  for (const { violation } of runs) assert.equal(violation, undefined);
+  const reached = new Map(runs.flatMap(({ coverage }) => [...coverage]));
   const restored = ["plain points restored", "encrypted points restored", "points restored from several runs"];
   const damaged = ["dead objects damaged", "dead parts of packs damaged", "checks of the history failed"];
   for (const state of [...restored, ...damaged, "counts of points compared", "files reverted to their old place"])
@@ -76,7 +76,13 @@ test("Simulator: every point on a mirror restores from there alone, through prom
 });
 
 test("Simulator: an upgrade from the previous level under load passes all checks, and replays identically", async () => {
-  const overrides = { upgradesFrom: currentLevel - 1, durationMs: 10_000, nodes: 3, remotes: false };
+  const overrides = {
+    upgradesFrom: currentLevel - 1,
+    durationMs: 10_000,
+    nodes: 3,
+    remotes: false,
+    others: ["versioner"],
+  } as const;
   const [first, replay] = [await runSeed(13, overrides), await runSeed(13, overrides, { keepsTrace: true })];
 
   assert.equal(first.violation, undefined);
