@@ -15,8 +15,7 @@ export interface BackupCheck {
   readonly subject: string;
   readonly startedAt: number;
   readonly isFinished: boolean;
-  /** What has been read so far. */
-  /** A check that has just begun has only these counts, and a stored one has no `losses`. */
+  /** What has been read so far. A check that has just begun has only these counts, and a stored one has no `losses`. */
   readonly found: Pick<RemoteVerification, "files" | "bytes" | "damagedFiles"> & Partial<RemoteVerification>;
   readonly error?: unknown;
 }

@@ -32,8 +32,9 @@ test("Console: an operator manages nodes and clients; the dark theme, phone layo
     await page.getByRole("button", { name: "Drain" }).click();
     await page.getByRole("dialog").getByRole("button", { name: "Drain" }).click();
     await card.getByText("draining", { exact: true }).waitFor();
-    await page.getByRole("button", { name: "Actions for n3" }).click();
-    await page.getByRole("button", { name: "Stop draining" }).click();
+    // The drain adds and removes notices above the table, so a click could miss the menu and close it.
+    await page.getByRole("button", { name: "Actions for n3" }).press("Enter");
+    await page.getByRole("button", { name: "Stop draining" }).press("Enter");
     await page.getByRole("dialog").getByRole("button", { name: "Stop draining" }).click();
     await card.getByText("up", { exact: true }).waitFor();
   });

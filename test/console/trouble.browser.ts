@@ -94,7 +94,9 @@ test("Console: a server with two disks and a backup", async (t) => {
   });
 
   await t.test("shows a check's progress, and does not pass one that a reload has cut off", async () => {
-    const firstPage = { files: 1, bytes: 1024 ** 2, damagedFiles: 0, backups: 1, next: "more" };
+    const history = { historyFiles: 0, historyBytes: 0, skippedRemotes: [] };
+    const damage = { damagedFiles: 0, damagedBackups: 0, damagedPoints: [], lostFiles: 0, losses: [] };
+    const firstPage = { files: 1, bytes: 1024 ** 2, backups: 1, ...history, ...damage, next: "more" };
     await page.route(/\/verify$/, (route) => route.fulfill({ json: firstPage }));
     await page.route(/\/verify\?after=more$/, () => undefined);
     await check.click();
