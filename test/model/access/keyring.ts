@@ -12,6 +12,7 @@ interface Issued {
 }
 
 export interface Link extends Omit<Issued, "credentials"> {
+  hasLostFile?: boolean;
   readonly by: Holder;
   readonly name: Name;
   readonly url: URL;

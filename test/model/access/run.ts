@@ -106,6 +106,7 @@ class Sequence {
     else if ("makeKey" in step) await this.#makeKey();
     else if ("account" in step || "signOn" in step) await this.#changeRights(step);
     else await this.#changeFiles(step);
+    await this.#noteLostFiles();
     for (const outcome of await this.#folderLinks.check()) this.#coverage.outcomes.add(outcome);
     for (const listener of this.#streams) {
       const { by, stream } = listener;
@@ -274,17 +275,22 @@ class Sequence {
     }
   }
 
+  /** A link does not open a later file that takes the name of a deleted one. */
+  async #noteLostFiles(): Promise<void> {
+    for (const link of this.#links)
+      link.hasLostFile ||= (await this.#currentView()).get("file", link.name) === undefined;
+  }
+
   /** A link works exactly as long as its maker may read the file, and its maker's links have not been ended. */
   async #checkLinks(): Promise<void> {
-    for (const { by, epoch, name, url, token } of this.#links) {
+    for (const { by, epoch, name, url, token, hasLostFile } of this.#links) {
       const path = url.pathname + url.search;
       const response = await this.#nodes.sendAs({ api: "http", method: "GET", path }, undefined);
       const isValid =
         epoch === this.#accounts.linkEpoch(by) &&
         this.#accounts.abilities(by, undefined, undefined, token).may("get", name);
       if (!isValid) checkReceived("a link", everythingIn(response), noAbilities, name);
-      else if (response.status !== 200 && (await this.#currentView()).get("file", name) !== undefined)
-        throw new Difference("a valid link fails", response.text);
+      else if (response.status !== 200 && !hasLostFile) throw new Difference("a valid link fails", response.text);
       this.#coverage.outcomes.add(`a link: ${isValid ? "valid" : "ended"}`);
     }
     // Using them again would count as guessing.
