@@ -144,6 +144,7 @@ export default defineConfig({
     "typescript/prefer-promise-reject-errors": ["error", { allowThrowingUnknown: true, allowThrowingAny: true }],
     "typescript/only-throw-error": ["error", { allowThrowingUnknown: true, allowThrowingAny: true }],
     "no-async-promise-executor": "error",
+    "typescript/no-meaningless-void-operator": "off", // `void signal.value` subscribes to the signal
 
     // A default case is fine for strings from outside; test/tidy.test.ts forbids it in a switch on a union's `type`.
     "typescript/switch-exhaustiveness-check": [

@@ -159,7 +159,7 @@ async function withServer(directory: string, use: (s3: S3Port) => Promise<void>)
 /** A time means nothing if objects are missing. */
 async function assertHolds(s3: S3Port, { count, sizeBytes }: Shape): Promise<void> {
   let found = 0;
-  for (let after: string | undefined = ""; after !== undefined; ) {
+  for (let after: string | undefined = ""; after !== undefined;) {
     const page: string = (await s3.call("GET", `/${bucket}?list-type=2&start-after=${encode(after)}`)).bytes.toString();
     found += elements(page, "Size").filter((size) => Number(size) === sizeBytes).length;
     after = elements(page, "Key").at(-1);

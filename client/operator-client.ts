@@ -100,7 +100,7 @@ export class OperatorClient extends ClusterView {
   async plainFiles(options: Abortable = {}): Promise<PlainFilesJson> {
     let sum = { files: 0, versions: 0, bytes: 0 };
     let first: PlainFilesJson | undefined;
-    for (let query = ""; ; ) {
+    for (let query = ""; ;) {
       const { next, ...page } = await this.connection.requestJson<PlainFilesPage>(
         { method: "GET", path: `/v1/cluster/plain-files${query}`, ...options },
         { files: "number", versions: "number", bytes: "number", failures: "list" },

@@ -96,7 +96,7 @@ function serveRequest(): void {
   fs.writevSync(fuse, [header, body ?? words(0)]);
 }
 
-for (let isMounted = true; isMounted; ) {
+for (let isMounted = true; isMounted;) {
   try {
     serveRequest();
   } catch (error) {

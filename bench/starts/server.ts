@@ -86,7 +86,7 @@ export class Server {
 
   /** Waits until the files are counted, garbage collection has made a pass, and no background work is left. */
   async untilIdle(): Promise<void> {
-    for (let idlePolls = 0; idlePolls < 2; ) {
+    for (let idlePolls = 0; idlePolls < 2;) {
       const readBefore = this.#ioBytes("rchar");
       await delay(pollMs);
       const isIdle =

@@ -57,7 +57,7 @@ function tryWrite({ file, end }: Piece, bytes: Uint8Array): Failure | undefined 
   try {
     const fd = known ?? fs.openSync(part, "wx", file.mode ?? 0o666);
     try {
-      for (let at = 0; at < bytes.length; ) at += fs.writeSync(fd, bytes, at);
+      for (let at = 0; at < bytes.length;) at += fs.writeSync(fd, bytes, at);
     } catch (error) {
       fs.closeSync(fd);
       throw error;

@@ -60,7 +60,7 @@ export class WriteThread {
   }
 
   #add(file: NewFile, chunk: Uint8Array): void {
-    for (let at = 0; at < chunk.length; ) {
+    for (let at = 0; at < chunk.length;) {
       const next = chunk.subarray(at, at + batchBytes - this.#usedBytes);
       this.#bytes.set(next, this.#usedBytes);
       this.#pieceOf(file).sizeBytes += next.length;

@@ -6,7 +6,7 @@ export type TableRow = readonly (string | number)[];
 
 /** Returns the lines of the table. The last column may have any width. */
 export async function tableLines(head: readonly string[], rows: readonly TableRow[]): Promise<readonly string[]> {
-  const { default: stringWidth } = await import("string-width");
+  const { default: stringWidth } = await import("fast-string-width");
   const lines = [head, ...rows].map((row) => row.map((cell) => escapeControls(String(cell), process.stdout)));
   const columns = head.map((_, column) => {
     const cells = lines.map((line) => line[column] ?? "").map((text) => ({ text, width: stringWidth(text) }));

@@ -42,7 +42,7 @@ export async function* withRecords(session: Session, files: readonly LocalFile[]
     .map((file) => ({ file, key: Buffer.from(file.name) }))
     .sort((one, other) => Buffer.compare(one.key, other.key));
   const last = sorted.at(-1)?.file.name ?? "";
-  for (let index = 0; index < sorted.length; ) {
+  for (let index = 0; index < sorted.length;) {
     const fetchedAtMs = performance.now();
     const name = sorted[index]?.file.name ?? "";
     const limit = Math.min(maxRecords, 2 * (sorted.length - index));

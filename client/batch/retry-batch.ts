@@ -25,7 +25,7 @@ export async function retryBatch<File extends { readonly name: string }, Result 
   const key = newIdempotencyKey();
   const retryPolicy = connection.retryPolicy();
   const results = new Map<File, Result | FailedFile>();
-  for (let pending = files; pending.length > 0; ) {
+  for (let pending = files; pending.length > 0;) {
     let endpoint: string;
     try {
       const response = await send(pending, key);

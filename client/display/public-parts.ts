@@ -118,7 +118,7 @@ function mayContinue(pattern: string, prefix: readonly string[]): boolean {
 
 function matches(pattern: readonly string[], name: readonly string[]): boolean {
   let [at, star, absorbedTo] = [0, -1, 0];
-  for (let read = 0; read < name.length; ) {
+  for (let read = 0; read < name.length;) {
     if (pattern[at] === "*") [star, at, absorbedTo] = [at, at + 1, read];
     else if (pattern[at] === "?" || pattern[at] === name[read]) [at, read] = [at + 1, read + 1];
     else if (star < 0) return false;

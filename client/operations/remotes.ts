@@ -121,7 +121,7 @@ export class Remotes {
       losses: [],
       skippedRemotes: [],
     };
-    for (let query = ""; ; ) {
+    for (let query = ""; ;) {
       const request = { method: "POST", path: pathOf(name, `/verify${query}`), signal };
       const page = await this.#connection.requestJson<VerificationPage>(request, { damagedFiles: "number" });
       total = withPage(total, page);
@@ -137,7 +137,7 @@ export class Remotes {
     { dryRun, signal }: Abortable & { readonly dryRun?: boolean } = {},
   ): Promise<RemotePruning> {
     const total: RemotePruning = { backups: [], objects: 0, bytes: 0, keptFor: [] };
-    for (const query = new URLSearchParams({ dryRun: String(dryRun === true) }); ; ) {
+    for (const query = new URLSearchParams({ dryRun: String(dryRun === true) }); ;) {
       const request = { method: "POST", path: pathOf(name, `/prune?${query.toString()}`), signal };
       const page = await this.#connection.requestJson<PruningPage>(request, { backups: "list" });
       total.backups = [...total.backups, ...page.backups];

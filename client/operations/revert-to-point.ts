@@ -40,7 +40,7 @@ export async function revertToPoint(connection: Connection, options: PointRevert
   let sum: PointRevertResult | undefined;
   const take = async (step: "restore" | "delete", planned: readonly string[] = []): Promise<PointRevertResult> => {
     const parts = confirmed === undefined ? [] : confirmationParts(confirmed, planned);
-    for (let at = 0, after: string | undefined; ; ) {
+    for (let at = 0, after: string | undefined; ;) {
       const { lastName, ...part } = parts[at] ?? {};
       const through = at + 1 < parts.length ? prefix + lastName?.slice((into ?? prefix).length) : undefined;
       const json = {

@@ -200,7 +200,7 @@ export class Versions {
     };
     const sums = { reverted: 0, deleted: 0, unchanged: 0, lost: 0, busy: 0 };
     const path = `/v1/reverts${dryRun === true ? "?dryRun=true" : ""}`;
-    for (let after: string | null | undefined; after !== null; ) {
+    for (let after: string | null | undefined; after !== null;) {
       const json = { prefix, all: all || undefined, exact: exact || undefined, to: to.toISOString(), after };
       const isChange = dryRun !== true;
       const part = await this.#connection.requestJson({ method: "POST", path, json, isChange, signal }, folderReverted);

@@ -59,7 +59,7 @@ export class PaxRecords {
   /** Adds the records of a pax header: `<length> <keyword>=<value>\n`, where the length counts the whole record. @throws {TarError} */
   read(bytes: Uint8Array): void {
     // Some programs include the padding in the header's size.
-    for (let offset = 0; offset < bytes.length && bytes[offset] !== 0; ) {
+    for (let offset = 0; offset < bytes.length && bytes[offset] !== 0;) {
       const { keywordAt, valueAt, end } = recordAt(bytes, offset);
       const keyword = decoder.decode(bytes.subarray(keywordAt, valueAt - 1));
       if (keyword.startsWith(sparsePrefix)) this.#isSparse = true;

@@ -104,7 +104,7 @@ export class TarReader {
    * size excludes those blocks.
    */
   async #skipSparseMap(header: Uint8Array): Promise<void> {
-    for (let continues = header[fields.sparseContinues.header]; continues !== 0; ) {
+    for (let continues = header[fields.sparseContinues.header]; continues !== 0;) {
       const block = await this.#take(blockBytes);
       if (block === undefined) throw truncatedError();
       continues = block[fields.sparseContinues.map];

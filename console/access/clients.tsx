@@ -37,7 +37,7 @@ export function Clients({ operator, isOpen }: { readonly operator: OperatorClien
       reload();
     });
   const remove = async ({ clientId }: ClientEntry) => {
-    for (let isRemoved = false; !isRemoved; ) {
+    for (let isRemoved = false; !isRemoved;) {
       const { removed, files } = await operator.removeClient(clientId);
       isRemoved = removed;
       setRemainingFiles(files);

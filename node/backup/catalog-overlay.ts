@@ -32,7 +32,7 @@ export class CatalogOverlay implements CatalogReader {
 
   async range({ from, before, limit }: Parameters<CatalogReader["range"]>[0]) {
     const rows: Row[] = [];
-    for (let cursor = from; ; ) {
+    for (let cursor = from; ;) {
       const baseRows = await this.#catalog.range({ from: cursor, before, limit });
       const last = baseRows.length < limit ? undefined : baseRows.at(-1);
       const end = last === undefined ? before : keyAfter(last.key);

@@ -29,7 +29,7 @@ export async function* mergeRuns(runs: readonly RowPages[]): AsyncGenerator<read
 async function* mergeTwo(olderPages: RowPages, newerPages: RowPages): AsyncGenerator<readonly Row[], void> {
   await using older = new Cursor(olderPages);
   await using newer = new Cursor(newerPages);
-  for (let page: Row[] = []; ; ) {
+  for (let page: Row[] = []; ;) {
     const [old, fresh] = [
       older.row ?? (older.isDone ? undefined : await older.load()),
       newer.row ?? (newer.isDone ? undefined : await newer.load()),

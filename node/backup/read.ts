@@ -47,7 +47,7 @@ export async function openBackup(
 ): Promise<{ readonly header: BackupHeader; readonly pages: RowPages }> {
   const frames = new FrameReader(source);
   async function* pages(): AsyncGenerator<readonly Row[], void> {
-    for (let count = 0; ; ) {
+    for (let count = 0; ;) {
       const { kind, payload } = await frames.next();
       if (kind === "header") throw damagedBackupError("it has two headers");
       if (kind === "end") {
@@ -180,7 +180,7 @@ const identityKeys: ReadonlySet<string> = new Set([membersKey, metaKey].map(keyT
 
 export function decodeRows(payload: Buffer): readonly BackupRow[] {
   const rows: BackupRow[] = [];
-  for (let offset = 0; offset < payload.length; ) {
+  for (let offset = 0; offset < payload.length;) {
     if (payload.length - offset < 8) throw damagedBackupError("a row is cut off");
     const keyEnd = offset + 8 + payload.readUInt32BE(offset);
     const valueEnd = keyEnd + payload.readUInt32BE(offset + 4);

@@ -26,7 +26,7 @@ export class ByteReader implements AsyncDisposable {
   }
 
   async skip(length: number): Promise<void> {
-    for (let left = length; left > 0 && !(await this.isAtEnd()); ) left -= this.#advance(left).length;
+    for (let left = length; left > 0 && !(await this.isAtEnd());) left -= this.#advance(left).length;
   }
 
   async isAtEnd(): Promise<boolean> {

@@ -10,7 +10,7 @@ export function splitChunks(sizeBytes: number, chunks: readonly Uint8Array[]): r
   let group: Uint8Array[] = [];
   let remainingBytes = 0;
   for (const chunk of chunks)
-    for (let offset = 0; offset < chunk.length; ) {
+    for (let offset = 0; offset < chunk.length;) {
       if (remainingBytes === 0) {
         group = [];
         groups.push(group);

@@ -76,7 +76,7 @@ export class PatternSet {
     if (this.#last?.text === text) return this.#last.state;
     const state = this.#starts.slice();
     PatternSet.steps += text.length * state.length;
-    for (let offset = 0; offset < text.length; ) {
+    for (let offset = 0; offset < text.length;) {
       const code = text.codePointAt(offset) as number;
       offset += code > 0xff_ff ? 2 : 1;
       const pairs = this.#literals.get(code);

@@ -125,7 +125,7 @@ export class RangeOpener {
    */
   *update(chunk: Uint8Array): Generator<Uint8Array, void, undefined> {
     const { start, end } = this.#range;
-    for (let at = 0; at < chunk.length && this.#next !== undefined; ) {
+    for (let at = 0; at < chunk.length && this.#next !== undefined;) {
       const { key, number, isLast, offset, sizeBytes } = this.#next;
       const piece = chunk.subarray(at, at + sizeBytes + tagBytes - this.#pendingBytes);
       at += piece.length;

@@ -61,7 +61,7 @@ export async function* readRemoteReplica(
   const { replication } = options;
   let replica = requested;
   let suspectAt: number | undefined;
-  for (let at = start; ; ) {
+  for (let at = start; ;) {
     const resumedAt = at;
     try {
       const { remote, keyNumber } = await openObject(options, replica);

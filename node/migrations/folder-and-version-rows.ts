@@ -63,7 +63,7 @@ export async function* migrateFoldersAndVersions(options: RowMigrationOptions): 
 
 /** A marker file sorts first in its bucket, so the scan skips the rest of each bucket. */
 async function* migrateMarkers(cluster: ClusterView, clientId: ClientId): AsyncGenerator<string, void> {
-  for (let range = fileRange(clientId, "", undefined); ; ) {
+  for (let range = fileRange(clientId, "", undefined); ;) {
     const rows = await cluster.catalog.range({ ...range, limit: pageRows });
     const names = rows.map(({ key }) => parseFileKeyName(key));
     const buckets = names.filter(

@@ -53,8 +53,7 @@ export interface PeerStreamEvents {
 
 /** The result of reading one blob. `peer-refused` stands for any other failure; the peer's log has the cause. */
 export type BlobRead =
-  | { readonly bytes: Uint8Array }
-  | { readonly failed: "blob-not-found" | "blob-damaged" | "peer-refused" };
+  { readonly bytes: Uint8Array } | { readonly failed: "blob-not-found" | "blob-damaged" | "peer-refused" };
 
 /** The maximum number of blobs in one call. */
 export const maxBlobsPerRead = 512;

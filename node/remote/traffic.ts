@@ -152,7 +152,7 @@ export class RemoteTraffic implements RateLimit {
         this.diskName = store.diskName;
         this.space = store.space;
         this.bytes.received += chunk.length;
-        for (let rest = chunk; rest.length > 0; ) {
+        for (let rest = chunk; rest.length > 0;) {
           const piece = rest.length > this.pieceBytes ? rest.subarray(0, this.pieceBytes) : rest;
           rest = rest.subarray(piece.length);
           await this.#admit("received", piece.length, signal);

@@ -73,7 +73,7 @@ async function rebuild(context: NodeContext, stores: Stores): Promise<void> {
 /** Applies the committed entries in small steps. A start would hold them all in memory. */
 async function replay({ environment, stop }: NodeContext, log: LogStore, catalog: CatalogStore): Promise<void> {
   const { commitIndex } = log.recovered;
-  for (let meta = readMeta(catalog); meta.applied.index < commitIndex; ) {
+  for (let meta = readMeta(catalog); meta.applied.index < commitIndex;) {
     stop.throwIfAborted();
     const read = await log.read(logIndex(meta.applied.index + 1), replayBytes);
     const committed = read.filter(({ index }) => index <= commitIndex);

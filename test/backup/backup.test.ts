@@ -21,7 +21,7 @@ const damaged = (text: RegExp) => fails("backup-damaged", text);
 /** The frames of a backup, with their start and end offsets. */
 function framesOf(backup: Buffer) {
   const frames: { readonly start: number; readonly end: number; readonly kind: number }[] = [];
-  for (let start = 18; start < backup.length; ) {
+  for (let start = 18; start < backup.length;) {
     const end = start + 5 + backup.readUInt32BE(start + 1) + 4;
     frames.push({ start, end, kind: backup.readUInt8(start) });
     start = end;

@@ -25,7 +25,7 @@ function logOf(entries: ReturnType<typeof commandEntry>[], commitIndex = 0): Log
 /** All rows of the range, read `limit` at a time. */
 async function inPages(catalog: CatalogReader, range: Parameters<CatalogReader["range"]>[0]) {
   const rows = [];
-  for (let { from } = range; ; ) {
+  for (let { from } = range; ;) {
     const page = await catalog.range({ ...range, from });
     assert.ok(page.length <= range.limit);
     rows.push(...page);

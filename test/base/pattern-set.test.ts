@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { publicPartOf } from "../../client/display/public-parts.ts";
 import { PatternSet } from "../../node/base/pattern-set.ts";
 import { Patterns } from "../../node/service/policy/patterns.ts";
@@ -19,8 +19,8 @@ function matchesByRegExp(pattern: string, text: string): boolean {
   return new RegExp(`^${pattern.replaceAll("?", ".").replaceAll("*", ".*")}$`, "u").test(text);
 }
 
-test("PatternSet: a text matches exactly if the regular expression of one of the patterns does", () => {
-  fc.assert(
+test("PatternSet: a text matches exactly if the regular expression of one of the patterns does", async () => {
+  await fc.assert(
     fc.property(anyPatterns, anyText, (patterns, text) => {
       const expected = patterns.some((pattern) => matchesByRegExp(pattern, text));
       assert.equal(new PatternSet(patterns).matches(text), expected);
@@ -29,8 +29,8 @@ test("PatternSet: a text matches exactly if the regular expression of one of the
   );
 });
 
-test("PatternSet: the remainders of a pattern match what may follow the prefix", () => {
-  fc.assert(
+test("PatternSet: the remainders of a pattern match what may follow the prefix", async () => {
+  await fc.assert(
     fc.property(anyPattern, anyText, anyText, (pattern, prefix, text) => {
       const remainders = new PatternSet(PatternSet.remainders(pattern, prefix));
       assert.equal(remainders.matches(text), matchesByRegExp(pattern, prefix + text));
@@ -39,8 +39,8 @@ test("PatternSet: the remainders of a pattern match what may follow the prefix",
   );
 });
 
-test("PatternSet: a prefix's coverage holds for every text under it, and the console's badge agrees", () => {
-  fc.assert(
+test("PatternSet: a prefix's coverage holds for every text under it, and the console's badge agrees", async () => {
+  await fc.assert(
     fc.property(anyPatterns, anyText, anyText, (patterns, prefix, text) => {
       const set = new PatternSet(patterns);
       const coverage = set.coverage(prefix);
@@ -58,8 +58,8 @@ test("PatternSet: patterns on which a backtracking matcher never finishes are ma
   assert.deepEqual([set.matches(run), set.matches(`${run}b`), set.matches(`${run}c`)], [false, true, true]);
 });
 
-test("PatternSet: the shortcuts of a policy's patterns give the automaton's answers", () => {
-  fc.assert(
+test("PatternSet: the shortcuts of a policy's patterns give the automaton's answers", async () => {
+  await fc.assert(
     fc.property(anyPatterns, anyText, fc.constantFrom(1, 32), (patterns, text, stars) => {
       // Only long patterns are searched for piece by piece.
       const stretched = patterns.map((pattern) => pattern.replace("*", "*".repeat(stars)));

@@ -12,8 +12,7 @@ export type LedgerClient = Pick<ApiClient, "deposit" | "edit" | "remove">;
 
 /** One possible state of a name. */
 export type LedgerState =
-  | { readonly type: "present"; readonly sha256: string; readonly replicas: number }
-  | { readonly type: "absent" };
+  { readonly type: "present"; readonly sha256: string; readonly replicas: number } | { readonly type: "absent" };
 
 /** One name in the ledger. A single writer changes it, one request at a time. */
 export interface LedgerEntry {

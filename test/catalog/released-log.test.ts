@@ -11,7 +11,7 @@ import { createHash, hash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { brotliDecompressSync } from "node:zlib";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { logIndex, term } from "../../node/base/ids.ts";
 import { commandTypes, levelOfCommand } from "../../node/catalog/commands/command-layouts.ts";
 import { decodeProposal } from "../../node/catalog/commands/proposal-codec.ts";
@@ -98,7 +98,7 @@ for (const [level, count, contents] of [
 const lastReleasedLevel = 10;
 const needsNewLevel = "a released level never changes: raise `currentLevel`, and add this at the new level";
 
-test("Level: the logs of the last release have every command and every optional field of its level", () => {
+test("Level: the logs of the last release have every command and every optional field of its level", async () => {
   const commands = logsOf(lastReleasedLevel)
     .flatMap(({ entries }) => entries.map(entryOf))
     .flatMap(({ kind, data }) => (kind === "command" ? decodeProposal(data).command : []));
@@ -107,7 +107,7 @@ test("Level: the logs of the last release have every command and every optional 
   assert.equal(unsupported?.type, undefined, "a released command needs a later level now");
   const recorded = new Set(commands.map(({ type }) => type));
   const others = commandTypes.filter((type) => !recorded.has(type));
-  const examples = others.length === 0 ? [] : fc.sample(anyCommand, 2000);
+  const examples = others.length === 0 ? [] : await fc.sample(anyCommand, { numRuns: 2000 });
   for (const type of others) {
     const levels = examples.filter((command) => command.type === type).map(levelOfCommand);
     assert.ok(levels.length > 0, `\`anyCommand\` makes no ${type}`);

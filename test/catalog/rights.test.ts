@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import * as library from "../../client/base/rights.ts";
 import {
   actions,
@@ -15,18 +15,18 @@ const anyName = fc.string({ unit: fc.constantFrom("a", "/", "\uffff", "😀"), m
 const anyRights = fc.array(fc.record({ prefix: anyName, actions: fc.subarray([...actions]) }), { maxLength: 5 });
 const anyAction = fc.constantFrom(...actions);
 
-test("Rights: the library predicts what a node allows", () => {
+test("Rights: the library predicts what a node allows", async () => {
   assert.deepEqual([library.actions, library.presetActions], [actions, presetActions]);
-  fc.assert(
+  await fc.assert(
     fc.property(anyRights, anyAction, anyName, (rights, action, name) => {
       assert.equal(allows(normalizeRights(rights), action, name), library.allows(rights, action, name));
     }),
   );
 });
 
-test("Rights: an intersection allows exactly what both lists allow", () => {
+test("Rights: an intersection allows exactly what both lists allow", async () => {
   const normal = anyRights.map(normalizeRights);
-  fc.assert(
+  await fc.assert(
     fc.property(normal, normal, anyAction, anyName, (one, other, action, name) => {
       const both = allows(one, action, name) && allows(other, action, name);
       assert.equal(allows(intersectRights(one, other), action, name), both);
@@ -34,8 +34,8 @@ test("Rights: an intersection allows exactly what both lists allow", () => {
   );
 });
 
-test("Rights: a name lies under one of an action's prefixes if the action is allowed, and otherwise under none", () => {
-  fc.assert(
+test("Rights: a name lies under one of an action's prefixes if the action is allowed, and otherwise under none", async () => {
+  await fc.assert(
     fc.property(anyRights.map(normalizeRights), anyAction, anyName, (rights, action, name) => {
       const containing = prefixesOf(rights, action).filter((prefix) => name.startsWith(prefix));
       assert.equal(containing.length, Number(allows(rights, action, name)));

@@ -188,7 +188,7 @@ test("replicated catalog: if that of every node is damaged, the cluster heals fr
     for (const { id, machine } of world.nodes) {
       machine.crash("power-cut");
       const [catalog = ""] = machine.disk.levelDbsIn(`/${id}`, "catalog-");
-      for (let row = 0; machine.disk.flip(catalog, row, row); ) row += 1;
+      for (let row = 0; machine.disk.flip(catalog, row, row);) row += 1;
     }
     await world.start(...world.nodes);
     await world.ready();

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { systemRandom } from "../../node/base/random-source.ts";
 import { joinSeals } from "../../node/catalog/model/seal.ts";
 import type { Seal } from "../../node/catalog/model/types.ts";
@@ -43,7 +43,7 @@ const nearBlocks = fc
 test("Sealed file: any range of any parts opens from its own blocks, however the bytes arrived", async () => {
   const lists = fc.array(nearBlocks, { minLength: 1, maxLength: 4 });
   await fc.assert(
-    fc.asyncProperty(lists, lists, nearBlocks, nearBlocks, async (sizes, cuts, start, length) => {
+    fc.property(lists, lists, nearBlocks, nearBlocks, async (sizes, cuts, start, length) => {
       const plains = sizes.map((size) => someBytes(size));
       const whole = Buffer.concat(plains);
       const range = { start, end: Math.min(whole.length, start + length) };

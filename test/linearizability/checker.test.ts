@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { fitsSomeOrder } from "./brute-force-checker.ts";
 import { checkHistory, type Invocation } from "./checker.ts";
 import { type FileOperation, type FileResult, fileModel } from "./file-model.ts";
@@ -258,8 +258,8 @@ function correctHistory(sequence: readonly Step[], lostShare: number): Invocatio
   });
 }
 
-test("Checker: every history of a correct file is accepted, also with lost responses", () => {
-  fc.assert(
+test("Checker: every history of a correct file is accepted, also with lost responses", async () => {
+  await fc.assert(
     fc.property(
       fc.array(step, { minLength: 1, maxLength: 40 }),
       fc.integer({ min: 1, max: 5 }),
@@ -271,7 +271,7 @@ test("Checker: every history of a correct file is accepted, also with lost respo
   );
 });
 
-test("Checker: agrees with the brute-force checker on small histories with corrupted results", () => {
+test("Checker: agrees with the brute-force checker on small histories with corrupted results", async () => {
   const results: fc.Arbitrary<FileResult> = fc.constantFrom<FileResult>(
     created,
     replaced,
@@ -282,7 +282,7 @@ test("Checker: agrees with the brute-force checker on small histories with corru
     found("b"),
   );
   const verdicts = { linearizable: 0, violation: 0 };
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(step, { minLength: 2, maxLength: 7 }),
       fc.nat(6),
@@ -303,8 +303,8 @@ test("Checker: agrees with the brute-force checker on small histories with corru
   assert.ok(verdicts.linearizable > 50 && verdicts.violation > 50, JSON.stringify(verdicts));
 });
 
-test("Checker: a long history with many clients and lost responses is decided in a few steps for each operation", () => {
-  const [sequence] = fc.sample(fc.array(step, { minLength: 2000, maxLength: 2000 }), { seed: 7, numRuns: 1 });
+test("Checker: a long history with many clients and lost responses is decided in a few steps for each operation", async () => {
+  const [sequence] = await fc.sample(fc.array(step, { minLength: 2000, maxLength: 2000 }), { seed: 7, numRuns: 1 });
   assert.ok(sequence);
   const verdict = checkHistory(correctHistory(sequence, 4));
   assert.equal(verdict.type, "linearizable");

@@ -92,7 +92,7 @@ test("Large store: a prune checks the catalog once for the unknown objects of ma
   const far = await startWithRemote(t, { nodes: 1, store: new MemoryRemote({ minPartBytes: partBytes, pageSize: 2 }) });
   for (let count = 0; count < 20; count++) far.store.objects.set(`data/${randomUUID()}`, Buffer.from("bytes"));
   const checks = countChecks(t, far.replication.catalog);
-  for (let after: string | undefined; far.dataKeys().length > 0; )
+  for (let after: string | undefined; far.dataKeys().length > 0;)
     ({ next: after } = await far.service.remotes.prune("offsite", { isDryRun: false, after, signal }));
   assert.equal(checks(), 1);
 });

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { restoredWrites } from "../../node/catalog/apply/founding.ts";
 import { isFileKey, isTaskKey, keyText } from "../../node/catalog/tables/keys.ts";
 import type { Row } from "../../node/catalog/tables/read-rows.ts";
@@ -11,9 +11,9 @@ import { anyWalk, commandOf, walkMembers } from "../catalog/support/random-comma
 import { rowsOfFirstFormat } from "../support/first-format.ts";
 import { examples } from "../support/long-form.ts";
 
-test("First format: upgrading a first-release catalog gives the same rows as applying its log, with any page size", () => {
+test("First format: upgrading a first-release catalog gives the same rows as applying its log, with any page size", async () => {
   const states = new Set<string>();
-  fc.assert(
+  await fc.assert(
     fc.property(anyWalk({ withLoss: true }), fc.integer({ min: 1, max: 20 }), (steps, pageRows) => {
       const catalog = new TestCatalog({ ...founding(walkMembers), level: 4 }, [ann, bob]);
       for (const [at, step] of steps.entries()) {

@@ -1,7 +1,7 @@
 /** Runs a sequence against a server and the model, and shrinks it if they differ. */
 
 import assert, { AssertionError } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Comparison } from "./compare.ts";
 import { compareEvents } from "./events.ts";
 import { Difference, Finding, Violation } from "./findings.ts";
@@ -140,7 +140,7 @@ export async function runSeeds(
   const { skips } = options;
   const rerun = (steps: readonly Step[]) => run(start, steps, { readAllEvery: steps.length, ...(skips && { skips }) });
   for (let seed = first; seed <= last; seed += 1) {
-    const [steps = []] = fc.sample(arbitrary, { seed, numRuns: 1, unbiased: true });
+    const [steps = []] = await fc.sample(fc.noBias(arbitrary), { seed, numRuns: 1 });
     const failure = await run(start, adapt?.(steps) ?? steps, options);
     if (failure !== undefined) assert.fail(`seed ${seed}:\n${describe(await shrink(failure, rerun, optionalFields))}`);
   }

@@ -314,7 +314,7 @@ export async function startNodes({ hasRemote = false, identity }: NodesOptions =
     advance: (ms) => (wallMs += ms),
     async maintain() {
       // New scanners start without a pause. One pass may create work for the next.
-      for (let applied = -1; applied !== replication.applied; ) {
+      for (let applied = -1; applied !== replication.applied;) {
         applied = replication.applied;
         const assignRemotes = remoteAssignment(leader);
         while (await assignRemotes());

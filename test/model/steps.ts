@@ -1,7 +1,7 @@
 /**
  * Defines and generates the steps of a sequence. Steps are plain data, so a failing sequence can be pasted into a test.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 export const buckets = ["alpha", "beta"] as const;
 export const names = ["alpha/a", "alpha/d/b", "alpha/d/c", "beta/a"] as const;

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { logIndex, type NodeId, term } from "../../node/base/ids.ts";
 import { decodeConfiguration, encodeConfiguration, membersOf } from "../../node/raft/configuration.ts";
 import { ConfigurationHistory } from "../../node/raft/configuration-history.ts";
@@ -29,8 +29,8 @@ test("Quorum: a majority is more than half", () => {
   assert.deepEqual([1, 2, 3, 4, 5].map(majority), [1, 2, 2, 3, 3]);
 });
 
-test("Quorum: reachedByQuorum returns the largest value that a majority of both the old and new voters has reached", () => {
-  fc.assert(
+test("Quorum: reachedByQuorum returns the largest value that a majority of both the old and new voters has reached", async () => {
+  await fc.assert(
     fc.property(
       someNodes,
       someNodes,
@@ -59,9 +59,9 @@ test("Quorum: an election is lost as soon as a majority becomes impossible", () 
   assert.equal(resultOf([n1, true], [n3, true], [n4, false]), "won");
 });
 
-test("TermRuns: agrees with a plain list of terms at every index", () => {
+test("TermRuns: agrees with a plain list of terms at every index", async () => {
   const steps = fc.array(fc.tuple(fc.nat(3), fc.nat(12)), { maxLength: 40 });
-  fc.assert(
+  await fc.assert(
     fc.property(steps, fc.nat(15), fc.nat(5), (drawn, queryIndex, queryTerm) => {
       const runs = new TermRuns(at(0, 0), [], logIndex(0));
       let [terms, base]: [number[], number] = [[0], 0];

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { logIndex, type NodeId } from "../../node/base/ids.ts";
 import { isJoint, membersOf } from "../../node/raft/configuration.ts";
 import { beginChange, hasMembers, isValidTransition, leaveJoint } from "../../node/raft/configuration-change.ts";
@@ -35,8 +35,8 @@ function alwaysIntersect(one: Configuration, other: Configuration): boolean {
   return quorumsOf(one).every((bits) => others.every((each) => (bits & each) !== 0));
 }
 
-test("Configuration: in any membership change, the quorums of consecutive steps intersect (§6)", () => {
-  fc.assert(
+test("Configuration: in any membership change, the quorums of consecutive steps intersect (§6)", async () => {
+  await fc.assert(
     fc.property(members, members, (from, wanted) => {
       const before = configurationOf(from);
       const first = beginChange(before, wanted);
@@ -53,8 +53,8 @@ test("Configuration: in any membership change, the quorums of consecutive steps 
   );
 });
 
-test("Configuration: a joint configuration includes the old voters and all new members, but not removed learners", () => {
-  fc.assert(
+test("Configuration: a joint configuration includes the old voters and all new members, but not removed learners", async () => {
+  await fc.assert(
     fc.property(members, members, (from, wanted) => {
       const first = beginChange(configurationOf(from), wanted);
       const expected = isJoint(first) ? [...from.voters] : [];
@@ -65,8 +65,8 @@ test("Configuration: a joint configuration includes the old voters and all new m
   );
 });
 
-test("Configuration: a transition is valid only if the old and new quorums always intersect", () => {
-  fc.assert(
+test("Configuration: a transition is valid only if the old and new quorums always intersect", async () => {
+  await fc.assert(
     fc.property(members, members, members, fc.boolean(), fc.boolean(), (a, b, c, isFirstJoint, isNextJoint) => {
       const first = configurationOf({ voters: a.voters, outgoing: isFirstJoint ? b.voters : [] });
       const next = configurationOf({ voters: c.voters, outgoing: isNextJoint ? b.voters : [] });
@@ -94,12 +94,12 @@ test("Configuration: the history rejects an entry that is not a valid successor 
   assert.throws(() => history.append([configurationEntry(1, 1, { voters: [n1, n2, n3] })]), { name: "InvariantError" });
 });
 
-test("Configuration: the history agrees with a plain list after any truncation and compaction", () => {
+test("Configuration: the history agrees with a plain list after any truncation and compaction", async () => {
   const learnersOf = (index: number): NodeId[] => allNodes.slice(3, 3 + (index % 4));
   const steps = fc.array(fc.tuple(fc.constantFrom("adopt", "truncate", "settle" as const), fc.nat(6)), {
     maxLength: 40,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(steps, (drawn) => {
       const voters = [n1, n2, n3];
       const history = new ConfigurationHistory(logIndex(0), configurationOf({ voters }));

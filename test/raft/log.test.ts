@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { logIndex } from "../../node/base/ids.ts";
 import { entryBytes, RaftLog } from "../../node/raft/log.ts";
 import type { Entry, LogPosition } from "../../node/raft/types.ts";
@@ -41,8 +41,8 @@ const step = fc.record({
   by: fc.nat(4),
 });
 
-test("RaftLog: agrees with a plain list after any appends, rewrites, syncs, applies and trims", () => {
-  fc.assert(
+test("RaftLog: agrees with a plain list after any appends, rewrites, syncs, applies and trims", async () => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 80 }), fc.constantFrom(0, 80, 100_000), (steps, maxCachedBytes) => {
       const [none, plain] = [logIndex(0), new ReferenceLog()];
       const log = new RaftLog({

@@ -12,7 +12,7 @@ const writesMs = 20 * electionTimeoutMs;
 /** Proposes to the leader every 20 ms, and returns the longest time without a commit. */
 function longestGapMs(group: RaftGroup, ms: number): number {
   let [longest, sinceMs, committed] = [0, group.nowMs, 0];
-  for (const endMs = group.nowMs + ms; group.nowMs < endMs; ) {
+  for (const endMs = group.nowMs + ms; group.nowMs < endMs;) {
     if (group.leader !== undefined) group.propose(group.leader.id, `at ${group.nowMs}`);
     group.run(20);
     const now = Math.max(...group.running.map(({ alive }) => alive.status().commitIndex));

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { logIndex } from "../../node/base/ids.ts";
 import { Progress } from "../../node/raft/progress.ts";
 
@@ -75,8 +75,8 @@ const event = fc.record({
   fate: fc.constantFrom("arrives", "arrives", "arrives", "doubled", "lost"),
 });
 
-test("Progress: with lost, duplicate or late messages, matchIndex is never too high and eventually catches up", () => {
-  fc.assert(
+test("Progress: with lost, duplicate or late messages, matchIndex is never too high and eventually catches up", async () => {
+  await fc.assert(
     fc.property(fc.nat(lastIndex), fc.nat(5), fc.array(event, { maxLength: 120 }), (agreed, surplus, events) => {
       const pair = new Pair(agreed, surplus);
       for (const { kind, place, fate } of events) {

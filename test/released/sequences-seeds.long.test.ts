@@ -11,6 +11,6 @@ const storeFor = (number: number) => (number % 2 === 0 ? "an upgraded store" : "
 
 if (chosen === undefined) for (const [at, tour] of tours.entries()) testSequence(release, storeFor(at + 1), tour);
 for (let seed = first; seed <= last; seed += 1) {
-  testSequence(release, storeFor(seed), fileSequence(seed));
-  testSequence(release, storeFor(seed), accessSequence(seed));
+  testSequence(release, storeFor(seed), await fileSequence(seed));
+  testSequence(release, storeFor(seed), await accessSequence(seed));
 }

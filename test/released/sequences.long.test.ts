@@ -3,5 +3,5 @@ import { ordinaryTour } from "./sequences/access.ts";
 import { fileSequence } from "./sequences/files.ts";
 import { testSequence } from "./sequences/test-sequence.ts";
 
-testSequence(lastRelease, "a new store", fileSequence(1));
+testSequence(lastRelease, "a new store", await fileSequence(1));
 testSequence(lastRelease, "an upgraded store", ordinaryTour);

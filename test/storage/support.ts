@@ -142,7 +142,7 @@ export function vote(entryTerm: number, votedFor?: string): HardState {
 /** Everything in the log, as text: one line per entry. */
 export async function contentOf(log: LogStore, from: number, through: number): Promise<string[]> {
   const lines: string[] = [];
-  for (let next = from; next <= through; ) {
+  for (let next = from; next <= through;) {
     const read = await log.read(logIndex(next), 1 << 20);
     if (read.length === 0) break;
     for (const logEntry of read) lines.push(lineOf(logEntry));

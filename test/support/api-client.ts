@@ -163,7 +163,7 @@ export class ApiClient {
   /** Every record, in name order. */
   async allRecords(node: string, prefix = ""): Promise<readonly RecordBody[]> {
     const records: RecordBody[] = [];
-    for (let after: string | null | undefined; after !== null; ) {
+    for (let after: string | null | undefined; after !== null;) {
       const reply = await this.list(node, { prefix, limit: 1000, ...(after === undefined ? {} : { after }) });
       if (reply.status !== 200) throw new Error(`listing on ${node} failed: ${reply.status} ${reply.bytes.toString()}`);
       const page = reply.json() as { readonly records: readonly RecordBody[]; readonly next: string | null };

@@ -3,7 +3,7 @@
  * DEPOSITO_TEST_SEED=123 draws different ones, and so does a plain `node --test`.
  */
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { testSeed } from "./test-seed.ts";
 
 fc.configureGlobal({ seed: testSeed });

@@ -67,7 +67,7 @@ class Rows {
     const sorted = (this.#sorted ??= [...this.#byKey.keys()].sort());
     const end = countBelow(sorted, keyText(before));
     const rows: Row[] = [];
-    for (let at = countBelow(sorted, keyText(from)); at < end && rows.length < limit; ) {
+    for (let at = countBelow(sorted, keyText(from)); at < end && rows.length < limit;) {
       const text = sorted[at] as string;
       rows.push(this.#byKey.get(text) as Row);
       const group = groups && groupOf(text, groups);

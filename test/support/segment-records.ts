@@ -24,7 +24,7 @@ type SegmentRecord = BlobRecord | { readonly type: "removals"; readonly blobIds:
 /** Every record of a segment, in order. Skips records that are damaged beyond recognition. */
 function recordsIn(segment: Buffer): readonly SegmentRecord[] {
   const records: SegmentRecord[] = [];
-  for (let at = firstRecordAt; at + alignment <= segment.length; ) {
+  for (let at = firstRecordAt; at + alignment <= segment.length;) {
     if (segment.subarray(at, at + zeroPage.length).equals(zeroPage)) {
       at += zeroPage.length;
       continue;

@@ -117,7 +117,7 @@ async function waitUntilRemoved(
   const { name, stored } = removal;
   const transfer = (await output.openProgress(1, undefined)).start(name);
   const deadlineMs = performance.now() + 1000 * options.waitLimit;
-  for (let leavesObjects = removal.leavesObjects === true; ; ) {
+  for (let leavesObjects = removal.leavesObjects === true; ;) {
     const remote = (await session.operator().remotes.list({ signal })).find((each) => each.name === name);
     if (remote === undefined) return { leavesObjects };
     leavesObjects = remote.leavesObjects === true;

@@ -22,15 +22,7 @@ import type { Text } from "../../text/en.ts";
 
 /** The commands that ask before they act. `CommandDialog` shows their dialogs. */
 type DialogId =
-  | "new-folder"
-  | "share"
-  | "view-link"
-  | "upload-link"
-  | "settings"
-  | "rename"
-  | "move"
-  | "keep"
-  | "remove";
+  "new-folder" | "share" | "view-link" | "upload-link" | "settings" | "rename" | "move" | "keep" | "remove";
 
 export interface Command {
   readonly id: "download" | DialogId;

@@ -1,17 +1,7 @@
 /** Classifies files for their icons and thumbnails. */
 
 export type FileKind =
-  | "folder"
-  | "image"
-  | "video"
-  | "audio"
-  | "pdf"
-  | "text"
-  | "sheet"
-  | "slides"
-  | "archive"
-  | "code"
-  | "file";
+  "folder" | "image" | "video" | "audio" | "pdf" | "text" | "sheet" | "slides" | "archive" | "code" | "file";
 
 const extensionsByKind: readonly (readonly [FileKind, string])[] = [
   ["image", "arw avif bmp cr2 cr3 dng gif heic heif ico jfif jpeg jpg jxl nef png psd svg tif tiff webp"],

@@ -50,7 +50,7 @@ export async function readSubfolders(folder: string, search: string, signal: Abo
   const api = client.peek();
   const found = new Set(ownSubfolders(folder));
   const addFolders = async (prefix: string, max: number) => {
-    for (let after: string | null | undefined, count = 0; after !== null && count < max; ) {
+    for (let after: string | null | undefined, count = 0; after !== null && count < max;) {
       // A search for `/` skips the files.
       const page = await api?.page({ prefix, delimiter: "/", search: "/", after, limit: pageSize, signal });
       for (const name of page?.prefixes ?? []) found.add(name);

@@ -33,7 +33,7 @@ export function appendResponse(responses: RingWriter, index: LogIndex, response:
  */
 export function findStoredResponse(view: CatalogView, index: LogIndex): Uint8Array | undefined {
   const row = responseRing.rowOf(view, index) ?? Buffer.of();
-  for (let offset = 0; offset < row.length; ) {
+  for (let offset = 0; offset < row.length;) {
     if (offset + headerBytes > row.length) throw damagedRow();
     const end = offset + headerBytes + row.readUInt16BE(offset + indexBytes);
     if (indexAt(row, offset) === index) return row.subarray(offset + headerBytes, end);

@@ -11,7 +11,7 @@ export async function* rangePages(
   range: KeyRange,
   pageRows = 256,
 ): AsyncGenerator<readonly Row[], void> {
-  for (let from: Uint8Array | undefined = range.from; from !== undefined; ) {
+  for (let from: Uint8Array | undefined = range.from; from !== undefined;) {
     const rows: readonly Row[] = await catalog.range({ ...range, from, limit: pageRows });
     yield rows;
     const last = rows.length < pageRows ? undefined : rows.at(-1);

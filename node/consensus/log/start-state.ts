@@ -81,7 +81,7 @@ function logContains(log: LogStore, position: LogPosition): boolean {
 
 async function readEntries(log: LogStore, from: LogIndex, through: LogIndex): Promise<Entry[]> {
   const entries: Entry[] = [];
-  for (let next = from; next <= through; ) {
+  for (let next = from; next <= through;) {
     const read = await log.read(next, readBytes);
     const last = read.at(-1);
     invariant(last !== undefined && read[0]?.index === next, () => `log ends at ${next}, ${through} expected`);

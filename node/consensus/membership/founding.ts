@@ -59,8 +59,7 @@ export interface JoiningOptions extends Omit<FoundingOptions, "seeds"> {
 
 /** How a node that has no cluster yet proceeds. */
 export type FoundOrJoin =
-  | { readonly type: "found"; readonly founding: Founding }
-  | { readonly type: "join"; readonly roster: Roster };
+  { readonly type: "found"; readonly founding: Founding } | { readonly type: "join"; readonly roster: Roster };
 
 const retryMs = 100;
 /** Each refused request to join is a log entry, so a node that keeps being refused asks less often. */

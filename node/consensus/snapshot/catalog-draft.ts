@@ -65,7 +65,7 @@ export class CatalogDraft {
     const before = isInDraft ? keyAfter(this.#writtenTo) : metaKey;
     const ranges: LocalRange[] = [];
     let from: Uint8Array = keyAfter(after);
-    for (let sizeBytes = 0; sizeBytes < windowBytes; ) {
+    for (let sizeBytes = 0; sizeBytes < windowBytes;) {
       const rows = await reader.range({ from, before, limit: pageRows }).catch((error: unknown) => {
         // The current catalog is only read to save bandwidth, so a bad sector in it must not block its replacement.
         if (isInDraft || !hasCode(error, "storage-unreadable")) throw error;
@@ -116,7 +116,7 @@ export function addDigests(one: Digest, other: Digest): Digest {
 
 function splitIntoRanges(rows: readonly Row[]): readonly Omit<LocalRange, "isInDraft">[] {
   const ranges: Omit<LocalRange, "isInDraft">[] = [];
-  for (let from = 0; from < rows.length; ) {
+  for (let from = 0; from < rows.length;) {
     const digest = new DigestAccumulator();
     let at = from;
     for (let sizeBytes = 0; at < rows.length && sizeBytes < rangeBytes; at++) {

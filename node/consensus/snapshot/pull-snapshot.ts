@@ -203,7 +203,7 @@ class Transfer {
     const { session } = first;
     let after: Uint8Array = allRowsRange.from;
     let held = await localRangesAfter(after);
-    for (let chunk = held.length === 0 ? first : await this.#fetchChunk({ session, after, held }); ; ) {
+    for (let chunk = held.length === 0 ? first : await this.#fetchChunk({ session, after, held }); ;) {
       for (const { key, value } of chunk.rows) {
         this.#sizeBytes += key.byteLength + value.byteLength;
         if (!this.#digest.add(key, value)) this.#undigestedRows.set(keyText(key), value);

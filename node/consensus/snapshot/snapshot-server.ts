@@ -174,7 +174,7 @@ async function readChunk(
   const chunk = (through: Uint8Array | undefined, last: boolean): SnapshotChunk => {
     return { session: id, applied, term, ...diff.finish(), through, last };
   };
-  for (let from = start; ; ) {
+  for (let from = start; ;) {
     const page = await view.range({ from, before, limit: pageRows });
     const isEnd = page.length < pageRows;
     const through = page.at(-1)?.key;

@@ -352,7 +352,7 @@ export class BlobHolder implements LocalDisk {
   ): AsyncGenerator<Uint8Array, void, undefined> {
     const { peers, clock } = this.#options;
     const startedMs = clock.monotonicMs();
-    for (let offset = 0, disconnectedMs = startedMs; ; ) {
+    for (let offset = 0, disconnectedMs = startedMs; ;) {
       const start = offset;
       try {
         for await (const chunk of await peers.readBlob(from, blobId, { start, end }, signal)) {

@@ -294,7 +294,7 @@ export async function checkCatalog(
   const expected: Digest = readMeta(view).digest;
   const digest = new DigestAccumulator();
   let rows = 0;
-  for (let { from } = allRowsRange; ; ) {
+  for (let { from } = allRowsRange; ;) {
     const page = await throttle.run(signal, async () => {
       const read = await view.range({ from, before: allRowsRange.before, limit: catalogPageRows });
       for (const { key, value } of read) digest.add(key, value);

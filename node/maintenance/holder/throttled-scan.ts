@@ -33,7 +33,7 @@ export async function* throttledScan<Item>(
   { replication, throttle }: ThrottledCatalog,
   { signal = new AbortController().signal, isAborted, range, read }: RowScan<Item>,
 ): AsyncGenerator<readonly Item[], void, void> {
-  for (let from: Uint8Array | undefined = range.from; from !== undefined; ) {
+  for (let from: Uint8Array | undefined = range.from; from !== undefined;) {
     const bounds = { from, before: range.before, limit: pageRows };
     const page = await throttle.run(signal, async () => {
       const rows = await replication.catalog.range(bounds);

@@ -105,7 +105,7 @@ export class UploadExpiry {
   async *#findOrphans(clientId: ClientId): AsyncGenerator<void, readonly FileRecord[]> {
     const { catalog } = this.#options.cluster;
     const orphans: FileRecord[] = [];
-    for (let range = fileRange(clientId, allPartsPrefix, undefined); ; ) {
+    for (let range = fileRange(clientId, allPartsPrefix, undefined); ;) {
       const [row] = await catalog.range({ ...range, limit: 1 });
       if (row === undefined) return orphans;
       const part = listedFile(clientId, row);

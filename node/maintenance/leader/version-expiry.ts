@@ -95,7 +95,7 @@ export class VersionExpiry {
   async *#runPass(): AsyncGenerator<void, void> {
     const { cluster, clock } = this.#options;
     const shortage = await DiskShortage.find(this.#options, clock.wallMs(), (id) => this.#lastScans.get(id));
-    for (let clientId: ClientId | undefined; ; ) {
+    for (let clientId: ClientId | undefined; ;) {
       const [first] = await cluster.catalog.range({ ...expiryRangeAfter(clientId), limit: 1 });
       if (first === undefined) break;
       ({ clientId } = parseExpiryKey(first.key));

@@ -76,7 +76,7 @@ export class BackupReserve {
   ): Promise<void> {
     const { random } = this.#options;
     let bytes = (await listReserve(store, signal)).reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
-    for (const isLow = bytes < lowShare * wanted; isLow && bytes < wanted; ) {
+    for (const isLow = bytes < lowShare * wanted; isLow && bytes < wanted;) {
       // Random, because a store may compress.
       const piece = random.secret(Math.min(wanted - bytes, maxPieceBytes));
       await store.put(reservePrefix + random.uuid(), piece, signal);

@@ -45,7 +45,7 @@ export async function readInto(
     const stats = fs.fstatSync(descriptor);
     if (stats.isDirectory()) return undefined;
     const buffers = allocate(stats.size);
-    for (let rest = buffers, offset = position; rest.some(({ length }) => length > 0); ) {
+    for (let rest = buffers, offset = position; rest.some(({ length }) => length > 0);) {
       let { bytesRead } = await readv(descriptor, rest, offset);
       if (bytesRead === 0) throw new UnreadableError("damaged", `${path} has become shorter`);
       offset += bytesRead;

@@ -152,7 +152,7 @@ async function readBlocks(
         );
     }
   };
-  for (const untried = [...preferred]; ; ) {
+  for (const untried = [...preferred]; ;) {
     const lacking = blocks.reduce((most, { size }) => Math.max(most, dataShardCount - size), 0);
     if (lacking === 0) return blocks;
     if (lacking > untried.length) throw tooFewShards(layout, fault);

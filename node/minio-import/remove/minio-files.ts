@@ -138,7 +138,7 @@ function deleteFiles(disk: string, top: string, onDeleted: () => void): boolean 
   for (const { path, type } of walk(disk, top)) {
     if (type !== "minio") continue;
     fs.unlinkSync(join(disk, path));
-    for (let folder = dirname(path); folder !== top && removeEmpty(disk, folder); ) folder = dirname(folder);
+    for (let folder = dirname(path); folder !== top && removeEmpty(disk, folder);) folder = dirname(folder);
     hasDeleted = true;
     onDeleted();
   }

@@ -133,7 +133,7 @@ export async function* readBlobs(
   signal: AbortSignal,
 ): AsyncGenerator<BlobRead> {
   const pending: Promise<BlobRead>[] = [];
-  for (let next = 0; next < blobs.length || pending.length > 0; ) {
+  for (let next = 0; next < blobs.length || pending.length > 0;) {
     for (const { blobId, sizeBytes } of blobs.slice(next, next + readsAhead - pending.length)) {
       const read = readBuffered(pool, "copies", { blobId, start: 0, end: sizeBytes });
       const result = read.then((bytes) => ({ bytes }), toFailedRead);

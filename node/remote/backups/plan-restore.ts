@@ -161,7 +161,7 @@ function* byPreference(
   newestFirst: readonly Candidate[],
   { asOfMs, choosePoint }: BackupChoice,
 ): Generator<Candidate, void> {
-  for (let left = newestFirst; ; ) {
+  for (let left = newestFirst; ;) {
     const ofCluster = left.filter(({ cover }) => cover.clusterId === left[0]?.cover.clusterId);
     const covers = ofCluster.map((each) => each.cover);
     const whole = covers.filter((each) => !isPartial(each));

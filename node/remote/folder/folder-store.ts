@@ -266,7 +266,7 @@ export class FolderStore implements RemoteStore {
     signal: AbortSignal,
     write: (piece: Piece) => Promise<Result>,
   ): Promise<Result> {
-    for (let at = 0; ; ) {
+    for (let at = 0; ;) {
       const bytes = all.subarray(at, at + this.#limit.pieceBytes);
       const isLast = at + bytes.length === all.length;
       await this.#limit.admitPiece(bytes.length, signal);

@@ -58,7 +58,7 @@ export class Exchange implements Disposable {
       }).finally(() => cancel());
       if (early) return early;
     }
-    for (let offset = 0; offset < body.length; ) {
+    for (let offset = 0; offset < body.length;) {
       const piece = body.subarray(offset, offset + Math.min(writeBytes, limit.pieceBytes));
       await limit.admitPiece(piece.length, this.#signal);
       const early = await unlessAnswered((done) => request.write(piece, done));

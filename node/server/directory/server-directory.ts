@@ -16,7 +16,7 @@ import type { Variables } from "../settings/variables.ts";
 import { type ServerLayout, serverLayout } from "./server-layout.ts";
 import { bytesIfDamaged, isMovedToEnvironment } from "./spare-files.ts";
 
-export { type ServerLayout, serverLayout, stateFolder } from "./server-layout.ts";
+export { type ServerLayout, serverLayout } from "./server-layout.ts";
 
 export const removedPrefix = "removed-";
 

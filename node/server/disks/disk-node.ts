@@ -199,7 +199,7 @@ class DiskNode {
       const raft = this.#ports.node?.replication.raft();
       this.#isStalled = raft !== undefined && raft.applied === waitingAt;
       waitingAt = raft !== undefined && raft.last.index > raft.applied ? raft.applied : undefined;
-      for (let leftMs = heartbeatMs; leftMs > 0; ) {
+      for (let leftMs = heartbeatMs; leftMs > 0;) {
         const pauseMs = this.#reportStatus() ? leftMs : readinessPollMs;
         await sleep(systemClock, pauseMs, stop);
         if (stop.aborted) return;

@@ -67,7 +67,7 @@ async function resealAll(options: Options, signal: AbortSignal): Promise<number>
   let count = (await resealRemotes(options)) + (await resealTokens(options)) + (await resealTargets(options));
   if (options.sealedSecrets === undefined) return count;
   count += await resealKeys(options, signal);
-  for (let after: ClientRecord["clientId"] | undefined; !signal.aborted; ) {
+  for (let after: ClientRecord["clientId"] | undefined; !signal.aborted;) {
     const { clients, next } = await listClients(options, { after, limit: pageSize });
     const sealed = await Promise.all(clients.map((client) => resealOne(options, client)));
     count += sealed.filter(Boolean).length;
@@ -129,7 +129,7 @@ async function resealTargets({ replication, remotes }: Options): Promise<number>
 async function resealKeys(options: Options, signal: AbortSignal): Promise<number> {
   const { catalog } = options.replication;
   let count = 0;
-  for (let after: KeyId | undefined; !signal.aborted; ) {
+  for (let after: KeyId | undefined; !signal.aborted;) {
     const rows = await catalog.range({ ...accessKeyRange(after), limit: pageSize });
     const keys = rows.flatMap(({ key }) => readAccessKey(catalog, parseAccessKeyKey(key)) ?? []);
     const sealed = await Promise.all(keys.map((key) => resealOne(options, { ...key, clientId: key.keyId })));

@@ -77,7 +77,7 @@ export async function streamCopies(
       await body.hashOldest(isSent);
       permit.releaseIfIdle();
     };
-    for (let chunks = await read(); chunks !== undefined; ) {
+    for (let chunks = await read(); chunks !== undefined;) {
       await permit.acquire();
       for (const chunk of chunks) checksums.add(chunk);
       sentBytes += totalLength(chunks);

@@ -124,7 +124,7 @@ export class Deliveries {
         );
       this.#dropped.set(id, dropped);
     }
-    for (let { from } = wholeOutboxRange; ; ) {
+    for (let { from } = wholeOutboxRange; ;) {
       const [first] = await catalog.range({ ...wholeOutboxRange, from, limit: 1 });
       if (first === undefined) return readWebhooks(catalog).length === 0 ? undefined : reportDropsMs;
       const { webhookId, sequence } = parseOutboxKey(first.key);

@@ -37,7 +37,7 @@ export async function verify(
   signal: AbortSignal,
 ): Promise<VerifiedFile> {
   const { catalog } = options.replication;
-  for (let record = requested; ; ) {
+  for (let record = requested; ;) {
     const { health: holderHealth, damagedOn, damagedIn } = await readReplicas(options, localReplicas, record, signal);
     const health =
       holderHealth.state === "lost" && holderHealth.isUndecryptable !== true

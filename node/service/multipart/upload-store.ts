@@ -301,7 +301,7 @@ async function removeAll({ service, context }: ClientUploads, names: readonly Fi
 
 async function listHidden({ service, context }: ClientUploads, prefix: string): Promise<readonly FileRecord[]> {
   const records: FileRecord[] = [];
-  for (let after: string | undefined, isLast = false; !isLast; ) {
+  for (let after: string | undefined, isLast = false; !isLast;) {
     const request = { grant: context.grant, prefix, delimiter: undefined, after, limit: pageSize };
     const page = await service.list({ ...request, withHidden: true });
     records.push(...page.records);

@@ -38,8 +38,7 @@ const minFoldersPerRun = 8;
 
 /** One entry of a listing: a file, or a group of files with a common prefix. */
 type ListEntry =
-  | { readonly type: "record"; readonly record: FileRecord }
-  | { readonly type: "group"; readonly prefix: string };
+  { readonly type: "record"; readonly record: FileRecord } | { readonly type: "group"; readonly prefix: string };
 
 /**
  * Returns up to `limit` entries after `after`, files and groups together, in UTF-8 byte order.

@@ -110,7 +110,7 @@ async function* readReplicas(
   let record = requested;
   let onAnswer: (() => void) | undefined;
   invariant(0 <= start && start <= end && end <= sizeBytes, () => `[${start}, ${end}) of ${record.name}`);
-  for (let at = start; at < end; ) {
+  for (let at = start; at < end;) {
     const passStart = at;
     const failures: Failures = { nodes: [] };
     for (const source of sourcesToRead(options, record)) {
@@ -323,7 +323,7 @@ export async function* joinChunks(
     let yieldedMs = Number.NEGATIVE_INFINITY;
     for await (const item of source)
       for (const block of blocksOf(item)) {
-        for (let offset = 0; offset < block.length; ) {
+        for (let offset = 0; offset < block.length;) {
           const piece = block.subarray(offset, offset + buffer.length - filled);
           buffer.set(piece, filled);
           filled += piece.length;

@@ -104,7 +104,7 @@ export class BatchIdempotency {
     const effects = new Map<FileName, BatchEffect[]>();
     const { attempt } = this.#request;
     if (attempt !== undefined) {
-      for (this.#occurrence = 0; indexOfCommand(catalog, this.#idAt(0)) !== undefined; ) this.#occurrence += 1;
+      for (this.#occurrence = 0; indexOfCommand(catalog, this.#idAt(0)) !== undefined;) this.#occurrence += 1;
       if (attempt === "later") this.#occurrence = Math.max(0, this.#occurrence - 1);
     }
     for (; ; this.#count++) {

@@ -82,7 +82,7 @@ export class BatchProposer implements SharedProposer {
 
   /** Proposes the entries one at a time, so that a retry finds their ids without gaps. */
   async #send(queued: readonly QueuedProposal[]): Promise<void> {
-    for (let from = 0; from < queued.length; ) {
+    for (let from = 0; from < queued.length;) {
       const chunk = queued.slice(from, endOfBatch(queued, from));
       from += chunk.length;
       try {

@@ -147,7 +147,7 @@ async function readWithin(
 ): Promise<readonly Row[]> {
   const rows: Row[] = [];
   const firstReaching = (key: Uint8Array) => partitionPoint(ranges, ({ before }) => Buffer.compare(before, key) <= 0);
-  for (let at = firstReaching(bounds.from); at < ranges.length && rows.length < bounds.limit; ) {
+  for (let at = firstReaching(bounds.from); at < ranges.length && rows.length < bounds.limit;) {
     const range = ranges[at] as KeyRange;
     const { from } = rangeFrom(range, bounds.from);
     const before = Buffer.compare(range.before, bounds.before) < 0 ? range.before : bounds.before;

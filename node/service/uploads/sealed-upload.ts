@@ -98,7 +98,7 @@ export class SealedUpload implements OpenUpload {
 
   async write(chunk: Uint8Array): Promise<void> {
     this.#pending ??= Buffer.allocUnsafeSlow(blockBytes);
-    for (let rest = chunk; rest.length > 0; ) {
+    for (let rest = chunk; rest.length > 0;) {
       const next = rest.subarray(0, blockBytes - this.#pendingBytes);
       rest = rest.subarray(next.length);
       this.#pending.set(next, this.#pendingBytes);
@@ -124,7 +124,7 @@ export class SealedUpload implements OpenUpload {
   async *read(): AsyncGenerator<Uint8Array> {
     const { uploadId, file } = this.#options;
     await using reader = new ByteReader(file.read());
-    for (let offset = 0; offset < file.record.keptBytes; ) {
+    for (let offset = 0; offset < file.record.keptBytes;) {
       const header = Buffer.alloc(headerBytes);
       header.set(await reader.take(headerBytes));
       const sealed = await reader.take(Math.min(header.readUInt32BE(), blockBytes) + tagBytes);

@@ -20,7 +20,7 @@ export class MoveChains {
   endOf(entry: HistoryEntry): End | undefined {
     const chain: Extract<HistoryEntry, { type: "moved" }>[] = [];
     let end: End | undefined;
-    for (let move: HistoryEntry | undefined = entry; move?.type === "moved" && end === undefined; ) {
+    for (let move: HistoryEntry | undefined = entry; move?.type === "moved" && end === undefined;) {
       end = chain.length > maxMoves ? "version" : this.#ends.get(keyOf(move));
       if (end !== undefined) break;
       chain.push(move);

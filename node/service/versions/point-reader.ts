@@ -128,7 +128,7 @@ export class PointReader {
       const { store, keys } = await remotes.open(point.remote);
       this.#opened = await readTwice(() => openRemoteBackup({ store, keys, id }, signal));
       const { rowsIn } = this.#opened;
-      for (let seeks = true; seeks; ) {
+      for (let seeks = true; seeks;) {
         seeks = false;
         const saved = rowsIn(this.#range);
         for await (const rows of withAdded ? mergeRuns([presentKeys(replication, this.#range), saved]) : saved) {

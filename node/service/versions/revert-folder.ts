@@ -127,6 +127,6 @@ async function copyIfSourceStays(
     sizeHint: 4,
   });
   const finder = new PointInTimeFinder(request.to);
-  for (let entry = await reader.next(); entry !== undefined && finder.visit(entry); ) entry = await reader.next();
+  for (let entry = await reader.next(); entry !== undefined && finder.visit(entry);) entry = await reader.next();
   return planStep(options, request, { name, past: finder.result, seen }).type === "nothing" ? step.copy : step;
 }

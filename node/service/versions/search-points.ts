@@ -132,7 +132,7 @@ async function findFiles(
     range = rangeFrom({ ...range, before: fileRange(grant.clientId, prefix, prefix).from }, range.from);
   if (Buffer.compare(range.from, range.before) >= 0) return { files, next: undefined };
   await forEach(points, (point) => openPoint(point, range, pacer));
-  for (const endMs = clock.monotonicMs() + pageMs; ; ) {
+  for (const endMs = clock.monotonicMs() + pageMs; ;) {
     signal.throwIfAborted();
     const { window, lastKey } = await readWindow(points, range, pacer);
     for (const saved of window) {

@@ -274,7 +274,7 @@ export class BlockTable {
 
   /** Adds the next bytes of the payload. */
   add(bytes: Uint8Array): void {
-    for (let from = 0; from < bytes.length; ) {
+    for (let from = 0; from < bytes.length;) {
       const part = bytes.subarray(from, from + blockBytes - this.#filled);
       this.#crc = crc32(part, this.#crc);
       this.#filled += part.length;

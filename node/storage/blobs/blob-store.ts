@@ -438,7 +438,7 @@ export class BlobStoreOnDisk implements BlobStore {
   async #list(after: BlobId | undefined, limit: number): Promise<readonly StoredBlob[]> {
     const listed: StoredBlob[] = [];
     for await (const blobIds of this.blobIds(after)) {
-      for (let from = 0; from < blobIds.length && listed.length < limit; ) {
+      for (let from = 0; from < blobIds.length && listed.length < limit;) {
         const page = blobIds.slice(from, from + limit - listed.length);
         const blobs = await inParallel(page, parallelHeaderReads, (blobId) => this.#readHeader(blobId));
         listed.push(...blobs.filter((blob) => blob !== undefined));

@@ -51,7 +51,7 @@ export function findExtent(list: Buffer, position: number): Extent & { readonly 
   const count = list.length / extentBytes;
   const startOf = (index: number) => (index < count ? readUInt64(list, index * extentBytes) : Number.POSITIVE_INFINITY);
   let low = 0;
-  for (let high = count; high - low > 1; ) {
+  for (let high = count; high - low > 1;) {
     const middle = (low + high) >>> 1;
     if (startOf(middle) <= position) low = middle;
     else high = middle;

@@ -76,7 +76,7 @@ class ExtentFiles {
   }
 
   async read(position: number, length: number, into: Buffer = Buffer.allocUnsafeSlow(length)): Promise<Buffer> {
-    for (let filled = 0; filled < length; ) {
+    for (let filled = 0; filled < length;) {
       const at = position + filled;
       const extent = findExtent(this.#list, at);
       if (at < extent.start) throw damagedError(this.#file.blobId, `no extent contains byte ${at}`);

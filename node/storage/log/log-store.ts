@@ -219,7 +219,7 @@ export class LogStoreOnDisk implements LogStore {
   }
 
   async *#verifiedAfter(base: ChainedPosition): AsyncGenerator<readonly Uint8Array[]> {
-    for (let at = base; at.index < this.#last.index; ) {
+    for (let at = base; at.index < this.#last.index;) {
       const entries = await this.read(logIndex(at.index + 1), 1 << 20);
       yield entries.map((entry) => {
         const encoded = encodeEntry(entry, at);

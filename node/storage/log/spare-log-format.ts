@@ -91,7 +91,7 @@ export function lastMentionOf(copies: readonly Buffer[], { chain }: Pick<Chained
 
 function readChain(copies: readonly Buffer[], base: ChainedPosition, start: number) {
   const entries: EncodedEntry[] = [];
-  for (let end = start; ; ) {
+  for (let end = start; ;) {
     let entry: EncodedEntry | undefined;
     for (const copy of copies) entry ??= entryAt(copy, end, { base, entries });
     if (entry === undefined) return { entries, end };

@@ -55,7 +55,7 @@ export const folderFiles = {
     await using file = await open(path, offset === undefined ? "wx" : "r+");
     // A copy, because the caller may free `bytes` after an abort, while the system is still writing.
     const piece = Buffer.allocUnsafeSlow(Math.min(pieceBytes, bytes.length));
-    for (let at = 0; at < bytes.length && !signal.aborted; ) {
+    for (let at = 0; at < bytes.length && !signal.aborted;) {
       const next = bytes.subarray(at, at + pieceBytes);
       piece.set(next);
       at += (await file.write(piece, 0, next.length, (offset ?? 0) + at)).bytesWritten;

@@ -186,7 +186,7 @@ class DatabaseReader implements LevelDbReader {
     const iterator = this.#iterator(range, { limit: maxRows, highWaterMarkBytes: 1 << 20 });
     try {
       const rows: Row[] = [];
-      for (let isLast = false; !isLast; ) {
+      for (let isLast = false; !isLast;) {
         isLast = rows.length === maxRows - 1;
         // LevelDB reports skipped unreadable tables and blocks only when the iterator reaches its end, which is just
         // past the page's last row. Fetch that row with `next`, which reads ahead and so reaches the end.

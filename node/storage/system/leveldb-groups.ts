@@ -3,12 +3,14 @@
  * seeks past each group. The first row of a group is then fetched by its key.
  */
 
-import type { Level } from "level";
+import type { Iterator, IteratorOptions, Level } from "level";
 import type { KeyGroups } from "../../catalog/model/types.ts";
 import { prefixRange } from "../../catalog/tables/key-space.ts";
 import type { KeyRange, Row } from "../disk/storage-disk.ts";
 
-type Database = Level<Uint8Array, Uint8Array>;
+interface Database extends Pick<Level<Uint8Array, Uint8Array>, "getSync" | "snapshot"> {
+  iterator<Key, Value>(options: IteratorOptions<Key, Value>): Iterator<unknown, Key, Value>;
+}
 
 interface GroupRead extends KeyRange {
   readonly limit: number;
@@ -53,7 +55,7 @@ export async function firstRowsOfGroups(database: Database, read: GroupRead): Pr
   const rows: Row[] = [];
   try {
     let group: string | undefined;
-    for (let count: number = keysPerRead.first; ; ) {
+    for (let count: number = keysPerRead.first; ;) {
       const page = (await keys.nextv(count)) as [string, unknown][];
       if (page.length === 0) return rows;
       const rowsBefore = rows.length;

@@ -45,7 +45,7 @@ export function readLevelDbLog(
 } {
   const records: LevelDbRecord[] = [];
   let parts: Buffer[] = [];
-  for (let at = start; ; ) {
+  for (let at = start; ;) {
     const left = blockBytes - (at % blockBytes);
     if (left < headerBytes) {
       at += left;

@@ -171,7 +171,7 @@ function* blockChanges(block: Buffer): Generator<Change> {
   const offsets = restartsOf(block) ?? [0, block.length];
   for (let number = 1; number < offsets.length; number += 1) {
     const reader = new ByteReader(block.subarray(offsets[number - 1], offsets[number]));
-    for (let stored = Buffer.alloc(0); !reader.atEnd; ) {
+    for (let stored = Buffer.alloc(0); !reader.atEnd;) {
       const [shared = 0, unshared, length] = [reader.varint(), reader.varint(), reader.varint()];
       const [rest, value] = [reader.take(unshared), reader.take(length)];
       if (rest === undefined || value === undefined) break;
@@ -208,7 +208,7 @@ async function* walRemains(paths: readonly string[]): AsyncGenerator<FileRemains
 
 function batchChanges(batch: Buffer): readonly Change[] {
   const changes: Change[] = [];
-  for (const reader = new ByteReader(batch.subarray(batchHeaderBytes)); !reader.atEnd; ) {
+  for (const reader = new ByteReader(batch.subarray(batchHeaderBytes)); !reader.atEnd;) {
     const [type, key] = [reader.varint(), reader.string()];
     const value = type === deletionKind ? undefined : reader.string();
     if (key !== undefined) changes.push({ key, value, sequence: batch.readUIntLE(0, sequenceBytes) + changes.length });

@@ -84,7 +84,7 @@ export class TableChecker {
     await sleep(this.#clock, recheck.pauseMs, signal);
     if (signal.aborted) return;
     if (this.#round.length === 0) this.#round = [...((await liveTablePaths(this.#folder)) ?? [])];
-    for (let bytes = 0; bytes < recheck.bytes; ) {
+    for (let bytes = 0; bytes < recheck.bytes;) {
       const path = this.#round.pop();
       if (path === undefined) return;
       bytes += (await stat(path)).size;

@@ -150,7 +150,7 @@ export class UploadFile {
     const { keptBytes, overheadBytes = 0, crc: expected } = this.#record;
     const storedBytes = keptBytes + overheadBytes;
     let crc = 0;
-    for (let at = 0; at < storedBytes; ) {
+    for (let at = 0; at < storedBytes;) {
       const chunk = Buffer.allocUnsafeSlow(Math.min(readBytes, storedBytes - at));
       const length = await disk.read(this.#fd, chunk, dataOffset + at).catch((cause: unknown) => {
         throw readFailure(path, cause, "blob-damaged");

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { parsePreconditions } from "../../../node/api/headers/entity-tags.ts";
 import { formatReprDigest, parseReprDigest } from "../../../node/api/headers/repr-digest.ts";
 import { parseWait } from "../../../node/api/http/wait-preference.ts";
@@ -72,9 +72,9 @@ describe("entity tags", () => {
 });
 
 describe("ranges", () => {
-  test("a satisfiable range is within the file and never empty, for any input", () => {
+  test("a satisfiable range is within the file and never empty, for any input", async () => {
     const position = fc.oneof(fc.nat(30), fc.constant(""), fc.nat());
-    fc.assert(
+    await fc.assert(
       fc.property(position, position, fc.nat(20), (first, last, size) => {
         const range = parseRange(`bytes=${first}-${last}`, size);
         if (range.type === "part") assert.ok(0 <= range.start && range.start < range.end && range.end <= size);
@@ -93,16 +93,16 @@ describe("Repr-Digest", () => {
 });
 
 describe("percent-decoding", () => {
-  test("any text round-trips through encodeURIComponent", () => {
-    fc.assert(
+  test("any text round-trips through encodeURIComponent", async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: "binary" }), (text) => {
         assert.equal(percentDecode(encodeURIComponent(text), "invalid-name"), text);
       }),
     );
   });
 
-  test("any ASCII input is either decoded or refused with the given code", () => {
-    fc.assert(
+  test("any ASCII input is either decoded or refused with the given code", async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: "grapheme-ascii" }), (text) => {
         try {
           assert.ok(percentDecode(text, "invalid-query").isWellFormed());

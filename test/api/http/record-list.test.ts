@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { createEscaping, DocumentWriter } from "../../../node/api/document-writer.ts";
 import { lockJson, recordJson } from "../../../node/api/http/json/record-json.ts";
 import { serializeRecordList } from "../../../node/api/http/json/record-list.ts";
@@ -27,9 +27,9 @@ const anyScrub = fc.record({
   previousRoundStartedAt: fc.option(anyTime, { nil: undefined }),
 });
 
-test("Records: a file has the same JSON in a list as in a single record", () => {
+test("Records: a file has the same JSON in a list as in a single record", async () => {
   const anyPlaced = fc.tuple(anyFile, anyId, anyTime, fc.nat(3));
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(anyPlaced, { maxLength: 8 }),
       anyMembers,
@@ -59,8 +59,8 @@ test("Records: a file has the same JSON in a list as in a single record", () => 
   );
 });
 
-test("Records: a list is valid JSON if a file's only attribute shows no field", () => {
-  const [sample] = fc.sample(anyFile, { seed: 1, numRuns: 1 });
+test("Records: a list is valid JSON if a file's only attribute shows no field", async () => {
+  const [sample] = await fc.sample(anyFile, { seed: 1, numRuns: 1 });
   assert.ok(sample);
   const file = { ...sample, attributes: { isHeld: false } };
   const listed = listedFile(file.clientId, { key: fileKey(file.clientId, file.name), value: encodeFile(file) });
@@ -68,9 +68,9 @@ test("Records: a list is valid JSON if a file's only attribute shows no field", 
   assert.equal(JSON.parse(serializeRecordList([listed], source, { next: null }).toString()).records[0].name, file.name);
 });
 
-test("DocumentWriter: integers and times have the same format as elsewhere", () => {
+test("DocumentWriter: integers and times have the same format as elsewhere", async () => {
   const anyMs = fc.oneof(fc.nat(), fc.integer({ min: 0, max: 8.64e15 }));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.maxSafeNat(), fc.array(anyMs), (number, times) => {
       const json = new DocumentWriter(1, createEscaping(/./, String));
       json.integer(number);

@@ -250,7 +250,7 @@ test("S3: ListMultipartUploads pages through each upload and common prefix once,
     onPage: (key: string, id: string) => Promise<unknown> = async () => undefined,
   ) => {
     const found: string[] = [];
-    for (let markers = "", isLast = false; !isLast; ) {
+    for (let markers = "", isLast = false; !isLast;) {
       const { text } = await send("GET", `/unfinished?uploads&max-uploads=1&encoding-type=url${query}${markers}`);
       const returned = [...elements(text, "Key"), ...elements(text, "Prefix").slice(1)];
       assert.equal(returned.length, 1, text);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { maxFoldBytes, minFoldBytes } from "../../../node/base/hash/crc64-fold.ts";
 import { Crc64Nvme } from "../../../node/base/hash/crc64nvme.ts";
 import { seededBytes } from "./seeded-bytes.ts";
@@ -23,7 +23,7 @@ test("CRC-64/NVME: the reference gives the published check value", () => {
   assert.equal(bitwiseCrc(Buffer.from("123456789")), "ae8b14860a799888");
 });
 
-test("CRC-64/NVME: interleaved checksums match the reference for any lengths, splits and alignments", () => {
+test("CRC-64/NVME: interleaved checksums match the reference for any lengths, splits and alignments", async () => {
   const near = (size: number) => fc.integer({ min: size - 17, max: size + 17 });
   const edges = [17, minFoldBytes, maxFoldBytes, maxFoldBytes + minFoldBytes].map(near);
   const update = fc.record({
@@ -45,5 +45,5 @@ test("CRC-64/NVME: interleaved checksums match the reference for any lengths, sp
     for (const { crc, chunks } of checksums)
       assert.equal(crc.digest().toString("hex"), bitwiseCrc(Buffer.concat(chunks)));
   });
-  fc.assert(property, { numRuns: 60 });
+  await fc.assert(property, { numRuns: 60 });
 });

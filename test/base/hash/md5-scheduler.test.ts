@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { hash } from "node:crypto";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { maxLanes, maxSliceBytes } from "../../../node/base/hash/md5-blocks.ts";
 import { type Md5Job, Md5Scheduler } from "../../../node/base/hash/md5-scheduler.ts";
 import { hasVectors } from "../../../node/base/hash/wasm.ts";
@@ -90,7 +90,7 @@ test("MD5: matches OpenSSL for every length around the padding, in any number of
     }
 });
 
-test("MD5: matches OpenSSL however bodies are split and aligned, and join, end or are abandoned", () => {
+test("MD5: matches OpenSSL however bodies are split and aligned, and join, end or are abandoned", async () => {
   const place = fc.nat(maxLanes + 3);
   const size = fc.oneof(fc.nat(130), fc.nat(3 * maxSliceBytes), fc.nat(20 * maxSliceBytes));
   const action = fc.oneof(
@@ -126,7 +126,7 @@ test("MD5: matches OpenSSL however bodies are split and aligned, and join, end o
       for (const upload of open.values()) assert.equal(upload.md5, upload.expectedMd5);
       for (const [upload, md5] of dropped) assert.deepEqual([upload.heldCount, upload.md5], [0, md5]);
     });
-    fc.assert(property, { numRuns: options.hasVectors ? 150 : 10 });
+    await fc.assert(property, { numRuns: options.hasVectors ? 150 : 10 });
   }
 });
 

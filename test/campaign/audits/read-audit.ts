@@ -78,8 +78,7 @@ async function auditRecordsOnce(
 }
 
 type ReadResult =
-  | { readonly possible: readonly LedgerState[]; readonly violation?: undefined }
-  | { readonly violation: Violation };
+  { readonly possible: readonly LedgerState[]; readonly violation?: undefined } | { readonly violation: Violation };
 
 /**
  * Finds which of the possible states a node serves. Retries only if the node is unavailable, never after a wrong

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { hasCode } from "../../../node/base/errors.ts";
 import type { CommandId } from "../../../node/base/ids.ts";
 import type { Command, FileCommand } from "../../../node/catalog/commands/command-types.ts";
@@ -55,8 +55,8 @@ test("Batch: commands are decided independently and in order, and all use the en
   assert.equal(catalog.file("there")?.blob.blobId, id(1));
 });
 
-test("Batch: the result equals that of the same commands applied one by one, except for versions", () => {
-  fc.assert(
+test("Batch: the result equals that of the same commands applied one by one, except for versions", async () => {
+  await fc.assert(
     fc.property(anyFileCommands, (steps) => {
       const [batched, oneByOne] = [1, 2].map(() => new TestCatalog(founding(nodes(5)), [ann, bob]));
       assert.ok(batched && oneByOne);

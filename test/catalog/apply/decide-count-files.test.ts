@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { Command } from "../../../node/catalog/commands/command-types.ts";
 import { areBucketsCounted, readBucketTotals, readRecount } from "../../../node/catalog/tables/bucket-totals.ts";
 import { examples } from "../../support/long-form.ts";
@@ -18,10 +18,10 @@ function scanOf(catalog: TestCatalog): Command[] {
   return [...pages, []].map((files) => ({ type: "count-files", since, files, isLast: files.length === 0 }));
 }
 
-test("Bucket count: the totals become exact, whatever is written between a scan and its commands, and with two leaders", () => {
+test("Bucket count: the totals become exact, whatever is written between a scan and its commands, and with two leaders", async () => {
   const walk = anyWalk({ withLoss: false });
-  fc.assert(
-    fc.property(walk, walk, fc.infiniteStream(fc.nat(5)), (before, during, turns) => {
+  await fc.assert(
+    fc.property(walk, walk, fc.iterator(fc.nat(5), { minLength: Infinity }), (before, during, turns) => {
       const catalog = new TestCatalog({ ...founding(walkMembers), level: 5 }, [ann, bob]);
       for (const [at, step] of before.entries()) catalog.apply(commandOf(catalog, step, 1000 + at));
       catalog.apply(raise);

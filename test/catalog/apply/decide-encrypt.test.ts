@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { type BlobId, type ClientId, logIndex } from "../../../node/base/ids.ts";
 import type { Command } from "../../../node/catalog/commands/command-types.ts";
 import { currentLevel } from "../../../node/catalog/model/level.ts";
@@ -142,11 +142,11 @@ test("Encrypting a blob: the copy that a later move makes is another version", (
   checkCatalog(catalog);
 });
 
-test("Encrypting a blob: anywhere in a random walk it changes only the blob and its placement", () => {
+test("Encrypting a blob: anywhere in a random walk it changes only the blob and its placement", async () => {
   const seen = new Set<string>();
   const rest = ({ blob: _, holders: __, remote: ___, replicas: ____, cappedFrom: _____, ...fields }: FileRecord) =>
     fields;
-  assertCovering(
+  await assertCovering(
     fc.property(remoteWalk, (walk) => {
       const catalog = new TestCatalog(founding(walkMembers), [ann, bob]);
       for (const [at, step] of walk.entries()) {

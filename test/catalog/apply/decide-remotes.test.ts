@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { type ClusterId, logIndex } from "../../../node/base/ids.ts";
 import { levelOfCommand } from "../../../node/catalog/commands/command-layouts.ts";
 import type { Command, CommandOf } from "../../../node/catalog/commands/command-types.ts";
@@ -39,7 +39,7 @@ function remoteRows(catalog: TestCatalog): number {
   return [...catalog.rows.values()].filter(({ key }) => tables.includes(key[0] ?? 0)).length;
 }
 
-test("Remotes: every command about remotes, and every rule that names one, needs level 4, its evidence level 5, a proof level 6, the backup level 8, and points level 9", () => {
+test("Remotes: every command about remotes, and every rule that names one, needs level 4, its evidence level 5, a proof level 6, the backup level 8, and points level 9", async () => {
   const remote = 5 as RemoteId;
   const isEvidence = (command: Command) =>
     ["mark-remote", "note-unknown", "note-scrub", "note-owner"].includes(command.type) || "damaged" in command;
@@ -53,7 +53,8 @@ test("Remotes: every command about remotes, and every rule that names one, needs
     { type: "set-rules", clientId: ann, folder: "", remote: "none" },
     { type: "set-rules", clientId: ann, folder: "", remote: null },
   ];
-  for (const command of [...remoteCommands.flatMap((each) => fc.sample(each, 3)), ...rules])
+  const samples = await Promise.all(remoteCommands.map((each) => fc.sample(each, { numRuns: 3 })));
+  for (const command of [...samples.flat(), ...rules])
     assert.equal(
       levelOfCommand(command),
       "isDetaching" in command || "folders" in command

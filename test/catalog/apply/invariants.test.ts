@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { countPresent } from "../../../node/catalog/placement/holders.ts";
 import { digestHex } from "../../../node/catalog/tables/digest.ts";
 import type { Entry } from "../../../node/raft/types.ts";
@@ -16,11 +16,11 @@ function newCatalog(): TestCatalog {
   return new TestCatalog(founding(walkMembers), [ann, bob]);
 }
 
-test("Invariants: counters, totals, digest and replica rows always agree with the records", () => {
+test("Invariants: counters, totals, digest and replica rows always agree with the records", async () => {
   const seen = new Set<string>();
   const outcomes = ["created", "replaced", "replicas-changed", "unchanged", "edited", "done", "bytes-needed"];
   const refusals = ["precondition-failed", "file-not-found", "replicas-out-of-range", "behind-fence"];
-  assertCovering(
+  await assertCovering(
     fc.property(anyWalk({ withLoss: true }), (walk) => {
       const catalog = newCatalog();
       for (const [i, step] of walk.entries()) {
@@ -35,9 +35,9 @@ test("Invariants: counters, totals, digest and replica rows always agree with th
   );
 });
 
-test("Invariants: present replicas never fall below the smaller of the old and new replica count", () => {
+test("Invariants: present replicas never fall below the smaller of the old and new replica count", async () => {
   const seen = new Set<string>();
-  assertCovering(
+  await assertCovering(
     fc.property(anyWalk({ withLoss: false }), (walk) => {
       const catalog = newCatalog();
       for (const [i, step] of walk.entries()) {
@@ -56,8 +56,8 @@ test("Invariants: present replicas never fall below the smaller of the old and n
   );
 });
 
-test("Determinism: rows, digest and outcomes do not depend on how entries are batched", () => {
-  fc.assert(
+test("Determinism: rows, digest and outcomes do not depend on how entries are batched", async () => {
+  await fc.assert(
     fc.property(anyWalk({ withLoss: true }), fc.array(fc.integer({ min: 1, max: 9 })), (walk, cuts) => {
       const oneByOne = newCatalog();
       const start = new Map(oneByOne.rows);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { type CommandId, logIndex, type NodeId } from "../../../node/base/ids.ts";
 import { pendingMembers } from "../../../node/catalog/apply/pending-members.ts";
 import { encodeFields } from "../../../node/catalog/codec/fields.ts";
@@ -28,9 +28,9 @@ class RecordedCatalog extends TestCatalog {
   }
 }
 
-test("Pending members: from any position in the log, the members that the remaining entries add are predicted exactly", () => {
+test("Pending members: from any position in the log, the members that the remaining entries add are predicted exactly", async () => {
   let predicted = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(mixedWalk({ withLoss: false }), (walk) => {
       const catalog = new RecordedCatalog(founding(walkMembers), []);
       for (const client of [ann, bob]) catalog.apply(register(client));

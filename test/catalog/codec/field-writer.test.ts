@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Packr } from "msgpackr";
 import type { Sha256 } from "../../../node/base/ids.ts";
 import { encodeFields, encodeFieldsBefore, sha256Field, uuidField } from "../../../node/catalog/codec/fields.ts";
@@ -23,8 +23,8 @@ const { list: anyFields } = fc.letrec<{ field: unknown; list: unknown[] }>((tie)
   list: fc.array(tie("field"), { maxLength: 20, size: "max" }),
 }));
 
-test("Fields: any list encodes to the same bytes as with msgpackr, and later encodings do not overwrite them", () => {
-  fc.assert(
+test("Fields: any list encodes to the same bytes as with msgpackr, and later encodings do not overwrite them", async () => {
+  await fc.assert(
     fc.property(fc.array(anyFields), (lists) => {
       assert.deepEqual(
         lists.map(encodeFields).map(hex),
@@ -44,8 +44,8 @@ test("Fields: numbers and lengths match msgpackr on both sides of every format b
     }
 });
 
-test("Fields: ids and digests are written as their raw bytes", () => {
-  fc.assert(
+test("Fields: ids and digests are written as their raw bytes", async () => {
+  await fc.assert(
     fc.property(fc.uuid(), fc.uint8Array({ minLength: 32, maxLength: 32 }), (uuid, digest) => {
       const raw = [Buffer.from(uuid.replaceAll("-", ""), "hex"), digest];
       assert.equal(hex(encodeFields([uuidField(uuid), sha256Field(hex(digest) as Sha256)])), hex(packr.pack(raw)));
@@ -53,8 +53,8 @@ test("Fields: ids and digests are written as their raw bytes", () => {
   );
 });
 
-test("Fields: the last field may be pre-encoded", () => {
-  fc.assert(
+test("Fields: the last field may be pre-encoded", async () => {
+  await fc.assert(
     fc.property(anyFields, anyFields, (fields, last) => {
       assert.equal(hex(encodeFieldsBefore(fields, encodeFields(last))), hex(encodeFields([...fields, last])));
     }),

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { hasCode } from "../../../node/base/errors.ts";
 import { type ClientId, type CommandId, logIndex, type Sha256, writeSequence } from "../../../node/base/ids.ts";
 import { encodeFields } from "../../../node/catalog/codec/fields.ts";
@@ -24,8 +24,8 @@ import {
 import { examples } from "../../support/long-form.ts";
 import { anyClient, anyFile, anyMembers, anyProposal, anyTask } from "../support/arbitraries.ts";
 
-test("Codec: every proposal round-trips, and a retry has the same bytes", () => {
-  fc.assert(
+test("Codec: every proposal round-trips, and a retry has the same bytes", async () => {
+  await fc.assert(
     fc.property(anyProposal, (proposal) => {
       const bytes = encodeProposal(proposal);
       assert.deepEqual(decodeProposal(bytes), proposal);
@@ -35,16 +35,16 @@ test("Codec: every proposal round-trips, and a retry has the same bytes", () => 
   );
 });
 
-test("Codec: the random proposals of these tests cover every command type", () => {
-  const types = new Set(fc.sample(anyProposal, { numRuns: 1000, seed: 1 }).map(({ command }) => command.type));
+test("Codec: the random proposals of these tests cover every command type", async () => {
+  const types = new Set((await fc.sample(anyProposal, { numRuns: 1000, seed: 1 })).map(({ command }) => command.type));
   assert.deepEqual(types, new Set(commandTypes));
 });
 
 const changing = ["add-member", "remove-member", "forget-member", "drain-member", "set-member", "raise-level"];
 
-test("Codec: membership changes are recognized from a proposal's first bytes, exactly if this codec encoded it", () => {
+test("Codec: membership changes are recognized from a proposal's first bytes, exactly if this codec encoded it", async () => {
   const seen = new Set<boolean>();
-  fc.assert(
+  await fc.assert(
     fc.property(anyProposal, (proposal) => {
       const changes = changing.includes(proposal.command.type);
       assert.equal(mayChangeMembers(encodeProposal(proposal)), changes);
@@ -57,8 +57,8 @@ test("Codec: membership changes are recognized from a proposal's first bytes, ex
     assert.equal(mayChangeMembers(new Uint8Array(bytes)), true, "an unfamiliar encoding is assumed to change members");
 });
 
-test("Codec: every record round-trips", () => {
-  fc.assert(
+test("Codec: every record round-trips", async () => {
+  await fc.assert(
     fc.property(anyClient, anyFile, anyTask, anyMembers, (client, file, task, members) => {
       assert.deepEqual(decodeClient(client.clientId, encodeClient(client)), client);
       assert.deepEqual(decodeFile(file.clientId, file.name, encodeFile(file)), file);
@@ -91,8 +91,8 @@ function mutate(bytes: Uint8Array, mutation: typeof anyMutation extends fc.Arbit
   return flipped;
 }
 
-test("Codec: truncated or extended bytes are refused, and a changed byte is refused or decodes to a valid value", () => {
-  fc.assert(
+test("Codec: truncated or extended bytes are refused, and a changed byte is refused or decodes to a valid value", async () => {
+  await fc.assert(
     fc.property(anyProposal, anyFile, anyMutation, (proposal, file, mutation) => {
       const readings = [
         { bytes: encodeProposal(proposal), code: "invalid-request" as const, read: decodeProposal },
@@ -116,8 +116,8 @@ test("Codec: truncated or extended bytes are refused, and a changed byte is refu
   );
 });
 
-test("Codec: random bytes are refused with an error code", () => {
-  fc.assert(
+test("Codec: random bytes are refused with an error code", async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
       assert.throws(
         () => decodeProposal(bytes),
@@ -236,10 +236,10 @@ test("Codec: a coordinator cannot encode a proposal that its peers would refuse"
   assert.throws(() => encodeProposal(edit("x", 1.5)), { name: "InvariantError" });
 });
 
-test("Codec: any string in any field of a command is either refused or round-trips", () => {
+test("Codec: any string in any field of a command is either refused or round-trips", async () => {
   const anyText = fc.constantFrom("", "a\ud800", "\udc00".repeat(100), "x".repeat(20_000), "x".repeat(1 << 20));
   const verdicts = new Set<string>();
-  fc.assert(
+  await fc.assert(
     fc.property(anyProposal, fc.nat(), anyText, (valid, pick, text) => {
       const proposal = structuredClone(valid);
       const textFields = textFieldsOf(proposal.command);
@@ -305,8 +305,8 @@ test("Codec: a string keeps a leading byte order mark, with and without msgpackr
   }
 });
 
-test("Codec: a file with two replicas on one node cannot be encoded", () => {
-  fc.assert(
+test("Codec: a file with two replicas on one node cannot be encoded", async () => {
+  await fc.assert(
     fc.property(anyFile, (file) => {
       const [holder] = file.holders;
       if (holder === undefined) return;

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { type CommandId, type LogIndex, logIndex } from "../../../node/base/ids.ts";
 import type { Command, FileCommand } from "../../../node/catalog/commands/command-types.ts";
 import { readBatchResponse } from "../../../node/catalog/journal/batch-responses.ts";
@@ -84,11 +84,11 @@ test("Journal: forgetting a command does not delete a newer long response that h
   assert.equal(readBatchResponse(catalog, index)?.size, 3);
 });
 
-test("Journal: rows and results do not depend on batching, even if ids recur while their blocks are overwritten", () => {
+test("Journal: rows and results do not depend on batching, even if ids recur while their blocks are overwritten", async () => {
   const ids = Array.from({ length: 60 }, newId);
   const step = fc.record({ id: fc.constantFrom(...ids), command: fc.constantFrom(storingRemoval, remove()) });
   const lap = fc.array(step, { minLength: 70, maxLength: 140 });
-  fc.assert(
+  await fc.assert(
     fc.property(lap, lap, fc.nat(69), fc.integer({ min: 2, max: 140 }), (first, second, raisedAt, batchSize) => {
       const run = (size: number) => {
         const catalog = atLevel3();

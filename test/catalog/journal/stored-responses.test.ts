@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { type LogIndex, logIndex } from "../../../node/base/ids.ts";
 import type { Command } from "../../../node/catalog/commands/command-types.ts";
 import { encodeStoredResponse, readStoredResponse } from "../../../node/catalog/journal/stored-responses.ts";
@@ -71,10 +71,10 @@ test("Stored responses: up to level 3, a response overwrites the one that is a w
   assert.equal(catalog.range({ from: Buffer.of(0x58), before: Buffer.of(0x59) }).length, 2);
 });
 
-test("Stored responses: a response takes less than 1,000 bytes, however large the file's attributes are", () => {
+test("Stored responses: a response takes less than 1,000 bytes, however large the file's attributes are", async () => {
   const partSizes = Array.from({ length: 10_000 }, (_, at) => at + 1);
   const metadata = Object.fromEntries(partSizes.slice(0, 100).map((name) => [name, "x".repeat(4000)]));
-  const [record] = fc.sample(anyFile, { numRuns: 1, seed: 1 });
+  const [record] = await fc.sample(anyFile, { numRuns: 1, seed: 1 });
   assert.ok(record !== undefined);
   const attributes = { s3Tag: "a tag", partSizes, metadata, tags: metadata };
   const value = encodeStoredResponse(
@@ -85,8 +85,8 @@ test("Stored responses: a response takes less than 1,000 bytes, however large th
   assert.ok(value.length < 1000, `${value.length} bytes`);
 });
 
-test("Stored responses: every record round-trips with the attributes that a response needs", () => {
-  fc.assert(
+test("Stored responses: every record round-trips with the attributes that a response needs", async () => {
+  await fc.assert(
     fc.property(anyFile, (record) => {
       const value = encodeStoredResponse(logIndex(1), { type: "edited", record }, encodeFile);
       const get = (key: Uint8Array) => (isJournalKey(key) ? undefined : value);

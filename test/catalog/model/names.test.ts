@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { hasCode } from "../../../node/base/errors.ts";
 import {
   compareNames,
@@ -63,9 +63,9 @@ for (const [what, text, detail] of bad) {
   });
 }
 
-test("Names: a name is accepted only if it obeys every rule, and it round-trips through UTF-8", () => {
+test("Names: a name is accepted only if it obeys every rule, and it round-trips through UTF-8", async () => {
   const text = fc.oneof(fc.string({ unit: "binary" }), fc.stringMatching(/^[a./\u{1F600}\u0000]{0,12}$/u));
-  fc.assert(
+  await fc.assert(
     fc.property(text, (candidate) => {
       const allowed =
         candidate.isWellFormed() &&
@@ -98,12 +98,12 @@ test("Names: hidden names and names that the first release did not support requi
   assert.throws(() => parseStoredName("\u0001\u0001a"), /control character/);
 });
 
-test("compareNames: it agrees with the UTF-8 bytes, also for surrogates without a partner", () => {
+test("compareNames: it agrees with the UTF-8 bytes, also for surrogates without a partner", async () => {
   const text = fc.string({
     unit: fc.constantFrom("a", "b", "é", "\ud83d", "\ude00", "\ufffd", "\uffee"),
     maxLength: 4,
   });
   const agrees = (one: string, other: string) =>
     compareNames(one, other) === Buffer.compare(Buffer.from(one), Buffer.from(other));
-  fc.assert(fc.property(text, text, agrees), { numRuns: 3000, seed: 1 });
+  await fc.assert(fc.property(text, text, agrees), { numRuns: 3000, seed: 1 });
 });

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { type NodeId, writeSequence } from "../../../node/base/ids.ts";
 import type { FileRecord, Holder } from "../../../node/catalog/model/types.ts";
 import {
@@ -92,8 +92,8 @@ const anyHolders = fc
   .chain((numbers) => fc.tuple(...numbers.map((n) => fc.boolean().map((present) => (present ? `n${n}` : `n${n}?`)))))
   .map((texts) => holders(...texts));
 
-test("Holders: trimming keeps as many present replicas as the count allows, and no more holders than the count", () => {
-  fc.assert(
+test("Holders: trimming keeps as many present replicas as the count allows, and no more holders than the count", async () => {
+  await fc.assert(
     fc.property(anyHolders, fc.integer({ min: 1, max: 6 }), (before, wanted) => {
       const after = trimHolders(before, wanted, cluster);
       assert.equal(countPresent(after), Math.min(countPresent(before), wanted));
@@ -106,9 +106,9 @@ test("Holders: trimming keeps as many present replicas as the count allows, and 
   );
 });
 
-test("Holders: growing keeps the existing holders and reaches the replica count with distinct members", () => {
+test("Holders: growing keeps the existing holders and reaches the replica count with distinct members", async () => {
   const ranking = fc.shuffledSubarray(["n1", "n2", "n3", "n4", "n5", "n6", "n9"] as NodeId[]);
-  fc.assert(
+  await fc.assert(
     fc.property(anyHolders, fc.integer({ min: 1, max: 6 }), ranking, (before, wanted, ranked) => {
       const after = growHolders(before, wanted, { ranking: ranked, members, lane: "repair" });
       assert.deepEqual(after.slice(0, before.length), before);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { BlobId, NodeId } from "../../../node/base/ids.ts";
 import type { Command } from "../../../node/catalog/commands/command-types.ts";
 import type { FileRecord, Replica } from "../../../node/catalog/model/types.ts";
@@ -31,9 +31,9 @@ function rowText({ node, blob }: Replica): string {
   return `${node} ${blob.blobId}`;
 }
 
-test("Members: rows and records agree through all membership changes, and away or emptying nodes get no new replicas", () => {
+test("Members: rows and records agree through all membership changes, and away or emptying nodes get no new replicas", async () => {
   const seen = new Set<string>();
-  fc.assert(
+  await fc.assert(
     fc.property(mixedWalk({ withLoss: true }), (walk) => {
       const catalog = new TestCatalog(founding(walkMembers), [ann, bob]);
       let isUnsettled = false;
@@ -79,9 +79,9 @@ function countAbandoned(catalog: TestCatalog, before: FileRecord, after: FileRec
     .filter(({ id }) => had.includes(id) && !has.includes(id)).length;
 }
 
-test("Members: present replicas never fall below the smaller of the old and new replica count, unless reported lost", () => {
+test("Members: present replicas never fall below the smaller of the old and new replica count, unless reported lost", async () => {
   let dropped = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(mixedWalk({ withLoss: true }), (walk) => {
       const catalog = new TestCatalog(founding(walkMembers), [ann, bob]);
       for (const [i, step] of walk.entries()) {
@@ -135,9 +135,9 @@ function hasSource(catalog: TestCatalog, file: FileRecord | undefined): boolean 
   );
 }
 
-test("Members: after any sequence of changes, every file converges to its replica count and leaving nodes end up empty", () => {
+test("Members: after any sequence of changes, every file converges to its replica count and leaving nodes end up empty", async () => {
   const seen = { whole: 0, emptied: 0, few: 0 };
-  fc.assert(
+  await fc.assert(
     fc.property(mixedWalk({ withLoss: true }), (walk) => {
       const catalog = new TestCatalog(founding(walkMembers), [ann, bob]);
       for (const [i, step] of walk.entries()) {

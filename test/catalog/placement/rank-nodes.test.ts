@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { NodeId } from "../../../node/base/ids.ts";
 import { type Candidate, rankNodes } from "../../../node/catalog/placement/rank-nodes.ts";
 
@@ -48,8 +48,8 @@ test("Placement: four equal nodes get equal shares of files with two replicas", 
   for (const node of ["n1", "n2", "n3", "n4"]) assertNear(byNode.get(node), 1 / 2, 0.03);
 });
 
-test("Placement: every candidate is ranked exactly once, regardless of the input order", () => {
-  fc.assert(
+test("Placement: every candidate is ranked exactly once, regardless of the input order", async () => {
+  await fc.assert(
     fc.property(fc.string(), anyCandidates, (key, candidates) => {
       const ranking = rankNodes({ key, candidates });
       assert.deepEqual(ranking.toSorted(), candidates.map(({ node }) => node).toSorted());
@@ -58,8 +58,8 @@ test("Placement: every candidate is ranked exactly once, regardless of the input
   );
 });
 
-test("Placement: k replicas are spread evenly over as many zones as possible", () => {
-  fc.assert(
+test("Placement: k replicas are spread evenly over as many zones as possible", async () => {
+  await fc.assert(
     fc.property(fc.string(), anyCandidates, fc.integer({ min: 1, max: 7 }), (key, candidates, k) => {
       const zoneOf = new Map(candidates.map(({ node, zone }) => [node, zone]));
       const chosen = rankNodes({ key, candidates }).slice(0, k);
@@ -75,8 +75,8 @@ test("Placement: k replicas are spread evenly over as many zones as possible", (
   );
 });
 
-test("Placement: removing a node moves only its own replicas, and adding one moves at most one replica of a file", () => {
-  fc.assert(
+test("Placement: removing a node moves only its own replicas, and adding one moves at most one replica of a file", async () => {
+  await fc.assert(
     fc.property(fc.string(), anyCandidates, fc.integer({ min: 1, max: 7 }), fc.nat(), (key, candidates, k, pick) => {
       const gone = candidates[pick % candidates.length];
       const before = rankNodes({ key, candidates }).slice(0, k);

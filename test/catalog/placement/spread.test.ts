@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { compareGains, type Domains, gainOfMove, noGain, spread } from "../../../node/catalog/placement/spread.ts";
 
 /** Nodes whose machines may span zones, as on a single machine with a zone for each disk. */
@@ -15,8 +15,8 @@ function distinct(nodes: readonly Domains[], domain: keyof Domains): number {
   return new Set(nodes.map((node) => node[domain])).size;
 }
 
-test("Spread: k replicas are on as many machines as possible, whatever the zones are", () => {
-  fc.assert(
+test("Spread: k replicas are on as many machines as possible, whatever the zones are", async () => {
+  await fc.assert(
     fc.property(anyNodes, anyCount, (nodes, count) => {
       const chosen = spread(nodes).slice(0, count);
       assert.equal(distinct(chosen, "machine"), Math.min(count, distinct(nodes, "machine")));
@@ -24,8 +24,8 @@ test("Spread: k replicas are on as many machines as possible, whatever the zones
   );
 });
 
-test("Spread: if each machine is in one zone, k replicas are in as many zones as possible, and no move improves them", () => {
-  fc.assert(
+test("Spread: if each machine is in one zone, k replicas are in as many zones as possible, and no move improves them", async () => {
+  await fc.assert(
     fc.property(anyNestedNodes, anyCount, (nodes, count) => {
       const ordered = spread(nodes);
       const chosen = ordered.slice(0, count);
@@ -36,8 +36,8 @@ test("Spread: if each machine is in one zone, k replicas are in as many zones as
   );
 });
 
-test("Spread: undoing a move loses what the move gained, so moves cannot cycle", () => {
-  fc.assert(
+test("Spread: undoing a move loses what the move gained, so moves cannot cycle", async () => {
+  await fc.assert(
     fc.property(anyNodes, ([from, to, ...others]) => {
       if (from === undefined || to === undefined) return;
       const [there, back] = [gainOfMove([from, ...others], from, to), gainOfMove([to, ...others], to, from)];

@@ -1,7 +1,7 @@
 /** The backup adds a copy. Its reference is the same catalog without a backup. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { isWithBytes, placeCopies } from "../../../node/catalog/apply/deposit-copies.ts";
 import type { Command } from "../../../node/catalog/commands/command-types.ts";
 import { allPartsPrefix } from "../../../node/catalog/model/multipart-names.ts";
@@ -49,14 +49,14 @@ function needsBackup(catalog: TestCatalog, command: Command): boolean {
   return !isWithBytes(command) || "type" in placeCopies(command, command.replicas ?? file.replicas, members);
 }
 
-test("Backup remote: after any commands, every file has the count and the holders that it has without a backup", () => {
+test("Backup remote: after any commands, every file has the count and the holders that it has without a backup", async () => {
   const local = (catalog: TestCatalog) => allFiles(catalog).map(({ remote: _, ...file }) => file);
   let compared = 0;
   for (let seed = 0; seed < examples(6, 200); seed += 1) {
     const create = () => new TestCatalog(founding(walkMembers), [ann, bob]);
     const [plain, backedUp] = [create(), create()];
     const remoteId = withBackup(backedUp);
-    const steps = fc.sample(mixedWalk({ withLoss: false }), { seed, numRuns: 1, unbiased: true }).flat();
+    const steps = (await fc.sample(fc.noBias(mixedWalk({ withLoss: false })), { seed, numRuns: 1 })).flat();
     for (const [at, step] of steps.entries()) {
       if (!isMemberStep(step) && needsBackup(plain, commandOf(plain, step, 1000 + at))) continue;
       // Versions are log indexes.

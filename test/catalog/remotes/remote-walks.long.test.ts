@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { Command } from "../../../node/catalog/commands/command-types.ts";
 import type { FileRecord } from "../../../node/catalog/model/types.ts";
 import { countPresent } from "../../../node/catalog/placement/holders.ts";
@@ -25,9 +25,9 @@ function newCatalog(seed: number): TestCatalog {
 
 /** The coverage that the tests assert holds for these seeds. */
 function walks(short: number, long: number) {
-  return Array.from({ length: examples(short, long) }, (_, seed) => ({
+  return Array.fromAsync({ length: examples(short, long) }, async (_, seed) => ({
     seed,
-    steps: fc.sample(remoteWalk, { seed, numRuns: 1, unbiased: true }).flat(),
+    steps: (await fc.sample(fc.noBias(remoteWalk), { seed, numRuns: 1 })).flat(),
   }));
 }
 
@@ -49,9 +49,9 @@ function checkChange(catalog: TestCatalog, command: Command, before: FileRecord,
     assert.ok(hasReplica(after) || !hasReplica(before), `${command.type} gave up the last replica`);
 }
 
-test("Remotes: tasks, entries, live counts and totals always agree with the records, and no last replica is given up", () => {
+test("Remotes: tasks, entries, live counts and totals always agree with the records, and no last replica is given up", async () => {
   const seen = new Set<string>();
-  for (const { seed, steps } of walks(12, 100)) {
+  for (const { seed, steps } of await walks(12, 100)) {
     const catalog = newCatalog(seed);
     try {
       for (const [at, step] of steps.entries()) {
@@ -96,8 +96,8 @@ test("Remotes: tasks, entries, live counts and totals always agree with the reco
   );
 });
 
-test("Remotes: the rows do not depend on how entries are batched", () => {
-  for (const { seed, steps } of walks(6, 40)) {
+test("Remotes: the rows do not depend on how entries are batched", async () => {
+  for (const { seed, steps } of await walks(6, 40)) {
     const [oneByOne, batched] = [newCatalog(seed), newCatalog(seed)];
     const entries: Entry[] = [];
     for (const [at, step] of steps.entries()) {

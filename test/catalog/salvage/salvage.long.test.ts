@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { ClientId } from "../../../node/base/ids.ts";
 import { readAccessCount } from "../../../node/catalog/access/access-index.ts";
 import { encodeFolder } from "../../../node/catalog/folders/folder.ts";
@@ -56,7 +56,7 @@ test("Salvage: a rebuild keeps intact records, and is consistent with any rows l
     const versioning = seed % 2 === 0 && ({ s3Versions: seed % 4 === 0 ? "enabled" : "suspended" } as const);
     setRules(catalog, "", { remote: withRemote(catalog), restorableMs: 7, ...versioning });
     const earlier = new Set<Row>();
-    for (const [at, step] of fc.sample(remoteWalk, { seed, numRuns: 1, unbiased: true }).flat().entries()) {
+    for (const [at, step] of (await fc.sample(fc.noBias(remoteWalk), { seed, numRuns: 1 })).flat().entries()) {
       if (step.type === "remote")
         for (const command of remoteCommandsOf(catalog, step, 1000 + at)) catalog.apply(command);
       else if (!isMemberStep(step)) catalog.apply(commandOf(catalog, step, 1000 + at));
@@ -69,7 +69,7 @@ test("Salvage: a rebuild keeps intact records, and is consistent with any rows l
     assert.deepEqual([allFiles(whole), allEvents(whole)], [allFiles(catalog), allEvents(catalog)]);
     assert.deepEqual(whole.range(tablesRange(table.markers)), catalog.range(tablesRange(table.markers)));
     const needed = rows.filter(({ key }) => [table.members, table.level, table.meta].includes(key[0]!));
-    for (const some of fc.sample(fc.shuffledSubarray([...earlier]), { seed, numRuns: 4, unbiased: true }))
+    for (const some of await fc.sample(fc.noBias(fc.shuffledSubarray([...earlier])), { seed, numRuns: 4 }))
       await rebuilt([...some, ...needed]);
   }
 });

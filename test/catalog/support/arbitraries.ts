@@ -1,6 +1,6 @@
 /** fast-check generators of records and commands, for the catalog's property tests. */
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   type BlobId,
   type ClientId,

@@ -1,7 +1,7 @@
 /** Checks a property on random walks until they have met every case that the test is about. */
 
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { testSeed } from "../../support/test-seed.ts";
 
 const maxRounds = 20;
@@ -15,10 +15,13 @@ interface Coverage {
 }
 
 /** Walks that miss a case prove nothing about it, and with some seeds one round misses a rare one. */
-export function assertCovering<Values>(property: fc.IProperty<Values>, { numRuns, wanted, seen }: Coverage): void {
+export async function assertCovering<Values>(
+  property: fc.Property<Values>,
+  { numRuns, wanted, seen }: Coverage,
+): Promise<void> {
   let missing = wanted;
   for (let round = 0; round < maxRounds; round++) {
-    fc.assert(property, { numRuns, seed: testSeed + round });
+    await fc.assert(property, { numRuns, seed: testSeed + round });
     missing = missing.filter((label) => !seen.has(label));
     if (missing.length === 0) return;
   }

@@ -1,5 +1,5 @@
 /** Generates random walks of a catalog: deposits, edits, removals, reports and fences that mostly fit its state. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { type LogIndex, type NodeId, writeSequence } from "../../../node/base/ids.ts";
 import { namesChangedBy } from "../../../node/catalog/commands/command-layouts.ts";
 import type {

@@ -1,5 +1,5 @@
 /** Generates random walks that mix file commands with nodes that join, leave, fall silent and are drained. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { BlobId, Incarnation, NodeId } from "../../../node/base/ids.ts";
 import type { MemberRecord } from "../../../node/catalog/model/types.ts";
 import { stayingMembers } from "../../../node/catalog/placement/members.ts";

@@ -1,5 +1,5 @@
 /** Generates random walks that mix the commands about remotes, some of them stale, with those about files and nodes. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { type BlobId, writeSequence } from "../../../node/base/ids.ts";
 import type { Command } from "../../../node/catalog/commands/command-types.ts";
 import { originalName } from "../../../node/catalog/model/names.ts";

@@ -1,6 +1,6 @@
 /** Arbitrary commands about remotes, for the tests of the codec. */
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { Command } from "../../../node/catalog/commands/command-types.ts";
 import type { RemoteId, SavedCopy } from "../../../node/catalog/model/remote-types.ts";
 

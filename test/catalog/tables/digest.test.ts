@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { type Digest, DigestAccumulator, digestHex, emptyDigest } from "../../../node/catalog/tables/digest.ts";
 import { membersKey, metaKey } from "../../../node/catalog/tables/keys.ts";
 
@@ -13,8 +13,8 @@ function digestOf(rows: readonly { readonly key: Uint8Array; readonly value: Uin
   return digest.value;
 }
 
-test("Digest: the order of rows does not matter, and removing a row undoes adding it", () => {
-  fc.assert(
+test("Digest: the order of rows does not matter, and removing a row undoes adding it", async () => {
+  await fc.assert(
     fc.property(fc.array(row), row, fc.nat(), (rows, extra, cut) => {
       const at = cut % (rows.length + 1);
       const digest = new DigestAccumulator(digestOf([...rows.slice(at), extra, ...rows.slice(0, at)]));
@@ -24,8 +24,8 @@ test("Digest: the order of rows does not matter, and removing a row undoes addin
   );
 });
 
-test("Digest: flipping one bit of a key or value changes the digest", () => {
-  fc.assert(
+test("Digest: flipping one bit of a key or value changes the digest", async () => {
+  await fc.assert(
     fc.property(fc.array(row), row, fc.nat(), fc.nat(7), fc.boolean(), (rows, one, at, bit, inKey) => {
       const part = inKey ? one.key : one.value;
       if (part.length === 0) return;

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { hasCode } from "../../../node/base/errors.ts";
 import { type BlobId, type ClientId, type NodeId } from "../../../node/base/ids.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
@@ -40,9 +40,9 @@ test("Keys: a client's files sort by the UTF-8 bytes of their names, astral char
   assert.deepEqual(sorted, ["a", "a/b", "a0", "é", "\uff5e", "😀"]);
 });
 
-test("Keys: file keys sort by (client, name bytes), for any names", () => {
+test("Keys: file keys sort by (client, name bytes), for any names", async () => {
   const pair = fc.tuple(anyClientId, anyName);
-  fc.assert(
+  await fc.assert(
     fc.property(pair, pair, fc.boolean(), ([clientA, nameA], [other, nameB], sameClient) => {
       const clientB = sameClient ? clientA : other;
       const expected =
@@ -52,8 +52,8 @@ test("Keys: file keys sort by (client, name bytes), for any names", () => {
   );
 });
 
-test("Keys: every key parses back into its components", () => {
-  fc.assert(
+test("Keys: every key parses back into its components", async () => {
+  await fc.assert(
     fc.property(anyClientId, anyName, anyNode, anyBlobId, (clientId, name, node, blobId) => {
       assert.equal(parseClientKey(clientKey(clientId)), clientId);
       assert.deepEqual(parseFileKey(new Uint8Array(fileKey(clientId, name))), { clientId, name });
@@ -83,9 +83,9 @@ test("Keys: each table is one range, and the meta row comes after them all", () 
   for (const key of rows) assert.ok(contains(allRowsRange, key));
 });
 
-test("Keys: fileRange contains exactly the client's names that have the prefix and follow `after`", () => {
+test("Keys: fileRange contains exactly the client's names that have the prefix and follow `after`", async () => {
   const prefix = fc.oneof(fc.string({ unit: "binary", maxLength: 3 }), anyName);
-  fc.assert(
+  await fc.assert(
     fc.property(
       anyClientId,
       anyClientId,

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { hasCode } from "../../../node/base/errors.ts";
 import type { FileRecord } from "../../../node/catalog/model/types.ts";
 import { fileKey } from "../../../node/catalog/tables/keys.ts";
@@ -30,8 +30,8 @@ function allOf(file: FileRecord): unknown {
   };
 }
 
-test("List: a listed file has the same fields as the record that was encoded", () => {
-  fc.assert(
+test("List: a listed file has the same fields as the record that was encoded", async () => {
+  await fc.assert(
     fc.property(anyFile, (file) => {
       const { clientId, name } = file;
       assert.deepEqual(
@@ -43,14 +43,14 @@ test("List: a listed file has the same fields as the record that was encoded", (
   );
 });
 
-test("List: spreading a listed file or its blob throws, instead of dropping fields", () => {
-  const [file] = fc.sample(anyFile, 1) as [FileRecord];
+test("List: spreading a listed file or its blob throws, instead of dropping fields", async () => {
+  const [file] = (await fc.sample(anyFile, { numRuns: 1 })) as [FileRecord];
   const listed = listedFile(file.clientId, { key: fileKey(file.clientId, file.name), value: encodeFile(file) });
   assert.throws(() => ({ ...listed }), /ListedFile was spread/);
   assert.throws(() => ({ ...listed.blob }), /ListedBlob was spread/);
 });
 
-test("List: a truncated or extended file row is reported as damaged, never misread", () => {
+test("List: a truncated or extended file row is reported as damaged, never misread", async () => {
   const outcomeOf = (read: () => unknown) => {
     try {
       return read();
@@ -59,7 +59,7 @@ test("List: a truncated or extended file row is reported as damaged, never misre
       return "damaged";
     }
   };
-  fc.assert(
+  await fc.assert(
     fc.property(anyFile, fc.nat(), fc.boolean(), (file, at, isLonger) => {
       const { clientId, name } = file;
       const encoded = encodeFile(file);
@@ -77,8 +77,8 @@ test("List: a truncated or extended file row is reported as damaged, never misre
   );
 });
 
-test("List: damage among the optional fields is reported when one of them is read", () => {
-  const [sample] = fc.sample(anyFile, 1) as [FileRecord];
+test("List: damage among the optional fields is reported when one of them is read", async () => {
+  const [sample] = (await fc.sample(anyFile, { numRuns: 1 })) as [FileRecord];
   const { clientId, name, blob, contentType, replicas, version, createdAt, updatedAt, holders } = sample;
   const required = { clientId, name, blob, contentType, replicas, version, createdAt, updatedAt, holders };
   const value = encodeFile({ ...required, blob: { ...blob, seal: undefined }, modifiedAt: 1.8e12 }).subarray(0, -1);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { BlobId } from "../../../node/base/ids.ts";
 import type { Command, FileCommand } from "../../../node/catalog/commands/command-types.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
@@ -248,10 +248,10 @@ test("History: a command that was built for level 3 is refused after the level i
     assert.equal(refusal(catalog.apply({ ...(edit(fields) as FileCommand), name: older.record.name })), "no-quorum");
 });
 
-test("History: after any commands, S3's latest entry is the current file or a marker, and all rows agree", () => {
+test("History: after any commands, S3's latest entry is the current file or a marker, and all rows agree", async () => {
   const anyName = fc.constantFrom("b/a", "b/c", "d");
   const anyStep = fc.tuple(fc.nat(11), anyName, anyName, fc.nat(4), fc.boolean());
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(anyStep, { maxLength: 40, size: "max" }), (steps) => {
       const catalog = versioned();
       const adder = byKey(catalog, "add");

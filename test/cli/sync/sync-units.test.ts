@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { detectTimePrecision, isCopyOf, isSourceOf } from "../../../cli/sync/compare-files.ts";
 import { compileExcludes, type PatternRoot } from "../../../cli/sync/exclude-patterns.ts";
 import { pairFiles } from "../../../cli/sync/pairs.ts";
@@ -46,7 +46,7 @@ test("Sync: any path, used as a pattern, excludes itself", async () => {
     })
     .filter((text) => !/^[.{},\\]+$/.test(text));
   await fc.assert(
-    fc.asyncProperty(fc.array(name, { minLength: 1, maxLength: 3 }), async (names) => {
+    fc.property(fc.array(name, { minLength: 1, maxLength: 3 }), async (names) => {
       const path = names.join("/");
       assert.ok([path, `${path}/`, `${path}/inside`].every(await compileExcludes([path], root)));
     }),

@@ -193,7 +193,7 @@ describe("applier", () => {
       let ticks = 0;
       b.hook = () => {
         setImmediate(() => (ticks += 1));
-        for (const endMs = performance.now() + 15; performance.now() < endMs; );
+        for (const endMs = performance.now() + 15; performance.now() < endMs;);
       };
       b.applier.enqueue(commandEntries(2, 16));
       await b.until(12);

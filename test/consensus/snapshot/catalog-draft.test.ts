@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { DepositoError } from "../../../node/base/errors.ts";
 import { logIndex, type NodeId, term } from "../../../node/base/ids.ts";
 import { systemRandom } from "../../../node/base/random-source.ts";
@@ -139,7 +139,7 @@ test("Pulling a catalog: the result equals the last source, for any previous cat
       return changed;
     });
   await fc.assert(
-    fc.asyncProperty(values, values, fc.option(values, { nil: undefined }), fc.nat(10), async (one, two, had, dies) => {
+    fc.property(values, values, fc.option(values, { nil: undefined }), fc.nat(10), async (one, two, had, dies) => {
       const [first, second] = [serve(catalogOf(one)), serve(catalogOf(two))];
       let chunks = 0;
       const made = await pulled(

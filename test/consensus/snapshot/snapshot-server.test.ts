@@ -86,7 +86,7 @@ test("Snapshots: chunks of about 1 MiB contain every row once, in key order, wit
   const catalog = new MemoryCatalog(3_000, 1_000);
   const { server } = serve(catalog);
   const chunks = [await server.chunk(n2, undefined)];
-  for (let chunk = chunks[0]; chunk !== undefined && !chunk.last; ) {
+  for (let chunk = chunks[0]; chunk !== undefined && !chunk.last;) {
     chunk = await server.chunk(n2, cursorAfter(chunk));
     chunks.push(chunk);
   }

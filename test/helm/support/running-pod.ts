@@ -132,7 +132,7 @@ export class RunningPod {
   async *#results(probe: Probe | undefined): AsyncGenerator<boolean> {
     if (probe === undefined) return;
     const { periodSeconds, failureThreshold } = probe;
-    for (let failures = 0; this.isRunning; ) {
+    for (let failures = 0; this.isRunning;) {
       const { code } = await this.exec(...this.#commandOf(probe));
       failures = code === 0 ? 0 : failures + 1;
       if (this.isRunning && (failures === 0 || failures >= failureThreshold)) yield failures === 0;

@@ -67,7 +67,7 @@ function run(command: ProbeCommand): void {
     case "report":
       return;
     case "compute":
-      for (const endMs = threadCpuMs() + command.ms; threadCpuMs() < endMs; );
+      for (const endMs = threadCpuMs() + command.ms; threadCpuMs() < endMs;);
       return;
     case "sleep":
       Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, command.ms);

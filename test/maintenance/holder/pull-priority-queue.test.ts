@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { ReplicaLane } from "../../../node/catalog/model/types.ts";
 import {
   type PullPriority,
@@ -73,7 +73,7 @@ test("Pull order: urgent work gets at least four of five picks", () => {
   assert.ok(urgent >= 1280, `${urgent} of 1600`);
 });
 
-test("Pull order: matches a simple model under any sequence of set, delete, take and evict", () => {
+test("Pull order: matches a simple model under any sequence of set, delete, take and evict", async () => {
   const lane = fc.constantFrom(...pullLanes);
   const key = fc.integer({ min: 0, max: 12 }).map((at) => `k${at}`);
   const step = fc.oneof(
@@ -82,7 +82,7 @@ test("Pull order: matches a simple model under any sequence of set, delete, take
     fc.record({ type: fc.constant("take" as const), lane }),
     fc.record({ type: fc.constant("give way" as const), lane, copies: fc.nat({ max: 5 }) }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 200 }), (steps) => {
       const queue = new PullPriorityQueue<string>();
       const model = new Map<string, PullPriority>();

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { NodeId } from "../../../node/base/ids.ts";
 import { logIndex, newIncarnation, writeSequence } from "../../../node/base/ids.ts";
 import type { MemberRecord } from "../../../node/catalog/model/types.ts";
@@ -95,7 +95,7 @@ test("Membership plan: a leaving voter keeps its vote while its successor catche
   assert.deepEqual(planMembershipChange([...members, automatic(n4, { away: true })], current, behind)?.voters, [n1]);
 });
 
-test("Membership plan: any Raft configuration converges on the member list", () => {
+test("Membership plan: any Raft configuration converges on the member list", async () => {
   const anyMember = fc
     .record({
       id: fc.constantFrom(...all),
@@ -106,7 +106,7 @@ test("Membership plan: any Raft configuration converges on the member list", () 
   const anyMembers = fc
     .uniqueArray(anyMember, { selector: ({ id }) => id, minLength: 1 })
     .filter((members) => members.some(({ role, state }) => role === "voter" && state === "member"));
-  fc.assert(
+  await fc.assert(
     fc.property(anyMembers, fc.shuffledSubarray(all, { minLength: 1 }), fc.nat(5), (members, seats, count) => {
       const voters = seats.slice(0, Math.max(1, count));
       let current = configuration(voters, seats.slice(voters.length));

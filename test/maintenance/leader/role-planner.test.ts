@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { logIndex, type NodeId, newIncarnation, writeSequence } from "../../../node/base/ids.ts";
 import type { MemberRecord } from "../../../node/catalog/model/types.ts";
 import { chooseVoters } from "../../../node/maintenance/leader/role-planner.ts";
@@ -86,8 +86,8 @@ const distinct = (values: readonly unknown[]) => new Set(values).size;
 const mixed = anyCluster([away, leaving, fixed, storage, { state: "draining" }, { ...fixed, ...away }]);
 
 describe("choosing voters in any cluster", () => {
-  test("healthy automatic nodes get 1, 3 or 5 voters, on as many machines and zones as possible", () => {
-    fc.assert(
+  test("healthy automatic nodes get 1, 3 or 5 voters, on as many machines and zones as possible", async () => {
+    await fc.assert(
       fc.property(anyCluster([]), ({ members, voters }) => {
         const ids = choose(members, voters);
         const chosen = members.filter(({ id }) => ids.includes(id));
@@ -102,8 +102,8 @@ describe("choosing voters in any cluster", () => {
     );
   });
 
-  test("fixed roles are kept, only live nodes are promoted, and the count is odd if any candidate is left over", () => {
-    fc.assert(
+  test("fixed roles are kept, only live nodes are promoted, and the count is odd if any candidate is left over", async () => {
+    await fc.assert(
       fc.property(mixed, ({ members, voters }) => {
         const chosen = choose(members, voters);
         for (const { id, role, isAutomatic, state, away: isAway } of members) {
@@ -117,8 +117,8 @@ describe("choosing voters in any cluster", () => {
   });
 
   // Beside fixed voters, dropping an away candidate can make another choice the best one, which takes a further step.
-  test("with fixed voters, repeated choices settle instead of oscillating", () => {
-    fc.assert(
+  test("with fixed voters, repeated choices settle instead of oscillating", async () => {
+    await fc.assert(
       fc.property(mixed, ({ members, voters }) => {
         const settled = choose(members, choose(members, choose(members, voters)));
         assert.deepEqual(choose(members, settled), settled);
@@ -127,8 +127,8 @@ describe("choosing voters in any cluster", () => {
     );
   });
 
-  test("without fixed voters, a choice is final, whoever leads and whichever voters are briefly silent", () => {
-    fc.assert(
+  test("without fixed voters, a choice is final, whoever leads and whichever voters are briefly silent", async () => {
+    await fc.assert(
       fc.property(
         anyCluster([away, leaving, storage, { state: "draining" }]),
         fc.nat(),
@@ -143,8 +143,8 @@ describe("choosing voters in any cluster", () => {
     );
   });
 
-  test("failures never reduce three or more voters to fewer than three", () => {
-    fc.assert(
+  test("failures never reduce three or more voters to fewer than three", async () => {
+    await fc.assert(
       fc.property(anyCluster([away, away, fixed]), ({ members, voters }) => {
         assert.ok(voters.length < 3 || choose(members, voters).length >= 3);
       }),

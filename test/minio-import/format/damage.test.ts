@@ -3,7 +3,7 @@ import { randomBytes } from "node:crypto";
 import { globSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { hasCode } from "../../../node/base/errors.ts";
 import { decodeXlMeta } from "../../../node/minio-import/format/xl-meta.ts";
 import { UnreadableError } from "../../../node/minio-import/problems.ts";
@@ -29,7 +29,7 @@ test("MinIO's format: a truncated or flipped xl.meta is reported, and gives no w
   };
   const intact = await describe();
   await fc.assert(
-    fc.asyncProperty(damages(readFileSync(path)), async (damaged) => {
+    fc.property(damages(readFileSync(path)), async (damaged) => {
       writeFileSync(path, damaged);
       const { found, problems, metadata } = await describe();
       assert.deepEqual(metadata, problems.length === 1 ? [] : intact.metadata);
@@ -40,9 +40,9 @@ test("MinIO's format: a truncated or flipped xl.meta is reported, and gives no w
   );
 });
 
-test("MinIO's format: nonsense behind a valid checksum is an error about that key, never a crash", () => {
+test("MinIO's format: nonsense behind a valid checksum is an error about that key, never a crash", async () => {
   const file = encodeKey(versions).get("xl.meta") as Buffer;
-  fc.assert(
+  await fc.assert(
     fc.property(damages(file.subarray(13, 13 + file.readUInt32BE(9))), (damaged) => {
       try {
         assert.equal(decodeXlMeta(frameVersions(damaged)).length, 2);
@@ -60,7 +60,7 @@ test("MinIO's format: a truncated or flipped part file fails before its first wr
   const [path = ""] = globSync(join(String(fake.disks[0]), "photos/a/*/part.1"));
   const file = readFileSync(path);
   await fc.assert(
-    fc.asyncProperty(damages(file), async (damaged) => {
+    fc.property(damages(file), async (damaged) => {
       writeFileSync(path, damaged);
       const version = (await scan(fake.disks, "photos")).objects.get("a")?.versions[0];
       assert.ok(version);
@@ -76,7 +76,7 @@ test("MinIO's format: a truncated or flipped format.json is refused, or changes 
   fake.put("photos", "a", [{ body: "the bytes" }]);
   const path = join(String(fake.disks[0]), ".minio.sys/format.json");
   await fc.assert(
-    fc.asyncProperty(damages(readFileSync(path)), async (damaged) => {
+    fc.property(damages(readFileSync(path)), async (damaged) => {
       writeFileSync(path, damaged);
       await scan(fake.disks, "photos").then(
         async ({ objects }) => assert.deepEqual(await contentsOf(objects.get("a")), ["the bytes"]),

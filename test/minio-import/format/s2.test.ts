@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { maskedCrc32c } from "../../../node/base/hash/crc32c.ts";
 import { decompress } from "../../../node/minio-import/format/s2.ts";
 import { examples } from "../../support/long-form.ts";
@@ -62,7 +62,7 @@ test("S2: a block that claims more than 4 MiB is refused before it is allocated"
 
 test("S2: a truncated or flipped stream never completes with a wrong byte", async () => {
   await fc.assert(
-    fc.asyncProperty(damages(stream), async (damaged) => {
+    fc.property(damages(stream), async (damaged) => {
       // A chunk whose type becomes a skippable one vanishes, which only the size at the end shows.
       const read = async function* () {
         yield await buffer(decompress(inPieces(damaged, 50), content.length));

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { buffer } from "node:stream/consumers";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { StoredObject, StoredVersion } from "../../../node/minio-import/format/types.ts";
 import { openVolume } from "../../../node/minio-import/format/volume.ts";
 import { type Problem, UnreadableError } from "../../../node/minio-import/problems.ts";

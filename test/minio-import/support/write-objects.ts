@@ -217,7 +217,7 @@ class Writer {
     const key = createHash("md5").update(String(this.#random())).digest();
     const bytes = createCipheriv("aes-128-ctr", key, Buffer.alloc(16)).update(Buffer.alloc(size));
     const upTo = (limit: number) => Math.floor(limit ** this.#random());
-    for (let at = 16; isCompressible && at < size; ) {
+    for (let at = 16; isCompressible && at < size;) {
       const [from, length] = [at - upTo(at), upTo(20_000)];
       bytes.fill(Buffer.from(bytes.subarray(from, Math.min(at, from + length))), at, Math.min(size, at + length));
       at += length + upTo(300);

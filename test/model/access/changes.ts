@@ -1,5 +1,5 @@
 /** Generates sequences in which a person signs in, buckets with policies come and go, and transfers are open meanwhile. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { type AccountStep, actions, customPolicies, person, policies } from "./accounts.ts";
 import type { Bucket, Name } from "./markers.ts";
 import {
@@ -90,9 +90,9 @@ const bucketChange = fc.constantFrom<readonly AnyStep[]>(
   [{ rename: other, to: name }],
 );
 
-export function changesOfSeed(seed: number, length: number): readonly AnyStep[] {
+export async function changesOfSeed(seed: number, length: number): Promise<readonly AnyStep[]> {
   const steps = fc.oneof({ arbitrary: request, weight: 5 }, { arbitrary: fc.tuple(transfer), weight: 3 }, bucketChange);
-  const random = fc.sample(steps, { seed, numRuns: length, unbiased: true }).flat();
+  const random = (await fc.sample(fc.noBias(steps), { seed, numRuns: length })).flat();
   // The copy drops the fields that are undefined.
   return JSON.parse(JSON.stringify([...withEveryCredential(name), ...random])) as AnyStep[];
 }

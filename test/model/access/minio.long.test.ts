@@ -3,7 +3,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { lacks, startRealMinio } from "../../minio-import/support/real-minio.ts";
 import { root } from "../../minio-import/support/s3-port.ts";
 import { examples } from "../../support/long-form.ts";
@@ -228,7 +228,7 @@ test("Access: MinIO and deposito allow the same requests under a policy", { skip
     }
     assert.equal(disagreements.length, 0, disagreements.join("\n"));
   };
-  const samples = fc.sample(cases, { seed: 1, numRuns: examples(100, 1500), unbiased: true });
+  const samples = await fc.sample(fc.noBias(cases), { seed: 1, numRuns: examples(100, 1500) });
   // The long form takes longer than the runner waits for a result, and the soak may cut it off.
   const batchSize = 25;
   for (let first = 0; first < samples.length; first += batchSize)

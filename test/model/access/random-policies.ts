@@ -1,5 +1,5 @@
 /** Generates user policies, and the S3 requests to try under them. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { s3, xml } from "../requests.ts";
 import type { Request } from "../server.ts";
 

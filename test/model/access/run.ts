@@ -1,6 +1,6 @@
 /** Runs an access sequence against a node, the model of accounts and the checks of confinement. */
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Difference, Finding, Violation } from "../findings.ts";
 import { http, iso, s3 } from "../requests.ts";
 import { type Credentials, type Nodes, type Request, type Response, type Stream, startNodes } from "../server.ts";
@@ -470,6 +470,6 @@ export async function assertPasses(title: string, steps: readonly AnyStep[], cov
   if (failure !== undefined) assert.fail(`${title}:\n${describe(await shrink(failure, run, optionalFields))}`);
 }
 
-export function stepsOfSeed(seed: number, length: number): readonly Step[] {
-  return fc.sample(sequence(length), { seed, numRuns: 1, unbiased: true }).flat();
+export async function stepsOfSeed(seed: number, length: number): Promise<readonly Step[]> {
+  return (await fc.sample(fc.noBias(sequence(length)), { seed, numRuns: 1 })).flat();
 }

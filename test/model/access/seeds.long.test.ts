@@ -11,9 +11,9 @@ const [first = 1, last = first] = (process.env["DEPOSITO_MODEL_SEEDS"] ?? `1-${e
   .map(Number);
 
 for (let seed = first; seed <= last; seed += 1) {
-  test(`Access: users, policies and their rights agree with the model on the sequence ${seed}`, () =>
-    assertPasses(`seed ${seed}`, stepsOfSeed(seed, 150)));
+  test(`Access: users, policies and their rights agree with the model on the sequence ${seed}`, async () =>
+    assertPasses(`seed ${seed}`, await stepsOfSeed(seed, 150)));
 
-  test(`Access: people, denials and transfers agree with the model on the sequence ${seed}`, () =>
-    assertPasses(`seed ${seed}`, changesOfSeed(seed, 60)));
+  test(`Access: people, denials and transfers agree with the model on the sequence ${seed}`, async () =>
+    assertPasses(`seed ${seed}`, await changesOfSeed(seed, 60)));
 }

@@ -171,5 +171,5 @@ test("Access: a user learns who stored and deleted a file only with the right to
   assert.ok(coverage.outcomes.has("authors: shown to bob"));
 });
 
-test("Access: users, policies and their rights agree with the model on a short sequence", () =>
-  assertPasses("seed 1", stepsOfSeed(1, 40)));
+test("Access: users, policies and their rights agree with the model on a short sequence", async () =>
+  assertPasses("seed 1", await stepsOfSeed(1, 40)));

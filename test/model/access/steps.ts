@@ -1,5 +1,5 @@
 /** Defines and generates the access sequences. Steps are plain data, so a failing sequence can be pasted into a test. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   type AccountStep,
   actions,

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { logIndex, newBlobId, term } from "../../../node/base/ids.ts";
 import { InvariantError } from "../../../node/base/invariant.ts";
 import {
@@ -154,15 +154,15 @@ function encoded(frames: readonly StreamFrame[]): Buffer {
   return Buffer.concat(frames.flatMap((each) => encodeStreamFrame(each)));
 }
 
-test("Frames: every frame round-trips, however the bytes are chunked", () => {
-  fc.assert(
+test("Frames: every frame round-trips, however the bytes are chunked", async () => {
+  await fc.assert(
     fc.property(
       fc.array(frame, { maxLength: 6 }),
-      fc.infiniteStream(fc.integer({ min: 1, max: 700 })),
+      fc.iterator(fc.integer({ min: 1, max: 700 }), { minLength: Infinity }),
       (sent, cuts) => {
         const decoder = new StreamDecoder();
         const received: ReceivedFrame[] = [];
-        for (let rest = encoded(sent); rest.length > 0; ) {
+        for (let rest = encoded(sent); rest.length > 0;) {
           const size = cuts.next().value ?? 1;
           const decoded = decoder.push(rest.subarray(0, size));
           assert.equal(decoded.malformed, false);
@@ -177,8 +177,8 @@ test("Frames: every frame round-trips, however the bytes are chunked", () => {
   );
 });
 
-test("Frames: a truncated frame is never delivered", () => {
-  fc.assert(
+test("Frames: a truncated frame is never delivered", async () => {
+  await fc.assert(
     fc.property(frame, fc.nat(), (sent, cut) => {
       const whole = encoded([sent]);
       const decoded = new StreamDecoder().push(whole.subarray(0, cut % whole.length));
@@ -187,8 +187,8 @@ test("Frames: a truncated frame is never delivered", () => {
   );
 });
 
-test("Frames: corrupted bytes never throw, and whatever still decodes is a well-formed frame", () => {
-  fc.assert(
+test("Frames: corrupted bytes never throw, and whatever still decodes is a well-formed frame", async () => {
+  await fc.assert(
     fc.property(
       fc.array(frame, { minLength: 1, maxLength: 3 }),
       fc.nat(),
@@ -204,8 +204,8 @@ test("Frames: corrupted bytes never throw, and whatever still decodes is a well-
   );
 });
 
-test("Frames: random bytes either decode to a message or are skipped", () => {
-  fc.assert(
+test("Frames: random bytes either decode to a message or are skipped", async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ minLength: 10, maxLength: 60 }), (noise) => {
       const head = Buffer.alloc(4);
       head.writeUInt32BE(noise.length);

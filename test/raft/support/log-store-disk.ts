@@ -152,7 +152,7 @@ export class LogStoreDiskWrites implements DiskWrites {
   }
 
   #forgetTouched({ append }: WriteBatch): void {
-    for (let remaining = append.length; remaining > 0; ) remaining -= this.#touched.shift()?.count ?? remaining;
+    for (let remaining = append.length; remaining > 0;) remaining -= this.#touched.shift()?.count ?? remaining;
   }
 }
 

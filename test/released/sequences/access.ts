@@ -67,8 +67,10 @@ export const tours: readonly Sequence<Step>[] = [
 /** No release has these, so the two sides would have different rights afterwards. */
 const unreleased: readonly AccountStep["account"][] = ["editServiceAccount", "revokeTokens"];
 
-export function accessSequence(seed: number): Sequence<Step> {
-  const steps = stepsOfSeed(seed, 150).filter((step) => !("account" in step && unreleased.includes(step.account)));
+export async function accessSequence(seed: number): Promise<Sequence<Step>> {
+  const steps = (await stepsOfSeed(seed, 150)).filter(
+    (step) => !("account" in step && unreleased.includes(step.account)),
+  );
   return sequenceOf(`access, seed ${seed}`, steps, "random rights");
 }
 

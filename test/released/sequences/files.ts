@@ -1,7 +1,7 @@
 /** The sequences of the model of files, with the ids that a server lists in place of those that the model learns. */
 
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { VersionPage } from "../../../client/wire/versions.ts";
 import type { RecordPage } from "../../../client/wire.ts";
 import { maxKeptNewest } from "../../../node/catalog/tables/filtered-rules.ts";
@@ -25,11 +25,9 @@ const settings = [
   "publicAccessBlock",
 ];
 
-export function fileSequence(seed: number): Sequence<Step> {
-  const steps = fc
-    .sample(sequence(length, operations), { seed, numRuns: 1, unbiased: true })
-    .flat()
-    .map(withoutExpiryByCount);
+export async function fileSequence(seed: number): Promise<Sequence<Step>> {
+  const samples = await fc.sample(fc.noBias(sequence(length, operations)), { seed, numRuns: 1 });
+  const steps = samples.flat().map(withoutExpiryByCount);
   const setUpCount = steps.findIndex((step) => "name" in step);
   // These two kinds of encryption hide a file's digests behind a random key.
   const digests = /sse-kms|sse-c/.test(JSON.stringify(steps)) && { opaque: /(?:etag|sha256|digest)$/i };

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { systemRandom } from "../../../node/base/random-source.ts";
 import {
   decodeKeyring,
@@ -20,12 +20,12 @@ test("Recovery key: its text and its fingerprint are fixed", () => {
   assert.equal(keyCheckOf([master]), "5c8d780e27ed027f");
 });
 
-test("Recovery key: every key is read back from its text", () => {
+test("Recovery key: every key is read back from its text", async () => {
   const keys = fc.record({
     number: fc.integer({ min: 1, max: 1000 }),
     key: fc.uint8Array({ minLength: 32, maxLength: 32 }).map((bytes) => Buffer.from(bytes)),
   });
-  fc.assert(fc.property(keys, (key) => assert.deepEqual(parseRecoveryKey(formatRecoveryKey([key])), { ...key })));
+  await fc.assert(fc.property(keys, (key) => assert.deepEqual(parseRecoveryKey(formatRecoveryKey([key])), { ...key })));
 });
 
 test("Recovery key: it is found in a text as people save and type it", () => {

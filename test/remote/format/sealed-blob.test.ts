@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { hash } from "node:crypto";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { hasCode } from "../../../node/base/errors.ts";
 import type { BlobId } from "../../../node/base/ids.ts";
 import { blockBytes, sealedBlockBytes } from "../../../node/remote/format/blocks.ts";
@@ -50,7 +50,7 @@ test("Sealed blob: the stored format is fixed", async () => {
 });
 
 test("Sealed blob: any range is read back, with one request for only its blocks", async () => {
-  const property = fc.asyncProperty(blobAndRange, fc.nat(1000), async ({ plain, range, expected }, offset) => {
+  const property = fc.property(blobAndRange, fc.nat(1000), async ({ plain, range, expected }, offset) => {
     const sealed = await seal(plain);
     const store = storeWith(Buffer.concat([Buffer.alloc(offset), sealed, Buffer.alloc(100)]));
     const get = store.get.bind(store);
@@ -71,7 +71,7 @@ test("Sealed blob: any range is read back, with one request for only its blocks"
 });
 
 test("Sealed blob: sealing gives the same bytes from any block on, however the source is cut", async () => {
-  const property = fc.asyncProperty(sizesNearBlocks, fc.nat(), fc.nat(100_000), async (sizeBytes, pick, chunkBytes) => {
+  const property = fc.property(sizesNearBlocks, fc.nat(), fc.nat(100_000), async (sizeBytes, pick, chunkBytes) => {
     const plain = noiseBytes(sizeBytes);
     const block = pick % Math.max(1, Math.ceil(sizeBytes / blockBytes));
     const rest = inChunks(plain.subarray(block * blockBytes), 1000 + chunkBytes);
@@ -105,7 +105,7 @@ const faults: Record<string, (sealed: Buffer, at: number, plain: Buffer) => Buff
 
 for (const [name, damage] of Object.entries(faults))
   test(`Sealed blob: ${name} is detected, and no wrong byte is yielded`, async () => {
-    const property = fc.asyncProperty(blobAndRange, fc.nat(), async ({ plain, range, expected }, pick) => {
+    const property = fc.property(blobAndRange, fc.nat(), async ({ plain, range, expected }, pick) => {
       const sealed = await seal(plain);
       const store = storeWith(await damage(sealed, pick % sealed.length, plain));
 
@@ -126,7 +126,7 @@ test("Sealed blob: a pack is read with one request, and damage costs only the bl
     minLength: 1,
     maxLength: 8,
   });
-  const property = fc.asyncProperty(blobs, fc.nat(), fc.boolean(), async (shapes, pick, isCut) => {
+  const property = fc.property(blobs, fc.nat(), fc.boolean(), async (shapes, pick, isCut) => {
     let object = Buffer.alloc(0);
     const entries = [];
     for (const [number, [sizeBytes, isRequested]] of shapes.entries()) {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { hash } from "node:crypto";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { hasCode } from "../../../node/base/errors.ts";
 import { systemRandom } from "../../../node/base/random-source.ts";
 import { blockBytes, sealedBlockBytes } from "../../../node/remote/format/blocks.ts";
@@ -29,7 +29,7 @@ test("Sealed stream: the stored format is fixed", async () => {
 
 test("Sealed stream: it opens to the same bytes, however it is cut into chunks", async () => {
   const chunkSizes = fc.integer({ min: 1000, max: 100_000 });
-  const property = fc.asyncProperty(sizesNearBlocks, chunkSizes, async (sizeBytes, chunkBytes) => {
+  const property = fc.property(sizesNearBlocks, chunkSizes, async (sizeBytes, chunkBytes) => {
     const plain = noiseBytes(sizeBytes);
     const sealed = await bytesOf(sealStream(keys, name, inChunks(plain, chunkBytes), systemRandom));
     assert.ok(plain.equals(await bytesOf(openStream(keys, name, inChunks(sealed, chunkBytes)))));
@@ -43,7 +43,7 @@ test("Sealed stream: a changed, shortened or extended stream fails, and yields n
     fc.nat(headerBytes),
     fc.nat(3).map((blocks) => headerBytes + blocks * sealedBlockBytes),
   );
-  const property = fc.asyncProperty(sizesNearBlocks, positions, async (sizeBytes, position) => {
+  const property = fc.property(sizesNearBlocks, positions, async (sizeBytes, position) => {
     const plain = noiseBytes(sizeBytes);
     const sealed = await seal(plain);
     const at = position % sealed.length;

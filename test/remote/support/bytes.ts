@@ -1,7 +1,7 @@
 /** Reproducible bytes, and readers of chunks, for the tests of remotes. */
 
 import { createHash } from "node:crypto";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { blockBytes } from "../../../node/remote/format/blocks.ts";
 
 /** Sizes of up to about three blocks, half of them within a byte of a block's edge. */

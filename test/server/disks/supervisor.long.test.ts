@@ -254,7 +254,7 @@ test("Disks: wrong guesses do not lock out a program that has signed in through 
 
   for (let round = 0; round < 2 * three.length; round++) {
     // Connections go to the disks in turn, so this ends when all of them have used up the budget.
-    for (let refused = 0; refused < 2 * three.length; )
+    for (let refused = 0; refused < 2 * three.length;)
       refused = (await send(`guesser-${guesses++}`, "wrong password")) === 429 ? refused + 1 : 0;
     assert.equal(await send("backup-job"), 200);
   }

@@ -35,10 +35,8 @@ test("Join: two machines join at the same time, one by DEPOSITO_JOIN, and the au
   const { node, operator, invite } = await startCluster(t);
   const [second, third] = [await newMachine(t), await newMachine(t)];
 
-  await Promise.all([
-    second.start({}, { join: await invite() }),
-    third.start({ DEPOSITO_JOIN: `${await invite()}\r\n` }),
-  ]);
+  const [flag, variable] = [await invite(), await invite()];
+  await Promise.all([second.start({}, { join: flag }), third.start({ DEPOSITO_JOIN: `${variable}\r\n` })]);
 
   await node.until("three nodes are up", async () => {
     const { nodes } = await operator.cluster();

@@ -251,7 +251,7 @@ test("People: lapsed rows go without a trace, except while a key lasts or the pe
   await users.set(root, disabled.publicId, { isDisabled: true });
   const leftAfter = async (days: number) => {
     const clock = { wallMs: () => cluster.clock.wallMs() + days * dayMs, monotonicMs: () => 0 };
-    for (const step = lapsedPeople({ cluster: replication, clock }); await step(); );
+    for (const step = lapsedPeople({ cluster: replication, clock }); await step(););
     return [idle, busy, key, disabled].map(({ keyId }) => readAccessKey(catalog, keyId) !== undefined);
   };
   assert.deepEqual(await leftAfter(6), [true, true, true, true]);

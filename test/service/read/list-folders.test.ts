@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { systemClock } from "../../../node/base/clock.ts";
 import { TickLimiter } from "../../../node/base/flow/tick-limiter.ts";
 import { currentLevel } from "../../../node/catalog/model/level.ts";
@@ -62,7 +62,7 @@ test("Folder rows: every page equals that of a catalog without them, after depos
     limit: fc.constantFrom(1, 3, 1000),
   });
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.constantFrom("", "t/", "t//", "d/".repeat(15), "d/".repeat(16)),
       fc.uniqueArray(entry, { minLength: 25, maxLength: 50 }),
       fc.subarray(["", "/x"]),

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { nameMatcher } from "../../../client/base/name-search.ts";
 import { systemClock } from "../../../node/base/clock.ts";
 import { TickLimiter } from "../../../node/base/flow/tick-limiter.ts";
@@ -210,7 +210,7 @@ const fragment = fc.stringMatching(/^[ab/é😀-]{0,4}$/u);
 
 test("List: every page matches a naive implementation that sorts, groups and slices all names", async () => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.uniqueArray(name, { maxLength: 40 }),
       fragment,
       fc.option(fc.constantFrom("/", "a", "-", "b/", "😀"), { nil: undefined }),
@@ -228,7 +228,7 @@ test("List: every page matches a naive implementation that sorts, groups and sli
 
 test("List: following next visits every entry once, in order, whatever the page size", async () => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.uniqueArray(name, { maxLength: 40 }),
       fc.option(fc.constantFrom("/", "a", "-"), { nil: undefined }),
       fc.integer({ min: 1, max: 5 }),

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { unthrottled } from "../../../node/base/flow/background-throttle.ts";
 import { newBlobId, newClientId, parseReplicaCount, type Sha256, version } from "../../../node/base/ids.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
@@ -69,7 +69,7 @@ test("Usage: each file is counted exactly once, wherever the pages end", async (
     { maxLength: 20 },
   );
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       anyFiles,
       fc.integer({ min: 1, max: 3 }),
       fc.integer({ min: 1, max: 5 }),

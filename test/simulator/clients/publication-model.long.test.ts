@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { fitsSomeOrder } from "../../linearizability/brute-force-checker.ts";
 import { checkHistoryOf, type Invocation } from "../../linearizability/checker.ts";
 import { createPublicationModel, type PublicationOperation, type PublicationResult } from "./publication-model.ts";
@@ -46,14 +46,14 @@ test("Public names: the checker leaves a dead end without trying every subset of
   assert.equal(checkHistoryOf(model, history, 10_000).type, "linearizable");
 });
 
-test("Public names: on small histories the checker agrees with a brute-force search of all orders", () => {
+test("Public names: on small histories the checker agrees with a brute-force search of all orders", async () => {
   const changes = [publish, withdraw, mark(true), mark(false)].flatMap(
     (change) => [[change, "done"], [change]] as const,
   );
   const reads = (["nothing", "hidden by p1", "shown by p1"] as const).map((result) => [read, result] as const);
   const step = fc.tuple(fc.nat(8), fc.nat(8), fc.constantFrom(...changes, ...reads));
   const verdicts = { linearizable: 0, violation: 0 };
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 3, maxLength: 7 }), (steps) => {
       const history = steps.map(([start, duration, [operation, result]]) =>
         call(start, start + duration, operation, result),

@@ -78,7 +78,7 @@ class LogAndCatalogWriter {
   }
 
   async run(): Promise<never> {
-    for (let failures = 0; ; ) {
+    for (let failures = 0; ;) {
       try {
         await this.#step();
       } catch (error) {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { crc32 } from "node:zlib";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { hasCode } from "../../../node/base/errors.ts";
 import { type BlobId, newBlobId, type Sha256, writeSequence } from "../../../node/base/ids.ts";
 import {
@@ -67,13 +67,13 @@ describe("Blob format", () => {
     }
   });
 
-  test("payloadBytes is the inverse of fileBytes", () => {
+  test("payloadBytes is the inverse of fileBytes", async () => {
     const sizes = fc.oneof(
       fc.nat(10 * blockBytes),
       fc.nat(50).map((blocks) => blocks * blockBytes),
       fc.maxSafeNat(),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(sizes, (size) => {
         const possible = Math.min(size, 2 ** 52);
         assert.equal(payloadBytes(fileBytes(possible)), possible);

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { hash } from "node:crypto";
 import { after, before, describe, test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { hasCode } from "../../../node/base/errors.ts";
 import { type BlobId, newBlobId, type Sha256 } from "../../../node/base/ids.ts";
 import { BlockTable, checksumsOf, type StoredBlob } from "../../../node/storage/blobs/blob-format.ts";
@@ -83,7 +83,7 @@ function describeWriting(store: () => BlobStore, harness: () => BlobStoreHarness
 
   test("chunk boundaries do not affect the stored blob", async () => {
     await fc.assert(
-      fc.asyncProperty(fc.array(fc.nat(90_000), { maxLength: 8 }), async (sizes) => {
+      fc.property(fc.array(fc.nat(90_000), { maxLength: 8 }), async (sizes) => {
         const blob = blobOf(sizes.reduce((sum, size) => sum + size, 0));
         const writer = await store().stage(blob.info.blobId, undefined);
         let at = 0;
@@ -244,7 +244,7 @@ function describeReading(store: () => BlobStore): void {
       fc.nat(20).map((block) => block * blockBytes),
     );
     await fc.assert(
-      fc.asyncProperty(fc.constantFrom(...blobs), near, near, async ({ info, bytes }, a, b) => {
+      fc.property(fc.constantFrom(...blobs), near, near, async ({ info, bytes }, a, b) => {
         const [start, end] = [Math.min(a, b, bytes.length), Math.min(Math.max(a, b), bytes.length)];
         const part = await readBack(store(), info.blobId, { start, end });
         assert.ok(part.equals(bytes.subarray(start, end)), `[${start}, ${end}) of ${bytes.length}`);
@@ -355,7 +355,7 @@ function describeRemoveAndList(store: () => BlobStore, harness: () => BlobStoreH
       );
     for (const limit of [1, 7]) {
       const paged: BlobId[] = [];
-      for (let page = await store().list(undefined, limit); page.length > 0; ) {
+      for (let page = await store().list(undefined, limit); page.length > 0;) {
         assert.ok(page.length <= limit);
         paged.push(...page.map((blob) => blob.blobId));
         page = await store().list(paged.at(-1), limit);

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { mkdir, readFile, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { maskedCrc32c } from "../../../node/base/hash/crc32c.ts";
 import { ByteReader } from "../../../node/storage/system/byte-reader.ts";
 import { readLevelDbLog } from "../../../node/storage/system/leveldb-log-records.ts";
@@ -99,7 +99,7 @@ test("LevelDB formats: any change to a table is reported as damage or is harmles
   assert.equal(await findTableDamage(folder), undefined);
   const at = fc.nat(whole.length - 1);
   await fc.assert(
-    fc.asyncProperty(at, fc.uint8Array({ minLength: 1, maxLength: 8 }), fc.boolean(), async (from, bytes, cuts) => {
+    fc.property(at, fc.uint8Array({ minLength: 1, maxLength: 8 }), fc.boolean(), async (from, bytes, cuts) => {
       const changed = Buffer.from(whole);
       changed.set(bytes.subarray(0, whole.length - from), from);
       const written = cuts ? changed.subarray(0, from) : changed;

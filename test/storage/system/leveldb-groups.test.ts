@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readdir, truncate } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Level } from "level";
 import { prefixRange } from "../../../node/catalog/tables/key-space.ts";
 import { LevelDbClosedError } from "../../../node/storage/disk/storage-disk.ts";
@@ -30,7 +30,7 @@ test("LevelDB groups: a read returns the first row of each group, whatever bytes
   });
   const folders = fc.array(fc.tuple(text(1, 4), fc.constantFrom(1, 1, 3, 150)), { maxLength: 20 });
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       heads,
       folders,
       text(0, 1),

@@ -201,7 +201,7 @@ test("Uploads on disk: after a power cut at any point, all committed bytes are p
     let committedBytes = 0;
     const write = async () => {
       await using file = await files.open(uploadId);
-      for (let at = 0; file !== undefined && at < content.length; ) {
+      for (let at = 0; file !== undefined && at < content.length;) {
         const chunk = content.subarray(at, at + 1 + Math.floor(random() * 9000));
         await file.write(chunk);
         at += chunk.length;

@@ -167,7 +167,7 @@ export class ZipWriter implements ArchiveWriter {
  * Frames a chunk that starts at offset `start` of a file, inserting a block header at each multiple of `maxBlockBytes`.
  */
 function* toDeflateBlocks(bytes: Uint8Array, start: number, sizeBytes: number): Generator<Uint8Array> {
-  for (let offset = 0; offset < bytes.length; ) {
+  for (let offset = 0; offset < bytes.length;) {
     const inBlock = (start + offset) % maxBlockBytes;
     if (inBlock === 0) yield blockHeader(sizeBytes - start - offset);
     const piece = bytes.subarray(offset, offset + maxBlockBytes - inBlock);

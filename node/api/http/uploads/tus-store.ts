@@ -114,7 +114,7 @@ export class TusStore extends DataStore {
    */
   async #fetchState(uploadId: UploadId): Promise<UploadState> {
     const { uploads, grant, clock, signal, mayWait } = this.#options;
-    for (const deadlineMs = clock.monotonicMs() + maxSilenceMs; ; ) {
+    for (const deadlineMs = clock.monotonicMs() + maxSilenceMs; ;) {
       try {
         return await uploads.status(grant, uploadId);
       } catch (error) {

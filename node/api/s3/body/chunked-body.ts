@@ -73,7 +73,7 @@ function* parse(body: ChunkedBody, reader: PieceReader): Parsing<void> {
     const hashSection = sizeBytes >= minDelegatedBytes ? body.hashSection : undefined;
     if (check !== undefined) hashSection?.({ start, end: receivedBytes }, check);
     const digest = check !== undefined && hashSection === undefined ? createHash("sha256") : undefined;
-    for (let remaining = sizeBytes; remaining > 0; ) {
+    for (let remaining = sizeBytes; remaining > 0;) {
       const piece = yield* reader.readPayload(remaining);
       remaining -= piece.byteLength;
       digest?.update(piece);

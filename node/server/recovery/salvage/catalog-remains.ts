@@ -151,7 +151,7 @@ async function readSpare({ layout, state, scratch, report }: Source): Promise<Ca
   const catalog = await scratch.catalog();
   let header: BackupHeader | undefined;
   let [isDamaged, hasEnd] = [!start.equals(magic), false];
-  for (let [at, checksum] = [magic.length, crc32(magic)]; !hasEnd; ) {
+  for (let [at, checksum] = [magic.length, crc32(magic)]; !hasEnd;) {
     const head = await readPages(path, at, frameHeaderBytes);
     const payloadBytes = head.length < frameHeaderBytes ? 0 : head.readUInt32BE(1);
     if (payloadBytes === 0 || payloadBytes > maxPayloadBytes) break;

@@ -50,7 +50,7 @@ export async function readLogRemains({ layout, state, isStateCurrent, scratch, r
   for (const { value } of state === undefined ? [] : tailAfter(spare, state.promised)) await add(value);
   // After damage, any byte may begin the next entry.
   for (const copy of spare.copies)
-    for (let at = baseBytes; at + lengthBytes <= copy.length; ) {
+    for (let at = baseBytes; at + lengthBytes <= copy.length;) {
       const end = at + lengthBytes + copy.readUInt32BE(at);
       const value = end <= copy.length ? copy.subarray(at + lengthBytes, end) : undefined;
       const entry = entryOf(value);

@@ -46,7 +46,7 @@ export class SegmentFooter {
 
   /** Adds entries for consecutive records that were appended at `offset`. */
   addRecords(records: Buffer, offset: number): void {
-    for (let at = 0; at < records.length; ) {
+    for (let at = 0; at < records.length;) {
       this.#add(offset + at, records.subarray(at + infoOffset, at + infoOffset + infoBytes));
       at += blobRecordBytes(readUInt64(records, at + sizeAt));
     }

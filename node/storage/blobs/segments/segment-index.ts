@@ -259,7 +259,7 @@ export class SegmentIndex {
   async *#rowsOf(snapshot: LevelDbSnapshot, after: BlobId | undefined): AsyncGenerator<readonly SegmentRow[]> {
     let range = blobsAfter(after);
     // Read in pages: a page is either complete or fails, whereas a long iterator reports skipped rows only at its end.
-    for (let isLast = false; !isLast; ) {
+    for (let isLast = false; !isLast;) {
       const rows = await snapshot.first(range, rowsPerPage);
       yield this.#decodeAll(rows);
       const last = rows.at(-1);

@@ -39,7 +39,7 @@ export async function* replaySegment(
 ): AsyncGenerator<readonly SegmentEvent[], void, void> {
   let needed = windowBytes;
   let isSkipping = false;
-  for (let at = firstRecordAt; ; ) {
+  for (let at = firstRecordAt; ;) {
     const window = await read(at, needed);
     if (window === undefined || window.bytes.length === 0) return;
     const { bytes, salt } = window;

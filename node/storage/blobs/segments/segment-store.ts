@@ -183,7 +183,7 @@ export class SegmentStore {
   /** Whether the index lists blobs although the folder looks like an empty mount point. */
   async isFolderMissing(): Promise<boolean> {
     if (!this.#files.mayBeUnmounted) return false;
-    for (let after: BlobId | undefined; ; ) {
+    for (let after: BlobId | undefined; ;) {
       const { rows, next } = await this.#index.page(after, idsPerPage);
       if (rows.length > 0 || next === undefined) return rows.length > 0;
       after = next;
@@ -350,7 +350,7 @@ export class SegmentStore {
     blobId: BlobId,
     loanFor?: (lengthBytes: number) => Loan | undefined,
   ): Promise<{ readonly row: SegmentRow; readonly read: SegmentBytes; readonly loan: Loan | undefined } | undefined> {
-    for (let row = this.#index.get(blobId); row !== undefined; ) {
+    for (let row = this.#index.get(blobId); row !== undefined;) {
       const loan = loanFor?.(fileBytes(row.blob.sizeBytes));
       const read = await this.#read(row, loan?.bytes);
       if (read !== undefined) return { row, read, loan };

@@ -103,7 +103,7 @@ export class FileBlobWriter implements BlobWriter {
     await this.#exclusively(async () => {
       this.#add(chunk);
       if (chunk.length >= writeBufferBytes) return await this.#writeDirect(chunk);
-      for (let at = 0; at < chunk.length; ) {
+      for (let at = 0; at < chunk.length;) {
         this.#buffer ??= this.#options.writeBuffers.tryLend(writeBufferBytes);
         if (this.#buffer === undefined) return await this.#writeDirect(chunk.subarray(at));
         const part = chunk.subarray(at, at + writeBufferBytes - this.#bufferedBytes);

@@ -15,8 +15,7 @@ import { inParallel } from "../in-parallel.ts";
 import type { SealedStage, Shard } from "./shard.ts";
 
 type Copy =
-  | { readonly type: "whole"; readonly blob: StoredBlob }
-  | { readonly type: "missing" | "damaged" | "unreadable" };
+  { readonly type: "whole"; readonly blob: StoredBlob } | { readonly type: "missing" | "damaged" | "unreadable" };
 
 /** Call this before the shards are counted, because the count removes each link folder that has no published blob. */
 export async function recoverStage(

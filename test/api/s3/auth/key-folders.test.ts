@@ -33,7 +33,7 @@ async function setUp() {
   /** Follows `next` one entry at a time, so that each gap between two folders is also one between two pages. */
   const pages = async (path: string, ...fields: string[]) => {
     const found: string[] = [];
-    for (let after = ""; ; ) {
+    for (let after = ""; ;) {
       const page = await json("GET", `${path}&limit=1${after}`, undefined, as);
       const items = fields.flatMap((field) => page[field] as (string | { name?: string; prefix?: string })[]);
       found.push(...items.map((item) => (typeof item === "string" ? item : String(item.name ?? item.prefix))));

@@ -225,7 +225,7 @@ test("Uploads: those from before level 6 are listed in order with the later ones
   isUnsorted = false;
   const [b3, b4, a] = [await beginLater("b"), await beginLater("b"), await beginLater("a"), await beginLater("c/new")];
   const listed: string[] = [];
-  for (let markers: string | undefined = ""; markers !== undefined; ) {
+  for (let markers: string | undefined = ""; markers !== undefined;) {
     const { text } = await requestOk("GET", `/one?uploads&max-uploads=1&delimiter=/${markers}`);
     listed.push(...elements(text, "UploadId"), ...elements(text, "Prefix").filter(Boolean));
     const [[key], [id = ""]] = [elements(text, "NextKeyMarker"), elements(text, "NextUploadIdMarker")];

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { hash } from "node:crypto";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { BodyHash } from "../../../../node/base/hash/body-hash.ts";
 import { allPartsPrefix, partName, uploadName } from "../../../../node/catalog/model/multipart-names.ts";
 import { shownSha256 } from "../../../../node/encryption/digests.ts";
@@ -129,7 +129,7 @@ for (const [kind, headers] of Object.entries({ plain: {}, encrypted: { "x-amz-se
   test(`S3 file digest, ${kind}: it is the SHA-256 of the listed parts, in whatever order and way they came`, async () => {
     const step = fc.tuple(fc.integer({ min: 1, max: 3 }), fc.constantFrom(...ways));
     const order = fc.oneof(fc.constant([1]), fc.constant([1, 2]), fc.shuffledSubarray([1, 2, 3], { minLength: 2 }));
-    const property = fc.asyncProperty(order, fc.array(step, { maxLength: 2 }), async (numbers, steps) => {
+    const property = fc.property(order, fc.array(step, { maxLength: 2 }), async (numbers, steps) => {
       const upload = await startUpload(headers);
       for (const number of numbers) await upload.put(number);
       for (const [number, way] of steps) await upload.put(number, way);

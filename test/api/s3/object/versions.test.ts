@@ -109,7 +109,7 @@ test("S3 versioning: a listing has versions and delete markers in order, for any
   for (const size of [1, 2, 4]) {
     const found: string[] = [];
     const groups: string[] = [];
-    for (let more = "", isLast = false; !isLast; ) {
+    for (let more = "", isLast = false; !isLast;) {
       const page = (await send("GET", `${bucket}?versions&delimiter=%2F&max-keys=${size}${more}`)).text;
       found.push(...linesIn(page));
       groups.push(...[...page.matchAll(/<CommonPrefixes><Prefix>([^<]*)/g)].map(([, group]) => group ?? ""));

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { lastModified } from "../../../../node/api/s3/operations/object/list-objects.ts";
 import { parseEncodingType } from "../../../../node/api/s3/request/pagination.ts";
 import { writeObjectList } from "../../../../node/api/s3/response/list-writer.ts";
@@ -35,8 +35,8 @@ const columns = ["Key", "LastModified", "ETag", "ChecksumAlgorithm", "Size"];
 const contents = group(Object.fromEntries([...columns, "ChecksumType", "StorageClass"].map((name) => [name, text()])));
 const listShape = documentShape("List", { Contents: list(contents, 8) });
 
-test("S3: a listing reports the same metadata for each object as GetObject", () => {
-  fc.assert(
+test("S3: a listing reports the same metadata for each object as GetObject", async () => {
+  await fc.assert(
     fc.property(fc.array(anyObject, { maxLength: 8 }), fc.boolean(), (files, areRows) => {
       const rowOf = (file: (typeof files)[number]) =>
         listedFile(file.clientId, { key: fileKey(file.clientId, file.name), value: encodeFile(file) });
@@ -62,9 +62,9 @@ test("S3: a listing reports the same metadata for each object as GetObject", () 
   );
 });
 
-test("S3: keys in a listing are encoded like the rest of the document", () => {
+test("S3: keys in a listing are encoded like the rest of the document", async () => {
   const { encode, escaping } = parseEncodingType(new Map([["encoding-type", "url"]]));
-  fc.assert(
+  await fc.assert(
     fc.property(anyObject, (file) => {
       const document = writeObjectList({ ...listOptions, objects: [file], escaping }).toString();
       assert.ok(document.includes(`<Key>${encode(file.name)}</Key>`));

@@ -36,7 +36,7 @@ async function page(query: Record<string, string>): Promise<PastPage> {
 /** Lists in pages of one entry, as lines such as `a moved b`. */
 async function lines(query: Record<string, string>): Promise<readonly string[]> {
   const found: string[] = [];
-  for (let after: string | null = ""; after !== null; ) {
+  for (let after: string | null = ""; after !== null;) {
     const { files, prefixes, next }: PastPage = await page({ ...query, limit: "1", ...(after !== "" && { after }) });
     found.push(...prefixes, ...files.map(({ name, change, movedTo = "" }) => `${name} ${change} ${movedTo}`.trim()));
     after = next;

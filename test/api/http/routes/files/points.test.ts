@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { DepositoClient, type PointSearchOptions } from "../../../../../client/index.ts";
 import { parseReplicaCount } from "../../../../../node/base/ids.ts";
 import { readFolder } from "../../../../../node/catalog/folders/read-folders.ts";
@@ -491,40 +491,35 @@ test("Revert to a point: with any history and options, it gives the point's file
     isBeside: fc.boolean(),
   });
   let round = 0;
-  const property = fc.asyncProperty(
-    state,
-    state,
-    flags,
-    async (old, later, { hasTrash, confirms, keepAdded, isBeside }) => {
-      const prefix = `far/${round++}/`;
-      const into = isBeside ? `${prefix}back/` : undefined;
-      const under = (folder: string, texts: Record<string, string>) =>
-        Object.fromEntries(Object.entries(texts).map(([name, text]) => [folder + name, text]));
-      const [saved, present] = [under(prefix, old), under(prefix, later)];
-      const point = await save(saved);
-      if (hasTrash) await service.rules.set(cluster.grant, prefix, { restorableMs: dayMs });
-      await write({ ...Object.fromEntries(Object.keys(saved).map((name) => [name, undefined])), ...present });
+  const property = fc.property(state, state, flags, async (old, later, { hasTrash, confirms, keepAdded, isBeside }) => {
+    const prefix = `far/${round++}/`;
+    const into = isBeside ? `${prefix}back/` : undefined;
+    const under = (folder: string, texts: Record<string, string>) =>
+      Object.fromEntries(Object.entries(texts).map(([name, text]) => [folder + name, text]));
+    const [saved, present] = [under(prefix, old), under(prefix, later)];
+    const point = await save(saved);
+    if (hasTrash) await service.rules.set(cluster.grant, prefix, { restorableMs: dayMs });
+    await write({ ...Object.fromEntries(Object.keys(saved).map((name) => [name, undefined])), ...present });
 
-      const plan = await versions.revertToPoint({ point, prefix, all: prefix === "", into, keepAdded, dryRun: true });
-      assert.deepEqual(await files(prefix), present);
-      await versions.revertToPoint({
-        point,
-        prefix,
-        all: prefix === "",
-        into,
-        keepAdded,
-        confirmed: confirms ? plan : undefined,
-      });
+    const plan = await versions.revertToPoint({ point, prefix, all: prefix === "", into, keepAdded, dryRun: true });
+    assert.deepEqual(await files(prefix), present);
+    await versions.revertToPoint({
+      point,
+      prefix,
+      all: prefix === "",
+      into,
+      keepAdded,
+      confirmed: confirms ? plan : undefined,
+    });
 
-      const wanted = { ...((keepAdded || isBeside) && present), ...under(into ?? prefix, old) };
-      const replaced = Object.keys(present).filter((name) => present[name] !== wanted[name]);
-      assert.deepEqual(plan.destroyedNames.toSorted(), hasTrash ? [] : replaced.toSorted());
-      assert.deepEqual(await files(prefix), hasTrash || confirms ? wanted : { ...wanted, ...present });
-      for (const name of hasTrash ? replaced : []) {
-        const kept = await Array.fromAsync(versions.history(name), ({ sha256 }) => sha256);
-        assert.ok(kept.includes(sha256Of(Buffer.from(present[name] ?? ""))), name);
-      }
-    },
-  );
+    const wanted = { ...((keepAdded || isBeside) && present), ...under(into ?? prefix, old) };
+    const replaced = Object.keys(present).filter((name) => present[name] !== wanted[name]);
+    assert.deepEqual(plan.destroyedNames.toSorted(), hasTrash ? [] : replaced.toSorted());
+    assert.deepEqual(await files(prefix), hasTrash || confirms ? wanted : { ...wanted, ...present });
+    for (const name of hasTrash ? replaced : []) {
+      const kept = await Array.fromAsync(versions.history(name), ({ sha256 }) => sha256);
+      assert.ok(kept.includes(sha256Of(Buffer.from(present[name] ?? ""))), name);
+    }
+  });
   await fc.assert(property, { numRuns: 24 });
 });

@@ -9,7 +9,7 @@ const on = { body: "<VersioningConfiguration><Status>Enabled</Status></Versionin
 
 /** Requests each page only after the caller has processed the previous one. */
 async function* pages(url: string) {
-  for (let more = ""; ; ) {
+  for (let more = ""; ;) {
     const { text } = await s3.request("GET", url + more);
     yield text;
     const [key] = elements(text, "NextKeyMarker");
