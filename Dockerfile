@@ -13,7 +13,7 @@ RUN npm run release -- --draft --architecture "${TARGETARCH:-$(dpkg --print-arch
 
 FROM debian:13-slim
 RUN apt-get update \
-  && apt-get install --yes --no-install-recommends ca-certificates curl \
+  && apt-get install --yes --no-install-recommends ca-certificates curl libatomic1 \
   && rm -rf /var/lib/apt/lists/*
 COPY --from=build /src/app /opt/deposito
 COPY container/docker-entrypoint.sh container/mc /usr/bin/

@@ -23,7 +23,7 @@ import type { Many } from "./batch/in-batches.ts";
 import type { FileToPut } from "./batch/upload-archive.ts";
 import { ClusterView } from "./cluster-view.ts";
 import { type Abortable, Connection, type ConnectionOptions } from "./connection/connection.ts";
-import { collect, markOf, type PartialListener, pagePath, pagesOf, queryOf } from "./connection/paging.ts";
+import { markOf, type PartialListener, pagePath, pagesOf, queryOf } from "./connection/paging.ts";
 import * as checks from "./connection/response-checks.ts";
 import { type ArchiveOptions, openArchive } from "./download/archive.ts";
 import { filePath, type GetOptions, Retrieval } from "./download/retrieval.ts";
@@ -191,7 +191,7 @@ export class DepositoClient extends ClusterView {
   /** Lists this client's users in name order. A user sees only itself. */
   async users({ signal }: Abortable = {}): Promise<readonly User[]> {
     const pages = this.connection.pages({ method: "GET", path: "/v1/users", signal }, {}, checks.userList);
-    return (await collect(pages)).flatMap(({ users }) => users);
+    return (await Array.fromAsync(pages)).flatMap(({ users }) => users);
   }
 
   /** One page of `users`, of the members of `group`, or of those who have `policy`. */
@@ -289,7 +289,7 @@ export class DepositoClient extends ClusterView {
   async buckets({ signal }: Abortable = {}): Promise<readonly Bucket[]> {
     const request = { method: "GET", path: "/v1/buckets", signal };
     const pages = this.connection.pages(request, { limit: 1000 }, checks.bucketPage);
-    return (await collect(pages)).flatMap(({ buckets }) => buckets);
+    return (await Array.fromAsync(pages)).flatMap(({ buckets }) => buckets);
   }
 
   /** One page of `buckets`. */

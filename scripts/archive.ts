@@ -3,16 +3,10 @@
  * machines with neither Node nor network access.
  */
 
-import { copyFileSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { copyFileSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, join, relative } from "node:path";
-import { pack, run } from "./packages.ts";
-
-/**
- * The newest major version of Node that runs on a stock Debian or Ubuntu. Node 25 and later need libatomic, which these
- * lack.
- */
-const nodeVersion = "24.24.0";
+import { run } from "./packages.ts";
 
 /** Maps the architecture names of Debian and Docker to Node's. */
 export const processors = { amd64: "x64", arm64: "arm64" } as const;
@@ -32,11 +26,9 @@ export function makeArchive(root: string, packed: string, architecture: Architec
   const stage = mkdtempSync(join(tmpdir(), "deposito-archive-"));
   try {
     const folder = join(stage, name);
-    mkdirSync(join(folder, "node"), { recursive: true });
+    mkdirSync(join(folder, "node", "bin"), { recursive: true });
     run(folder, "tar", "-xzf", packed, "--strip-components=1");
     addPackages(root, folder, processors[architecture]);
-    const node = pack(`node-linux-${processors[architecture]}@${nodeVersion}`, stage);
-    run(join(folder, "node"), "tar", "-xzf", node, "--strip-components=1", "package/bin/node", "package/LICENSE");
     writeFileSync(join(folder, "deposito"), launcher, { mode: 0o755 });
     const archive = join(outDir, `${name}.tar.gz`);
     const reproducibleFlags = [
@@ -55,7 +47,7 @@ export function makeArchive(root: string, packed: string, architecture: Architec
 }
 
 /**
- * Installs the locked dependencies, and keeps only their licences and the files needed at run time on this
+ * Installs the locked dependencies and Node, and keeps only their licences and the files needed at run time on this
  * architecture.
  */
 function addPackages(root: string, folder: string, processor: string): void {
@@ -65,6 +57,8 @@ function addPackages(root: string, folder: string, processor: string): void {
   run(folder, "npm", "ci", "--silent", "--ignore-scripts", "--omit=dev", ...target);
   rmSync(lock);
   const packages = join(folder, "node_modules");
+  for (const file of ["bin/node", "LICENSE"])
+    renameSync(join(packages, `node-linux-${processor}`, file), join(folder, "node", file));
   // Most packages name the processor as Node does, and highwayhasher as Rust does.
   const rustName = processor === "x64" ? "x86_64" : "aarch64";
   const addon = new RegExp(`linux-${processor}(?:-gnu)?/|-${rustName}-unknown-linux-gnu\\.node$`);

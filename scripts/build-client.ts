@@ -25,7 +25,7 @@ export function buildClient(root: string): void {
     license,
     type: "module",
     sideEffects: false,
-    engines: { node: ">=20.19" },
+    engines: { node: ">=26" },
     exports: { ".": { types: "./index.d.ts", default: "./index.js" }, "./package.json": "./package.json" },
     dependencies: { "@noble/hashes": dependencies["@noble/hashes"] },
   };

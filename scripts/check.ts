@@ -22,7 +22,7 @@ interface Check {
 
 const checks: readonly Check[] = [
   { name: "types (tsc)", command: typesOf("tsconfig.json") },
-  { name: "types of the library, for Node 20 and browsers", command: typesOf("client/tsconfig.json") },
+  { name: "types of the library, for Node and browsers", command: typesOf("client/tsconfig.json") },
   { name: "types of the console", command: typesOf("console/tsconfig.json") },
   { name: "types of the console's tests", command: typesOf("test/console/tsconfig.json") },
   ...(changed?.length === 0 ? [] : fileChecks(changed ?? [])),

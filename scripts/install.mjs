@@ -1,6 +1,6 @@
 /**
  * Runs `npm ci` if node_modules does not match package-lock.json; run.mjs calls this before every script. It is plain
- * JavaScript because it must run on any Node from version 18.
+ * JavaScript because it runs on the machine's Node, before the pinned one is installed.
  */
 
 import { spawn } from "node:child_process";

@@ -10,8 +10,8 @@ export function packBoth(root: string, outDir: string): { readonly deposito: str
   return { deposito: pack(root, outDir), client: pack(join(root, "dist", "deposito-client"), outDir) };
 }
 
-/** Writes the tarball of a folder or a registry package into `outDir`, and returns its path. */
-export function pack(from: string, outDir: string): string {
+/** Writes the tarball of a folder into `outDir`, and returns its path. */
+function pack(from: string, outDir: string): string {
   const output = run(outDir, "npm", "pack", "--silent", "--pack-destination", outDir, from).trim();
   return join(outDir, output.slice(output.lastIndexOf("\n") + 1));
 }

@@ -1,8 +1,8 @@
 /**
  * `npm run packed`: tests the packages as users get them. It builds both npm packages, installs them into empty folders
- * on the current Node and on Node 20, and uses them. On Linux the Dockerfile's build stage builds them, and this
- * machine's archive is run too: with an empty PATH, and as the container image. Needs the npm registry for the Node
- * binaries and the dependencies.
+ * on the current Node, and uses them. The command must also start on Node 24, by switching to its own Node.
+ * On Linux the Dockerfile's build stage builds them, and this machine's archive is run too: with an empty PATH, and as
+ * the container image. Needs the npm registry for the Node binaries and the dependencies.
  */
 
 import { type ChildProcess, execFileSync, spawn, spawnSync } from "node:child_process";
@@ -43,7 +43,7 @@ let server: ChildProcess | undefined;
 try {
   const { deposito, client, archive } = build();
   const currentNodeDir = dirname(process.execPath);
-  for (const path of [installNode20(), currentNodeDir]) {
+  for (const path of [installOlderNode(), currentNodeDir]) {
     const run = runOn(path);
     const version = run(folder, "node", "--version").trim();
     const home = join(folder, version);
@@ -55,6 +55,7 @@ try {
     writeFileSync(join(home, "letter.txt"), letter);
     run(home, command, "put", "letter.txt");
     assertEqual(run(home, command, "cat", "letter.txt"), letter, `the command works on Node ${version}`);
+    if (path !== currentNodeDir) continue;
 
     const credentials = run(home, command, "profile", "show", "--secrets", "--json");
     const project = install(run, join(home, "project"), "deposito-client", client);
@@ -65,7 +66,6 @@ try {
     );
     const installed = readdirSync(join(project, "node_modules")).filter((name) => !name.startsWith("."));
     assertEqual(installed.join(" "), "@noble deposito-client", "it has exactly one dependency");
-    if (path !== currentNodeDir) continue;
     const legacyOutput = runProgram(run, install(run, join(home, "former"), "deposito", deposito), credentials);
     assertEqual(legacyOutput.slice(-letter.length), letter, "programs can import the library from deposito, too");
     await bundle(project);
@@ -126,9 +126,9 @@ async function useArchive(archive: string): Promise<void> {
   }
 }
 
-/** Installs Node 20 and returns the folder of its binary. */
-function installNode20(): string {
-  const installDir = join(folder, "node-20");
+/** Installs Node 24 and returns the folder of its binary. */
+function installOlderNode(): string {
+  const installDir = join(folder, "node-24");
   const { platform, arch } = process;
   mkdirSync(installDir);
   runOn()(
@@ -136,7 +136,7 @@ function installNode20(): string {
     "npm",
     "install",
     "--silent",
-    `${platform === "linux" ? "node" : "node-bin"}-${platform}-${arch}@20`,
+    `${platform === "linux" ? "node" : "node-bin"}-${platform}-${arch}@24`,
   );
   return join(installDir, "node_modules", ".bin");
 }

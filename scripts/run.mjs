@@ -1,6 +1,6 @@
 /**
- * The launcher of every npm script. `node scripts/run.mjs start …` installs the packages if needed, finds a Node that
- * can run TypeScript, and runs scripts/start.ts with it. It is plain JavaScript so that Node 18 can run it.
+ * The launcher of every npm script. `node scripts/run.mjs start …` installs the packages if needed, finds the pinned
+ * Node, and runs scripts/start.ts with it. It is plain JavaScript so that an older Node can run it.
  */
 
 import { spawn, spawnSync } from "node:child_process";
@@ -10,7 +10,7 @@ import process from "node:process";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { installIfNeeded } from "./install.mjs";
 
-const oldestNode = 24; // the first version that runs TypeScript without a flag
+const oldestNode = 26;
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const [script = "", ...args] = process.argv.slice(2);

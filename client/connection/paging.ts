@@ -32,13 +32,6 @@ export async function* pagesOf<Page extends Paged>(
   }
 }
 
-/** `Array.fromAsync`, which Node 20 lacks. */
-export async function collect<T>(items: AsyncIterable<T>): Promise<readonly T[]> {
-  const all: T[] = [];
-  for await (const item of items) all.push(item);
-  return all;
-}
-
 export interface PartialListener {
   /** Called before the entries of each page that may omit names, because the key may not list the whole prefix. */
   readonly onPartial?: ((mark: PartialMark) => void) | undefined;

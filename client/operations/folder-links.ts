@@ -2,7 +2,7 @@
 
 import { encodeName } from "../base/names.ts";
 import { type Abortable, type Connection, readJson } from "../connection/connection.ts";
-import { collect, pagePath, pagesOf, queryOf } from "../connection/paging.ts";
+import { pagePath, pagesOf, queryOf } from "../connection/paging.ts";
 import { DepositoProblem } from "../errors.ts";
 import type {
   CreatedFolderLink,
@@ -40,7 +40,7 @@ export class FolderLinks {
 
   /** Lists the links that have not expired, oldest first. */
   async list(query: Omit<FolderLinksQuery, "after" | "limit"> & Abortable = {}): Promise<readonly FolderLinkJson[]> {
-    const pages = await collect(pagesOf((after) => this.page({ ...query, after, limit: 1000 })));
+    const pages = await Array.fromAsync(pagesOf((after) => this.page({ ...query, after, limit: 1000 })));
     return pages.flatMap(({ links }) => links);
   }
 

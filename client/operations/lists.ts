@@ -4,7 +4,7 @@
  */
 
 import type { Abortable } from "../connection/connection.ts";
-import { collect, pagesOf } from "../connection/paging.ts";
+import { pagesOf } from "../connection/paging.ts";
 import type { DepositoClient } from "../deposito-client.ts";
 import type { Bucket } from "../wire/bucket.ts";
 import type { PageRequest } from "../wire/list-page.ts";
@@ -30,7 +30,7 @@ export async function readAll<Entry>(
   list: List<Entry>,
   { search, signal }: Pick<PageRequest, "search"> & Abortable = {},
 ): Promise<readonly Entry[]> {
-  const pages = await collect(pagesOf((after) => list({ search, after, limit: 1000, signal })));
+  const pages = await Array.fromAsync(pagesOf((after) => list({ search, after, limit: 1000, signal })));
   return pages.flatMap(({ entries }) => entries);
 }
 

@@ -1,29 +1,23 @@
 /**
- * Re-executes the command on the Node binary installed with the package if the running Node is too old. Node 20 must be
- * able to load this file, so it uses no newer features.
+ * Re-executes the command on the Node binary installed with the package if the running Node is too old. That Node must
+ * be able to load this file, so it uses no new features.
  */
 
 import { createRequire } from "node:module";
 
-/** The first version that can change its trusted CAs at run time (`cli/profile/certificate-authority.ts`). */
-const minNodeVersion = "24.5";
+const minNodeVersion = 26;
 const { platform, arch, version } = process;
 /** The exit code of a program whose shared libraries are missing. */
 const loaderExitCode = 127;
 
-export function isNodeTooOld(running = version): boolean {
-  const [major = 0, minor = 0] = running.slice(1).split(".").map(Number);
-  const [minMajor = 0, minMinor = 0] = minNodeVersion.split(".").map(Number);
-  return major < minMajor || (major === minMajor && minor < minMinor);
+export function isNodeTooOld(): boolean {
+  return Number.parseInt(version.slice(1), 10) < minNodeVersion;
 }
 
 /** Runs the command on the bundled Node, forwards signals to it, and exits with its exit code or signal. */
 export async function reexecOnBundledNode(): Promise<void> {
   const node = findBundledNode();
-  if (node === undefined)
-    return fail(
-      `Node ${minNodeVersion} or newer is required (24.7 to serve mc admin user add), but this is ${version}`,
-    );
+  if (node === undefined) return fail(`Node ${minNodeVersion} or newer is required, but this is ${version}`);
   const { spawn } = await import("node:child_process");
   const { supervisedVariable } = await import("./exit-signals.ts");
   // SIGKILL cannot be forwarded, so the child watches the channel.

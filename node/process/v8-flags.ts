@@ -17,9 +17,7 @@ export function setV8Flags(): void {
   setFlagsFromString("--no-lazy-feedback-allocation");
   // V8's memory reducer runs after a few idle seconds and discards compiled code, so the next requests cost 10 % more.
   setFlagsFromString(`--gc-memory-reducer-start-delay-ms=${memoryReducerDelayMs}`);
-  // Node 24 does not have this flag, and would print an error.
-  if (Number.parseInt(process.versions.node, 10) >= 26)
-    setFlagsFromString(`--memory-reducer-delay-ms=${memoryReducerDelayMs}`);
+  setFlagsFromString(`--memory-reducer-delay-ms=${memoryReducerDelayMs}`);
 }
 
 /**

@@ -13,7 +13,6 @@ import type { Clock } from "../../base/clock.ts";
 import { DepositoError } from "../../base/errors.ts";
 import { type OnAbort, Semaphore } from "../../base/flow/semaphore.ts";
 import type { RandomSource } from "../../base/random-source.ts";
-import { S3Error } from "../errors.ts";
 
 const saltBytes = 32;
 const headerBytes = saltBytes + 1 + 8;
@@ -64,9 +63,6 @@ export class Envelopes {
   }
 
   async #derive(header: Buffer, { clientId, secret, onAbort }: Caller): Promise<Buffer> {
-    // A named import would keep the older releases of Node 24 from starting.
-    if (crypto.argon2 === undefined)
-      throw new S3Error("NotImplemented", "this call needs Argon2: run the server on Node 24.7 or newer");
     const release = await this.#deriving.acquire(clientId, 1, { onAbort });
     const parameters = { ...cost, message: secret, nonce: header.subarray(0, saltBytes) };
     return await promisify(crypto.argon2)("argon2id", parameters).finally(release);

@@ -38,10 +38,7 @@ test("Command line: a local error is reported in one line, without a stack trace
 
 test("Command line: an outdated Node is reported if the package brought no Node of its own", async () => {
   const older =
-    "data:text/javascript,for(const[key,value]of[['version','v20.9.0'],['arch','none']])Object.defineProperty(process,key,{value})";
+    "data:text/javascript,for(const[key,value]of[['version','v25.9.0'],['arch','none']])Object.defineProperty(process,key,{value})";
   const { code, stderr } = await runDeposito(["--version"], { NODE_OPTIONS: `--import=${older}` });
-  assert.deepEqual(
-    [code, stderr],
-    [1, "deposito: Node 24.5 or newer is required (24.7 to serve mc admin user add), but this is v20.9.0\n"],
-  );
+  assert.deepEqual([code, stderr], [1, "deposito: Node 26 or newer is required, but this is v25.9.0\n"]);
 });

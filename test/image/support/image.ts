@@ -138,7 +138,8 @@ function copy(root: string, words: readonly string[]): void {
 async function runStep(root: string, mounts: readonly Mount[], script: string): Promise<void> {
   const packages = /apt-get install ([^&]+)/.exec(script)?.[1]?.trim().split(/\s+/);
   if (packages !== undefined) {
-    for (const name of packages) if (!name.startsWith("-") && name !== "ca-certificates") addProgram(root, name);
+    // The libraries are mounted from this machine.
+    for (const name of packages) if (!/^(?:-|lib|ca-certificates$)/.test(name)) addProgram(root, name);
     return;
   }
   const program = { argv: ["/bin/sh", "-c", script], user: "0:0", environment: { PATH: defaultPath } };

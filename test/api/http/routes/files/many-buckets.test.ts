@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { collect, pagesOf } from "../../../../../client/connection/paging.ts";
+import { pagesOf } from "../../../../../client/connection/paging.ts";
 import { DepositoClient } from "../../../../../client/index.ts";
 import { InProcessCluster } from "../../../../support/in-process-cluster.ts";
 import { HttpClient } from "../../../s3/support/http-client.ts";
@@ -25,7 +25,7 @@ test("Many buckets: pages of rules have each folder once, in order, and only wha
   const all = ["", "aaa/", "aaa/In/", "aaa/out/", "bbb/", "ccc/", "ccc/in/"];
   for (const folder of all) await client.rules.set({ folder, keepVersionsDays: 7 });
   const pages = async ({ rules }: DepositoClient, query: object) =>
-    (await collect(pagesOf((after) => rules.overview({ ...query, after })))).map(namesIn);
+    (await Array.fromAsync(pagesOf((after) => rules.overview({ ...query, after })))).map(namesIn);
   assert.deepEqual(await pages(client, {}), [all]);
   assert.deepEqual(
     await pages(client, { limit: 1 }),
@@ -63,7 +63,7 @@ test("Many buckets: those that a key may not list do not end its listing before 
     const { text } = await user(`GET /v1/records?delimiter=/&limit=2${after === undefined ? "" : `&after=${after}`}`);
     return JSON.parse(text) as { readonly prefixes: readonly string[]; readonly next: string | null };
   };
-  const pages = await collect(pagesOf(page));
+  const pages = await Array.fromAsync(pagesOf(page));
   assert.deepEqual(
     pages.map(({ prefixes }) => prefixes),
     [own.slice(0, 2), own.slice(2)],
