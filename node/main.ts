@@ -13,6 +13,9 @@ if (isNodeTooOld()) await reexecOnBundledNode();
 else await main();
 
 async function main(): Promise<void> {
+  // A library's `import "node:process"` reads every enumerable property. That would make a pipe on standard input
+  // non-blocking, and `cmp` would fail in `cat a | cmp - <(deposito cat a)`.
+  Object.defineProperty(process, "stdin", { enumerable: false });
   (await import("../cli/output/closed-pipes.ts")).tolerateClosedPipes();
   let args: readonly string[] = process.argv.slice(2);
   if (args[0]?.startsWith("-")) args = (await import("../cli/node/server-command.ts")).withServerFirst(args);
