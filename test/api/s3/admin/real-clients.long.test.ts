@@ -162,6 +162,7 @@ mc cat --enc-c s/by-mc/c=$key s/by-mc/c | cmp large
 mc cat s/by-mc/s3 | cmp large`,
   aws: `
 key="${customerKey}"
+aws() { command aws --endpoint-url "$AWS_ENDPOINT_URL" "$@"; }
 aws s3 mb s3://by-aws
 aws s3 cp large s3://by-aws/c --sse-c --sse-c-key "$key"
 aws s3 cp s3://by-aws/c - --sse-c --sse-c-key "$key" | cmp large
@@ -221,7 +222,8 @@ for is_later in [False, False, True]:
 const renewingSdks = {
   boto3: {
     command: ["python3", "-c"],
-    probe: "import boto3",
+    // An older boto3 ignores AWS_ENDPOINT_URL, and would call Amazon.
+    probe: "import boto3; from botocore.configprovider import ConfiguredEndpointProvider",
     script: renewingPython(
       50,
       `
