@@ -224,7 +224,7 @@ test("Import: damage is reported also in a version that has another, accepted pr
   const { volume, ...minio } = await onMinio(t);
   damage(volume, "rotten", { "x-amz-storage-class": "GLACIER" });
 
-  await assert.rejects(minio.import({ importSkip: "setting" }), /--import-skip setting,damaged /);
+  await assert.rejects(minio.import({ importSkip: "storage-class" }), /--import-skip storage-class,damaged /);
 
   assert.match(minio.output(), /^ {2}damaged: photos\/rotten: /m);
 });
@@ -460,7 +460,10 @@ test("Import: a file that this user may not read stops it, whatever is skipped",
   );
 
   for (closed of [minio.path(".minio.sys/config/config.json"), minio.path(".minio.sys/config")])
-    await assert.rejects(minio.import({ importSkip: "setting,user,damaged" }), /config\S* cannot be read \(EACCES\)/);
+    await assert.rejects(
+      minio.import({ importSkip: "bucket-setting,format,damaged" }),
+      /config\S* cannot be read \(EACCES\)/,
+    );
 });
 
 test("Import: neither a bucket nor the folder above MinIO's directory is taken for one", async (t) => {

@@ -390,30 +390,26 @@ test("Streams: every status arrives unchanged, whether it is sent in full or as 
   );
 });
 
-for (const [version, second] of [
-  [2, frameTypes.status],
-  [wireVersion, frameTypes["status-update"]],
-] as const)
-  test(`Streams: an unchanged status is sent as an update only if the peer supports that: version ${version}`, async () => {
-    const cluster = new PeerCluster();
-    const [n1, n2] = [cluster.add("n1"), cluster.add("n2")];
-    const { events, options } = streamOptionsOf(cluster, n1);
-    const decoder = new FrameDecoder();
-    const types: number[] = [];
-    const socket = new Duplex({
-      read: () => undefined,
-      write(chunk: Buffer, _encoding, done) {
-        for (const { type } of decoder.push(chunk).frames) if (type !== frameTypes.ping) types.push(type);
-        done();
-      },
-    });
-    const streams = new SocketPeerStreams(options, undefined, () => Promise.resolve({ socket, version }));
-    atEnd(() => streams.close());
-    await events.until("connected");
-    for (const wallMs of [1, 2]) streams.send(n2, { type: "status", status: nodeStatus(n1, { wallMs }) });
-    await turn();
-    assert.deepEqual(types, [frameTypes.status, second]);
+test("Streams: an unchanged status is sent as an update", async () => {
+  const cluster = new PeerCluster();
+  const [n1, n2] = [cluster.add("n1"), cluster.add("n2")];
+  const { events, options } = streamOptionsOf(cluster, n1);
+  const decoder = new FrameDecoder();
+  const types: number[] = [];
+  const socket = new Duplex({
+    read: () => undefined,
+    write(chunk: Buffer, _encoding, done) {
+      for (const { type } of decoder.push(chunk).frames) if (type !== frameTypes.ping) types.push(type);
+      done();
+    },
   });
+  const streams = new SocketPeerStreams(options, undefined, () => Promise.resolve({ socket, version: wireVersion }));
+  atEnd(() => streams.close());
+  await events.until("connected");
+  for (const wallMs of [1, 2]) streams.send(n2, { type: "status", status: nodeStatus(n1, { wallMs }) });
+  await turn();
+  assert.deepEqual(types, [frameTypes.status, frameTypes["status-update"]]);
+});
 
 test("Streams: an update is ignored if it is malformed or does not follow a valid status", async () => {
   const cluster = new PeerCluster();

@@ -9,7 +9,7 @@ import type { AuditLog } from "../../../../node/api/observability/audit-log.ts";
 import { sha256Hex } from "../../../../node/api/s3/auth/canonical-request.ts";
 import { signChunk, signingKey, signPolicy } from "../../../../node/api/s3/auth/signature-v4.ts";
 import { until } from "../../../support/until.ts";
-import { documents, openBuckets } from "../support/buckets.ts";
+import { documents } from "../support/buckets.ts";
 import { codeOf, elements, uploadIdOf } from "../support/responses.ts";
 import { S3Client, type S3RequestOptions, type S3Response } from "../support/s3-client.ts";
 import { openWithUser } from "../support/users.ts";
@@ -263,12 +263,6 @@ test("STS: what a call cannot honour is refused, and its signature must cover it
   const v2 = createHmac("sha1", as.secret).update(`POST\n\n${form["content-type"]}\n${date}\n/`).digest("base64");
   assert.equal(await send({ ...form, date, authorization: `AWS alice:${v2}` }), "403 AccessDenied");
   assert.equal(await attempt(as, "GET /photos/a/cat", { service: "sts" }), "400 AuthorizationHeaderMalformed");
-});
-
-test("STS: a cluster whose nodes may not know temporary keys issues none", async () => {
-  const old = await openBuckets(5);
-  const { text } = await call({ clientId: old.cluster.client, secret: old.cluster.secret }, {}, old.s3);
-  assert.match(text, /no temporary keys until all its nodes are upgraded/);
 });
 
 test("Temporary keys: the audit log has the parent and the key's id, and neither its token nor its secret", async () => {

@@ -252,7 +252,7 @@ test("Uploads: an object's name cannot hand its upload to another key, and may h
 
 test("Uploads: one whose record names no target, as early releases stored it, is listed and is never idle", async () => {
   const { cluster, service, begin, expire, raiseLevel } = await open(5);
-  const name = uploadName({ id: (await begin("one/early")).id, target: "" });
+  const name = uploadName({ id: (await begin("one/early", { isUnsorted: true })).id, target: "" });
   const preconditions = { ifMatch: undefined, ifNoneMatch: undefined };
   await service.edit({ grant: cluster.grant, name, metadata: { attributes: { metadata: {} } }, preconditions });
   await raiseLevel();

@@ -9,8 +9,8 @@ const unpublish = async ({ api }: Buckets, folder: string) =>
   (await api.request("DELETE", `/v1/public-folders/${folder}`)).status;
 
 /** A bucket `mixed` with one public object, and the time just after that. */
-async function openMixed(level?: number) {
-  const context = await openBuckets(level);
+async function openMixed() {
+  const context = await openBuckets();
   const { service, cluster, requestOk } = context;
   await service.rules.set(cluster.grant, "", { restorableMs: dayMs });
   await requestOk("PUT", "/mixed");
@@ -38,16 +38,14 @@ test("Side effects: a copy onto itself does not publish an object that is made p
 });
 
 test("Side effects: without an epoch for a subfolder, it is unpublished only if nothing in it can become public", async () => {
-  for (const level of [4, 5]) {
-    const context = await openMixed(level);
-    if (level === 5) for (let at = 0; at < 256; at++) await unpublish(context, `mixed/${at}/`);
-    await context.requestOk("DELETE", "/mixed/staff/wages");
-    await context.requestOk("POST", "/mixed/upload/large?uploads", { headers: publicRead });
-    await send(context, "PUT", "/v1/public-folders/mixed/shared/", { name: "shared" });
-    const statuses = [];
-    for (const folder of ["staff/", "upload/", "shared/"]) statuses.push(await unpublish(context, `mixed/${folder}`));
-    assert.deepEqual(statuses, [403, 403, 204]);
-  }
+  const context = await openMixed();
+  for (let at = 0; at < 256; at++) await unpublish(context, `mixed/${at}/`);
+  await context.requestOk("DELETE", "/mixed/staff/wages");
+  await context.requestOk("POST", "/mixed/upload/large?uploads", { headers: publicRead });
+  await send(context, "PUT", "/v1/public-folders/mixed/shared/", { name: "shared" });
+  const statuses = [];
+  for (const folder of ["staff/", "upload/", "shared/"]) statuses.push(await unpublish(context, `mixed/${folder}`));
+  assert.deepEqual(statuses, [403, 403, 204]);
 });
 
 test("Side effects: a folder's own rule outlives a lifecycle configuration with the same period", async () => {
