@@ -74,7 +74,7 @@ export class FolderStore implements RemoteStore {
     const write = (piece: Piece) =>
       folder.run(outer, async (signal) => {
         if (options?.ifAbsent && (await folder.ifPresent(() => files.stat(folder.pathOf(key))))) return false;
-        await this.#removeLeftovers();
+        await this.#removeOldLeftovers();
         await this.#stage(stagedName, piece, signal, (staged) => this.#publish(staged, key));
         return true;
       });
@@ -101,6 +101,8 @@ export class FolderStore implements RemoteStore {
     const folder = this.#folder;
     folder.requireMarker();
     const paths = keys.map((key) => folder.pathOf(key));
+    // Without an owner nothing writes here, so nothing would remove them later.
+    if (keys.includes(ownerKey)) await folder.run(signal, () => this.#removeLeftovers(Number.POSITIVE_INFINITY));
     for (const path of paths) await folder.run(signal, () => folder.ifPresent(() => files.unlink(path)));
     for (const parent of new Set(paths.map((path) => dirname(path))))
       await folder.run(signal, () => folder.ifPresent(() => files.syncFolder(parent)));
@@ -307,15 +309,19 @@ export class FolderStore implements RemoteStore {
     this.space = await files.space(path);
   }
 
-  /** Removes what a crash or an unplugged disk has left of `#stage`. */
-  async #removeLeftovers(): Promise<void> {
+  async #removeOldLeftovers(): Promise<void> {
     const { clock } = this.#settings;
     if (clock.monotonicMs() - this.#cleanedAtMs < leftoverAgeMs) return;
     this.#cleanedAtMs = clock.monotonicMs();
+    await this.#removeLeftovers(clock.wallMs() - leftoverAgeMs);
+  }
+
+  /** Removes what a crash or an unplugged disk has left of `#stage`, if it was last written before `beforeMs`. */
+  async #removeLeftovers(beforeMs: number): Promise<void> {
     const marker = this.#folder.requireMarker();
     for (const name of (await files.names(marker)).filter((each) => each.startsWith("put-"))) {
       const stats = await files.stat(`${marker}/${name}`).catch(ignoring("ENOENT"));
-      if (stats && clock.wallMs() - stats.mtimeMs > leftoverAgeMs) await files.removeTree(`${marker}/${name}`);
+      if (stats && stats.mtimeMs < beforeMs) await files.removeTree(`${marker}/${name}`);
     }
   }
 

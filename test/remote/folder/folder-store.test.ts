@@ -151,6 +151,15 @@ test("FolderStore: a failed write names its cause, and neither it nor a crash le
   await assert.rejects(store.putPart("data/a", id, 1, bytes, signal), /FAT32/);
 });
 
+test("FolderStore: a write that an unplugged disk cut short goes with the owner, as no later write would remove it", async (t) => {
+  const { store, marker } = await start(t);
+  fs.writeFileSync(`${marker}/put-1`, bytes);
+  await store.delete(["data/a"], signal);
+  assert.deepEqual(fs.readdirSync(marker), ["put-1"]);
+  await store.delete(["owner"], signal);
+  assert.deepEqual(fs.readdirSync(marker), []);
+});
+
 test("FolderStore: it knows its disk's space, and refuses a larger upload before that fills the disk", async (t) => {
   const { store } = await start(t);
   await store.put("data/a", bytes, signal);
