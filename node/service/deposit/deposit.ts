@@ -13,38 +13,24 @@
  * in a shared segment, and a larger one in a file of its own (`storage/blobs/blob-store.ts`).
  *
  * The bytes never pass through the log, and the record comes last: until the command is applied, the copies are
- * orphaned blobs that no client can see. Stage 3 may be skipped if the file already has the same bytes. Retries are
+ * orphaned blobs that no client can see. `attempt-deposit.ts` has the five paths through these stages. Retries are
  * recognised in `request/run-change.ts` and `replay-deposit.ts`.
  */
 
-import { hash } from "node:crypto";
 import { DepositoError, hasCode } from "../../base/errors.ts";
-import { crcScheme, schemeOf } from "../../base/hash/blob-digest.ts";
+import { schemeOf } from "../../base/hash/blob-digest.ts";
 import { type NodeId, newBlobId, type Sha256 } from "../../base/ids.ts";
-import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import { type FileMetadata, pickMetadata } from "../../catalog/model/file-metadata.ts";
-import { PartSealer } from "../../encryption/sealed-file.ts";
-import { sealedSize } from "../../remote/format/sealed-blob.ts";
 import type { ServiceOptions } from "../options.ts";
 import { chooseNodes } from "../placement/choose-nodes.ts";
 import { noteRefusal } from "../placement/refused-deposits.ts";
-import type { SpaceLedger } from "../placement/space-ledger.ts";
-import { reserveRefusal } from "../placement/undo-reserve.ts";
 import type { DepositHead, DepositRequest } from "../request/file-requests.ts";
 import { ReadConsistency, runChange } from "../request/run-change.ts";
-import { refuseUndecryptableSource } from "../request/undecryptable-source.ts";
 import type { DepositResult } from "../types.ts";
-import { BodyReader, maxBufferedBodyBytes } from "./body-reader.ts";
-import { hasUnseenDigest } from "./choose-digest.ts";
-import { commitDeposit, commitIdentical } from "./commit-deposit.ts";
-import { type CopyPlan, copyReplicas } from "./copies.ts";
-import type { DepositBatcher } from "./deposit-batcher.ts";
-import { linkReplicas } from "./linked-copies.ts";
+import { attemptDeposit, type DepositOptions } from "./attempt-deposit.ts";
+import { BodyReader } from "./body-reader.ts";
 import { PendingDeposit } from "./pending-deposit.ts";
 import { findEarlierDeposit, identifyByBytes, replayDeposit, restoringRequest } from "./replay-deposit.ts";
-import { streamCopies } from "./stream-copies.ts";
-
-type DepositOptions = ServiceOptions & { readonly ledger: SpaceLedger; readonly batcher: DepositBatcher };
 
 /**
  * Stores a body under a name. If the file already has the same bytes, a client that declares their digest and waits for
@@ -96,98 +82,6 @@ export async function deposit(options: DepositOptions, given: DepositRequest): P
     // Not awaited, because a stalled body closes only when its next chunk arrives.
     body.close().catch((error: unknown) => options.logger.debug({ err: error }, "could not close a request body"));
   }
-}
-
-/**
- * The plan compares one body with the measured free space, so bodies that arrive together could use the undo reserve.
- * The ledger makes them count together. It errs towards refusing, so it does not hold up the owner's own keys.
- * @throws {DepositoError} `not-enough-space`
- */
-function reserveForGuest(
-  { ledger }: DepositOptions,
-  { candidates, count, maxBytes }: CopyPlan,
-  { grant, declaredBytes: sizeBytes = 0 }: DepositRequest,
-): (() => void) | undefined {
-  if (!grant.isGuest || maxBytes === undefined) return undefined;
-  return ledger.reserve({ nodes: candidates.slice(0, count), sizeBytes, grant });
-}
-
-/**
- * Runs the stages once, and takes the cheapest path that applies: reuse identical bytes, link uploaded parts, copy
- * another file's replicas, stream a large body, or batch a small one.
- */
-async function attemptDeposit(
-  options: DepositOptions,
-  request: DepositRequest,
-  body: BodyReader,
-  consistency: ReadConsistency,
-  isRepeated: boolean,
-): Promise<DepositResult> {
-  const { declaredBytes, declaredSha256 } = request;
-  const pending = new PendingDeposit(options, request, consistency);
-  const { existing, encryption } = pending;
-  const { copySource: source, parts } = pending.request.reusable ?? {};
-  const loss = refuseUndecryptableSource(options, source, existing);
-  if (loss?.type === "refused") throw refusalError(loss);
-  // If the client sends the body anyway, the body is verified first, because the declared digest may be wrong.
-  const canSkipBody = (request.expectsContinue || source !== undefined) && declaredSha256 !== undefined;
-  if (canSkipBody && existing !== undefined && pending.isIdentical(declaredSha256, declaredBytes)) {
-    const result = await commitIdentical(options, pending, existing);
-    if (result !== undefined) return result;
-  }
-  // Each attempt seals anew, and an earlier one's copies may outlive it. A blob id must never name different bytes.
-  let blobId = (isRepeated && encryption !== undefined ? undefined : request.blobId) ?? newBlobId(options.random);
-  if (parts !== undefined) {
-    const plan = pending.plan(blobId, 0);
-    const durable = await linkReplicas(options, plan, parts);
-    if (durable !== undefined) return await commitDeposit(options, { deposit: pending, plan, durable });
-  }
-  if (source !== undefined) {
-    const plan = pending.plan(blobId, source.blob.sizeBytes);
-    const durable = await copyReplicas(options, plan, source);
-    if (durable !== undefined) return await commitDeposit(options, { deposit: pending, plan, durable });
-    blobId = newBlobId(options.random);
-  }
-  let bytes = body.readIfBuffered();
-  if (bytes === undefined) {
-    // Planning comes before `100 Continue`, so that the client does not send a body for which there is no space. Only a
-    // streamed body uses this plan. For a small body, the batcher chooses the nodes again.
-    const plan = pending.plan(blobId, declaredBytes ?? 0);
-    if (plan.maxBytes !== undefined) body.limitTo(plan.maxBytes, reserveRefusal);
-    request.sendContinue();
-    bytes = body.isSmall || declaredBytes === undefined ? await body.readAll(maxBufferedBodyBytes) : undefined;
-    if (bytes === undefined) {
-      const scheme = crcScheme(blobId);
-      if (hasUnseenDigest(request)) body.digestBy(scheme);
-      const sealer = encryption && new PartSealer(encryption, options.random);
-      const release = reserveForGuest(options, plan, request);
-      const durable = await (sealer === undefined
-        ? streamCopies(options, plan, body, declaredBytes)
-        : streamCopies(options, plan, body.sealedBy(sealer, scheme), declaredBytes && sealedSize(declaredBytes))
-      ).finally(release);
-      pending.setBody(body.info, sealer);
-      pending.detectType(body.isText);
-      return await commitDeposit(options, { deposit: pending, plan, durable });
-    }
-  }
-  const { sha256, sizeBytes } = body.info;
-  pending.setBody(body.info);
-  pending.detectType(body.isText);
-  // Known only now, because the content type is detected from the body.
-  if (pending.needsBarrier) {
-    await consistency.confirm();
-    // A refusal is final from now on, so it must not rest on the record and rules that `pending` read before.
-    return await attemptDeposit(options, request, body, consistency, isRepeated);
-  }
-  const isIdentical = existing !== undefined && pending.isIdentical(sha256, sizeBytes);
-  const result = isIdentical ? await commitIdentical(options, pending, existing) : undefined;
-  if (result !== undefined) return result;
-  if (encryption === undefined) return await options.batcher.add(pending, { blobId, sizeBytes, sha256 }, bytes);
-  const sealer = new PartSealer(encryption, options.random);
-  const sealed = sealer.end(bytes);
-  pending.setBody(body.info, sealer);
-  const blob = { blobId, sizeBytes: sealed.length, sha256: hash("sha256", sealed) as Sha256 };
-  return await options.batcher.add(pending, blob, sealed);
 }
 
 /**

@@ -23,7 +23,7 @@ export const encryptionMutants: readonly Mutant[] = [
     foundBy: ["NoPlaintext"],
     edits: [
       {
-        file: "service/deposit/deposit.ts",
+        file: "service/deposit/attempt-deposit.ts",
         from: "const sealed = sealer.end(bytes);",
         to: "const sealed = Buffer.concat([sealer.end(bytes), bytes]);",
       },
