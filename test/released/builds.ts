@@ -33,7 +33,7 @@ export interface Build {
 }
 
 const repository = join(import.meta.dirname, "..", "..");
-/** Inside node_modules, so that a build finds today's packages. */
+/** Inside node_modules, so that a build finds today's packages. `string-width` is among them only for 0.10.0. */
 const cache = join(repository, "node_modules", ".cache", "builds");
 const shipped = ["dist", "docs", "cluster-config", "README.md", "package.json"];
 const unusedMs = 86_400_000;
