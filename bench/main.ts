@@ -11,6 +11,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { exitWithUsage, integerOption, readOptions } from "../scripts/options.ts";
 import { runOnHardDisk } from "./hard-disk/run-on-hard-disk.ts";
 import { describeMachine } from "./machine.ts";
+import { measureStall, type StallRound, stalls, stallTableOf } from "./slow-node.ts";
 import { makeCertificates } from "./systems/certificates.ts";
 import { type ClusterShape, startDeposito, startServer, threeReplicas } from "./systems/deposito.ts";
 import { startEtcd } from "./systems/etcd.ts";
@@ -20,7 +21,7 @@ import { startSeaweedfs } from "./systems/seaweedfs.ts";
 import type { ServerSettings, System } from "./systems/system.ts";
 import { type Result, type Round, tableOf } from "./table.ts";
 import { type MemoryKind, measureIdleUsage, measureUsage, sum } from "./usage.ts";
-import { type Measurement, type Peer, storeSmallFiles, workloads } from "./workloads.ts";
+import { firstWorkloads, type Measurement, type Peer, storeSmallFiles, type Workload, workloads } from "./workloads.ts";
 
 type Start = (processes: Processes) => Promise<System>;
 
@@ -29,6 +30,8 @@ interface Comparison {
   readonly title: string;
   readonly peer?: Peer;
   readonly memory?: MemoryKind;
+  /** Whether to stall a node instead of running the workloads. These systems run one after the other. */
+  readonly hasSlowNode?: boolean;
   readonly starts: readonly Start[];
 }
 
@@ -38,10 +41,10 @@ const usage = `npm run bench [-- [--against DIR] [--s3] [--hard-disk] [--beside 
                    with --beside, adds that checkout to their tables. Run npm run build in it first
   --s3             compares the HTTP API with S3; with --against, uses S3 for both checkouts
   --hard-disk      compares writes with MinIO on a modelled hard disk; needs root, FUSE and loop devices
-  --beside REGEXP  only the tables whose titles match, such as 'MinIO, three'
+  --beside REGEXP  only the tables whose titles match, such as 'MinIO, three' or 'slow node'
   --only REGEXP    only the workloads whose names match, such as 'parts|idle'
   --rounds COUNT   number of rounds (default: 5)
-  --quick          one second per measurement instead of two, and one round unless --rounds is given
+  --quick          shorter measurements and warm-ups, and one round unless --rounds is given
 `;
 const { values } = readOptions(usage, {
   options: {
@@ -56,6 +59,10 @@ const { values } = readOptions(usage, {
 });
 const roundCount = integerOption(usage, "rounds", values.rounds, { from: 1 }) ?? (values.quick === true ? 1 : 5);
 const seconds = values.quick === true ? 1 : 2;
+/** Compilers, heaps and the page cache make a system's first requests of each kind dearer than the later ones. */
+const warmUpSeconds = values.quick === true ? 1 : 3;
+/** The length of the healthy period, and of the one with a slow node. */
+const stallSeconds = values.quick === true ? 4 : 10;
 /** The pause between loads, so that background work from one load does not count towards the next. */
 const pauseMs = 400;
 /** Systems finish their startup work within this time. */
@@ -67,10 +74,11 @@ const twoReplicas: ClusterShape = { nodeCount: 3, replicas: 2, throughS3: true }
 const here = join(import.meta.dirname, "..");
 const only = new RegExp(values.only ?? "");
 
+const selectedStalls = stalls.filter(({ title }) => only.test(title));
 const selected = comparisons().filter(
-  ({ title, peer }) =>
+  ({ title, peer, hasSlowNode }) =>
     new RegExp(values.beside ?? "").test(title) &&
-    (only.test(freshTitle) || only.test(idleTitle) || workloadsFor(peer).length > 0),
+    (hasSlowNode === true ? selectedStalls.length > 0 : hasWarmRows(peer) || select(firstWorkloads, peer).length > 0),
 );
 if (selected.length === 0) exitWithUsage(usage, "Nothing to measure: no workload of an installed system matches.");
 if (selected.some(({ peer }) => peer === "MinIO")) ensureMinioAddress();
@@ -88,7 +96,11 @@ for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => process.exi
 process.stdout.write(`${describeMachine()}\n\n`);
 for (const comparison of selected) {
   log(comparison.title);
-  process.stdout.write(`### ${comparison.title}\n\n${tableOf(await compare(comparison))}\n\n`);
+  const table =
+    comparison.hasSlowNode === true
+      ? stallTableOf(await compareStalls(comparison))
+      : tableOf([...(await compareFirstRequests(comparison)), ...(await compare(comparison))]);
+  process.stdout.write(`### ${comparison.title}\n\n${table}\n\n`);
   for (const processes of started) processes.kill();
 }
 process.exit();
@@ -136,7 +148,8 @@ function comparisons(): readonly Comparison[] {
     ...(others.length > 0 ? { peer: "SeaweedFS" } : {}),
     starts: [...clusters(shape), ...others.map(({ start }) => start)],
   };
-  if (!isInstalled("minio")) return [threeCopies];
+  if (!isInstalled("minio"))
+    return [{ title: "A slow node", hasSlowNode: true, starts: clusters(twoReplicas) }, threeCopies];
   return [
     minio("MinIO, one node", 1, servers()),
     {
@@ -161,6 +174,7 @@ function comparisons(): readonly Comparison[] {
       peer: "MinIO",
       starts: [...clusters(twoReplicas, withTls), (processes) => startMinio(3, processes, withTls())],
     },
+    { ...minio("MinIO, a slow node", 3, clusters(twoReplicas)), hasSlowNode: true },
     threeCopies,
   ];
 }
@@ -177,11 +191,64 @@ function withMemoryLimit(): ServerSettings {
   return { memoryLimit: "256MiB" };
 }
 
-function workloadsFor(peer: Peer | undefined): typeof workloads {
-  return workloads.filter(({ title, peers }) => only.test(title) && (peer === undefined || peers.includes(peer)));
+function select(candidates: readonly Workload[], peer: Peer | undefined): readonly Workload[] {
+  return candidates.filter(({ title, peers }) => only.test(title) && (peer === undefined || peers.includes(peer)));
+}
+
+function hasWarmRows(peer: Peer | undefined): boolean {
+  return only.test(freshTitle) || only.test(idleTitle) || select(workloads, peer).length > 0;
+}
+
+/** In each round, starts each system anew and alone, and discards it after `use`. */
+async function withNewSystems(
+  starts: readonly Start[],
+  use: (system: System, isOwn: boolean) => Promise<void>,
+): Promise<void> {
+  for (let round = 1; round <= roundCount; round++)
+    for (const start of round % 2 === 1 ? starts : starts.toReversed()) {
+      const processes = newProcesses();
+      await use(await start(processes), start === starts[0]);
+      await processes.discard();
+    }
+}
+
+async function compareStalls({ starts }: Comparison): Promise<readonly StallRound[]> {
+  const rounds: StallRound[] = [];
+  for (const stall of selectedStalls)
+    await withNewSystems(starts, async (system, isOwn) => {
+      log(`${stall.title}: ${system.name}`);
+      const measured = await measureStall(system, stall, stallSeconds);
+      if (isOwn) checkFailures(measured.flatMap(({ healthy, slow }) => [healthy, slow]));
+      rounds.push(...measured);
+    });
+  return rounds;
+}
+
+async function compareFirstRequests({ peer, starts, memory = "resident" }: Comparison): Promise<readonly Result[]> {
+  const chosen = select(firstWorkloads, peer).map((workload) => ({ ...workload, byName: new Map<string, Round[]>() }));
+  if (chosen.length === 0) return [];
+  await withNewSystems(starts, async (system, isOwn) => {
+    log(`the first requests: ${system.name}`);
+    for (const { prepare, byName } of chosen) {
+      const measurement = await prepare(system, folder);
+      if (measurement === undefined) continue;
+      const round = await measure(system, measurement, memory);
+      if (isOwn) checkFailures([round]);
+      byName.getOrInsert(system.name, []).push(round);
+    }
+  });
+  return chosen.flatMap(({ title, byName }) =>
+    [...byName].map(([name, rounds]) => ({ title, system: { name }, rounds })),
+  );
+}
+
+/** Another system's failures only appear in the table. Those of this checkout also fail the benchmark. */
+function checkFailures(ownRounds: readonly Pick<Round, "failures">[]): void {
+  if (ownRounds.some(({ failures }) => failures.length > 0)) process.exitCode = 1;
 }
 
 async function compare({ peer, starts, memory = "resident" }: Comparison): Promise<readonly Result[]> {
+  if (!hasWarmRows(peer)) return [];
   const systems = await Promise.all(starts.map((start) => start(newProcesses())));
   const idleRows = async (title: string) =>
     only.test(title) ? await Promise.all(systems.map((system) => measureIdle(title, system, memory))) : [];
@@ -190,24 +257,27 @@ async function compare({ peer, starts, memory = "resident" }: Comparison): Promi
   log("the systems are running and have their test files");
   const idle = [...fresh, ...(await idleRows(idleTitle))];
   const byWorkload: (Result & { system: System; rounds: Round[]; measurement: Measurement })[][] = [];
-  for (const workload of workloadsFor(peer)) {
-    const results = [];
+  for (const workload of select(workloads, peer)) {
+    const row = [];
     for (const system of systems) {
       const measurement = await workload.prepare(system, folder);
-      if (measurement !== undefined) results.push({ title: workload.title, system, rounds: [], measurement });
+      if (measurement !== undefined) row.push({ title: workload.title, system, rounds: [], measurement });
     }
-    byWorkload.push(results);
+    byWorkload.push(row);
   }
+  const results = byWorkload.flat();
+  log("warming up");
+  // Of the warm-up, only the failures are reported.
+  for (const { rounds, measurement } of results)
+    rounds.push({ ...emptyRound, failures: (await measurement(warmUpSeconds)).flatMap(({ failures }) => failures) });
   for (let round = 1; round <= roundCount; round++) {
     log(`round ${round} of ${roundCount}`);
     // Alternate the order, because one system's background work after its load slows down the next system.
-    for (const results of byWorkload)
-      for (const { system, rounds, measurement } of round % 2 === 1 ? results : results.toReversed())
+    for (const row of byWorkload)
+      for (const { system, rounds, measurement } of round % 2 === 1 ? row : row.toReversed())
         rounds.push(await measure(system, measurement, memory));
   }
-  const results = byWorkload.flat();
-  const ownResults = results.filter(({ system }) => system === systems[0]);
-  if (ownResults.some(({ rounds }) => rounds.some(({ failures }) => failures.length > 0))) process.exitCode = 1;
+  checkFailures(results.filter(({ system }) => system === systems[0]).flatMap(({ rounds }) => rounds));
   const peaks = byWorkload.length > 1 ? systems.map((system) => peakOf(system, results)) : [];
   return [...results, ...idle, ...peaks];
 }
@@ -248,7 +318,7 @@ function peakOf(system: System, results: readonly Result[]): Result {
   const ownResults = results.filter((result) => result.system === system);
   const rounds = Array.from({ length: roundCount }, (_, at) => ({
     ...emptyRound,
-    peakBytes: Math.max(...ownResults.map((result) => result.rounds[at]?.peakBytes ?? 0)),
+    peakBytes: Math.max(...ownResults.map((result) => result.rounds.at(at - roundCount)?.peakBytes ?? 0)),
   }));
   return { title: "the highest of all workloads", system, rounds };
 }

@@ -22,17 +22,16 @@ export interface Result {
 
 type Metric = Exclude<keyof Round, "failures">;
 
-const head =
-  "| | system | a second | ratio | p50 | ratio | p99 | processor time | ratio | peak memory | ratio | failed |";
+const head = ",system,a second,ratio,p50,ratio,p99,processor time,ratio,peak memory,ratio,failed".split(",");
 
 /** Renders the medians of the rounds. A ratio is the first system's median divided by this system's. */
 export function tableOf(results: readonly Result[]): string {
   const lines = results.map(({ title, system, rounds }) => {
     const first = results.find((each) => each.title === title)?.rounds ?? [];
     const metricCell = (metric: Metric, unit = "", scale = 1) =>
-      cell(median(rounds, metric) / scale, (value) => `${digits(value)}${unit}`);
+      cell(medianOf(rounds, metric) / scale, (value) => `${digits(value)}${unit}`);
     const ratio = (metric: Metric) =>
-      first === rounds ? "" : cell(median(first, metric) / median(rounds, metric), (value) => value.toFixed(2));
+      first === rounds ? "" : cell(medianOf(first, metric) / medianOf(rounds, metric), (value) => value.toFixed(2));
     return [
       first === rounds ? title : "",
       system.name,
@@ -48,12 +47,15 @@ export function tableOf(results: readonly Result[]): string {
       failuresOf(rounds),
     ];
   });
-  const rule = head.replaceAll(/[^|]+/g, " --- ");
-  return [head, rule, ...lines.map((cells) => `| ${cells.join(" | ")} |`)].join("\n");
+  return markdownTable(head, lines);
+}
+
+export function markdownTable(titles: readonly string[], rows: readonly (readonly string[])[]): string {
+  return [titles, titles.map(() => "---"), ...rows].map((cells) => `| ${cells.join(" | ")} |`).join("\n");
 }
 
 /** Counts the failures of all rounds by reason. */
-function failuresOf(rounds: readonly Round[]): string {
+export function failuresOf(rounds: readonly Pick<Round, "failures">[]): string {
   const failures = rounds.flatMap((round) => round.failures);
   return [...Map.groupBy(failures, ({ reason }) => reason)]
     .map(([reason, { length }]) => `${length} × ${reason}`)
@@ -65,7 +67,10 @@ function cell(value: number, format: (value: number) => string): string {
 }
 
 /** Ignores rounds that lack the metric. */
-function median(rounds: readonly Round[], metric: Metric): number {
+export function medianOf<Key extends string>(
+  rounds: readonly Readonly<Record<NoInfer<Key>, number>>[],
+  metric: Key,
+): number {
   const values = rounds.map((round) => round[metric]);
   return percentile(Float64Array.from(values.filter((value) => Number.isFinite(value))).sort(), 0.5);
 }

@@ -6,6 +6,7 @@
 import { randomBytes, randomUUID } from "node:crypto";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
+import { Connection } from "./load/connection.ts";
 import { type Outcome, repeat, run } from "./load/run.ts";
 import { makeSmallFiles } from "./small-files.ts";
 import { partOf } from "./systems/s3.ts";
@@ -44,10 +45,8 @@ const storeAttempts = 5;
 
 const depositNew =
   (sizeBytes: number): Operation =>
-  async (system) => {
-    const folder = `new/${randomUUID().slice(0, 8)}`;
-    return counted((at) => system.deposit(nameOf(folder, at), contentOf(sizeBytes, at)));
-  };
+  async (system) =>
+    sizeBytes > system.maxBytes ? undefined : newFiles(system, sizeBytes);
 const depositSmall = depositNew(smallBytes);
 
 /** A store in use has its 256 directories of large blobs. Creating one costs a journal commit. */
@@ -64,8 +63,7 @@ const replace =
       ? undefined
       : counted((at) => system.deposit(nameOf(`replaced/${sizeBytes}`, at % files), contentOf(sizeBytes, at)));
 
-const retrieveSmall: Operation = async (system) =>
-  counted((at) => system.retrieve(nameOf("small", (at * stride) % smallFiles)));
+const retrieveSmall: Operation = async (system) => storedSmallFiles(system);
 
 const retrieveAsUser =
   (key: "own" | "temporary"): Operation =>
@@ -169,6 +167,11 @@ export const workloads: readonly Workload[] = [
     peers: ["MinIO with TLS"],
     prepare: uploadInParts({ isPaced: true }),
   },
+  {
+    title: "10 MiB written and read at once (latency of the read)",
+    peers: minio,
+    prepare: readAfterWrite(10 * mib),
+  },
   { title: "`deposito put` of 10,000 small files", peers: [], prepare: putFolder },
   { title: "retrieve 1 KiB, 64 clients", peers: all, prepare: clients([64, retrieveSmall]) },
   {
@@ -221,7 +224,25 @@ export const workloads: readonly Workload[] = [
   },
 ];
 
-/** Deposits the files that are retrieved, listed and changed. That also warms the system up. */
+/** These run in this order on a system that has just started, and take as long as their requests do. */
+export const firstWorkloads: readonly Workload[] = [
+  { title: "the first 100 deposits of 1 KiB, 1 client", peers: all, prepare: firstRequests(100, 1, depositSmall) },
+  {
+    title: "the first 12 deposits of 10 MiB, 4 clients",
+    peers: alsoWithTls,
+    prepare: firstRequests(12, 4, depositNew(10 * mib)),
+  },
+];
+
+/** Writes of new files, and reads of those from `storeSmallFiles`, none of them twice in 2,000 requests. */
+export function smallRequests(system: System): readonly { readonly title: string; readonly request: () => Request }[] {
+  return [
+    { title: "deposit 1 KiB", request: newFiles(system, smallBytes) },
+    { title: "retrieve 1 KiB", request: storedSmallFiles(system) },
+  ];
+}
+
+/** Deposits the files that are retrieved, listed and changed. */
 export function storeSmallFiles(system: System): Promise<void> {
   return store(system, (at) => nameOf("small", at), smallBytes, smallFiles);
 }
@@ -235,6 +256,32 @@ function clients(...groups: readonly (readonly [count: number, Operation])[]): W
       loads.push((seconds) => run({ urls: system.urls, clients: count, seconds, request }));
     }
     return (seconds) => Promise.all(loads.map((load) => load(seconds)));
+  };
+}
+
+function firstRequests(maxRequests: number, clientCount: number, operation: Operation): Workload["prepare"] {
+  return async (system) => {
+    const request = await operation(system);
+    if (request === undefined) return undefined;
+    return async () => [
+      await run({ urls: system.urls, clients: clientCount, seconds: Infinity, maxRequests, request }),
+    ];
+  };
+}
+
+/** One client reads each file from the node that has just acknowledged it. A write need not leave it in the page cache. */
+function readAfterWrite(sizeBytes: number): Workload["prepare"] {
+  return async ({ urls, deposit, retrieve: get }) => {
+    let number = 0;
+    const job = async (resetLatency: () => void) => {
+      const name = nameOf("replaced/read-at-once", ++number % largeFiles);
+      const connection = await Connection.open(urls[number % urls.length] ?? "");
+      await connection.send(deposit(name, contentOf(sizeBytes, number)));
+      resetLatency();
+      await connection.send(get(name));
+      connection.close();
+    };
+    return async (seconds) => [await repeat(seconds, job)];
   };
 }
 
@@ -312,6 +359,15 @@ async function store(
       throw new Error(`${system.name} failed to store files: ${failures[0]?.reason}`);
     missing = failures.map(({ number }) => numbers[number] ?? 0);
   }
+}
+
+function newFiles(system: System, sizeBytes: number): () => Request {
+  const folder = `new/${randomUUID().slice(0, 8)}`;
+  return counted((at) => system.deposit(nameOf(folder, at), contentOf(sizeBytes, at)));
+}
+
+function storedSmallFiles(system: System): () => Request {
+  return counted((at) => system.retrieve(nameOf("small", (at * stride) % smallFiles)));
 }
 
 function counted(request: (number: number) => Request): () => Request {

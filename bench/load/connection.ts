@@ -50,8 +50,25 @@ export class Connection {
     return await this.#pending.promise;
   }
 
-  close(): void {
-    this.#socket.destroy();
+  /** Like `exchange`, but throws unless the request succeeds. It then closes the connection, as a server may. */
+  async send(request: readonly Uint8Array[]): Promise<void> {
+    try {
+      const status = await this.exchange(request);
+      if (status >= 300) throw new Error(`status ${status}`);
+    } catch (error) {
+      this.close();
+      throw error;
+    }
+  }
+
+  /** False once either side has closed it. Servers close idle connections. */
+  get isOpen(): boolean {
+    return this.#socket.writable;
+  }
+
+  /** A request in flight fails with `reason`. */
+  close(reason?: Error): void {
+    this.#socket.destroy(reason);
   }
 
   #read(packet: Buffer): boolean {

@@ -27,7 +27,9 @@ export interface Outcome {
   readonly requests: number;
   readonly perSecond: number;
   readonly p50Ms: number;
+  readonly p90Ms: number;
   readonly p99Ms: number;
+  readonly maxMs: number;
   readonly failures: readonly Failure[];
 }
 
@@ -43,12 +45,10 @@ export async function run({ urls, clients, seconds, maxRequests = Infinity, requ
       const parts = request(number);
       const sentMs = performance.now();
       try {
-        const status = (await connections[at]?.exchange(parts)) ?? 0;
-        if (status >= 300) throw new Error(`status ${status}`);
+        await connections[at]?.send(parts);
         stats.succeed(sentMs);
       } catch (error) {
         stats.fail(number, error);
-        connections[at]?.close(); // servers may close it after an error
         connections[at] = await Connection.open(urls[at] ?? "");
       }
     }
@@ -77,7 +77,8 @@ export async function repeat(seconds: number, job: (resetLatency: () => void) =>
   return stats.outcome();
 }
 
-class LoadStats {
+/** Collects the latencies and failures of a load that starts now. */
+export class LoadStats {
   readonly #latenciesMs: number[] = [];
   readonly #failures: Failure[] = [];
   readonly #startMs = performance.now();
@@ -105,7 +106,9 @@ class LoadStats {
       requests: sorted.length,
       perSecond: (1000 * sorted.length) / (performance.now() - this.#startMs),
       p50Ms: percentile(sorted, 0.5),
+      p90Ms: percentile(sorted, 0.9),
       p99Ms: percentile(sorted, 0.99),
+      maxMs: percentile(sorted, 1),
       failures: this.#failures,
     };
   }

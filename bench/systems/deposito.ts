@@ -126,8 +126,16 @@ export async function startDeposito(
   processes: Processes,
 ): Promise<System> {
   const nodes = await startNodes(checkout, processes, shape);
-  if (shape.throughS3) return { name, pids: processes.pids, ...(await s3Requests(nodes)) };
-  return await systemOf(name, checkout, nodes, processes);
+  if (!shape.throughS3) return await systemOf(name, checkout, nodes, processes);
+  return { name, pids: processes.pids, findLeader: () => findLeader(nodes), ...(await s3Requests(nodes)) };
+}
+
+async function findLeader({ api, adminToken }: StartedNodes): Promise<number> {
+  await fetchWhenReady(`${api[0]}/readyz`);
+  const status = await fetchWhenReady(`${api[0]}/v1/cluster`, { headers: { authorization: `Bearer ${adminToken}` } });
+  const { leader } = JSON.parse(status) as { leader: string | null };
+  if (leader === null) throw new Error("the cluster has no leader");
+  return Number(leader.slice(1)) - 1;
 }
 
 /** Uses the HTTP API as the library, the CLI and the console do: every write has an idempotency key. */

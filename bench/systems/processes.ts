@@ -2,7 +2,7 @@
 
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdirSync, openSync } from "node:fs";
+import { mkdirSync, openSync, rmSync } from "node:fs";
 import { join } from "node:path";
 
 /** The processes of one system, and the folder where it keeps its files. */
@@ -37,6 +37,13 @@ export class Processes {
   async stop(): Promise<void> {
     const running = this.#children.filter((child) => child.kill("SIGTERM"));
     await Promise.all(running.map((child) => once(child, "exit")));
+  }
+
+  /** Kills the programs and deletes their files. */
+  async discard(): Promise<void> {
+    const running = this.#children.filter((child) => child.kill("SIGKILL"));
+    await Promise.all(running.map((child) => once(child, "exit")));
+    rmSync(this.folder, { recursive: true, force: true });
   }
 
   kill(): void {

@@ -29,7 +29,10 @@ export interface System {
   readonly name: string;
   /** The URLs for clients. */
   readonly urls: readonly string[];
+  /** In a cluster of deposito or MinIO, in the order of `urls`. */
   readonly pids: readonly number[];
+  /** Returns the leader's index in `urls`. Undefined if the system has no leader. */
+  readonly findLeader?: () => Promise<number>;
   /** The largest file that the system accepts. */
   readonly maxBytes: number;
   readonly deposit: (name: string, bytes: Buffer) => Request;
