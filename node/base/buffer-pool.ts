@@ -9,6 +9,7 @@
  */
 
 import { FairSharePool } from "./flow/fair-share-pool.ts";
+import { invariant } from "./invariant.ts";
 import { memoryBudgets } from "./memory-budgets.ts";
 
 /** Smaller buffers are not worth the overhead. */
@@ -18,18 +19,29 @@ export const largeChunkBytes = 1024 * 1024;
 const maxPooledBytes = 2 * largeChunkBytes;
 /** A buffer is this much larger than a power of two, so that a blob of such a size fits with its header and CRCs. */
 const spareBytes = 1024;
+/** A write that bypasses the page cache needs an address, a length and a file offset that are multiples of this. */
+export const pageBytes = 4096;
 
 /** The idle buffers of one size. The one that was used last is taken first, because the processor may still cache it. */
 interface Shelf {
   readonly sizeBytes: number;
+  /** Whether the buffers start at a page boundary. Their spare bytes are then a whole page. */
+  readonly isAligned: boolean;
   readonly idle: ArrayBuffer[];
 }
 
 const shelves: Shelf[] = [];
-for (let sizeBytes = minPooledBytes; sizeBytes <= maxPooledBytes; sizeBytes *= 2) shelves.push({ sizeBytes, idle: [] });
+for (const isAligned of [false, true])
+  for (let sizeBytes = minPooledBytes; sizeBytes <= maxPooledBytes; sizeBytes *= 2)
+    shelves.push({ sizeBytes, isAligned, idle: [] });
 
-function shelfFor(sizeBytes: number): Shelf | undefined {
-  return sizeBytes < minPooledBytes ? undefined : shelves.find((shelf) => sizeBytes <= shelf.sizeBytes + spareBytes);
+function shelfFor(sizeBytes: number, isAligned = false): Shelf | undefined {
+  if (sizeBytes < minPooledBytes) return undefined;
+  return shelves.find((shelf) => shelf.isAligned === isAligned && sizeBytes <= capacityOf(shelf));
+}
+
+function capacityOf({ sizeBytes, isAligned }: Shelf): number {
+  return sizeBytes + (isAligned ? pageBytes : spareBytes);
 }
 
 function bytesOn({ sizeBytes, idle }: Shelf): number {
@@ -44,7 +56,15 @@ export function idleBytes(): number {
 export function takeBuffer(sizeBytes: number): Buffer<ArrayBuffer> {
   const shelf = shelfFor(sizeBytes);
   if (shelf === undefined) return Buffer.allocUnsafeSlow(sizeBytes);
-  return Buffer.from(shelf.idle.pop() ?? Buffer.allocUnsafeSlow(shelf.sizeBytes + spareBytes).buffer, 0, sizeBytes);
+  return Buffer.from(shelf.idle.pop() ?? Buffer.allocUnsafeSlow(capacityOf(shelf)).buffer, 0, sizeBytes);
+}
+
+/** Like `takeBuffer`, but returns the whole buffer. V8 maps a resizable buffer by pages, which aligns it. */
+function takeAligned(sizeBytes: number): Buffer<ArrayBuffer> {
+  const shelf = shelfFor(sizeBytes, true);
+  invariant(shelf !== undefined, () => `the pool has no aligned buffer of ${sizeBytes} bytes`);
+  const maxByteLength = capacityOf(shelf);
+  return Buffer.from(shelf.idle.pop() ?? new ArrayBuffer(maxByteLength, { maxByteLength }), 0, maxByteLength);
 }
 
 /**
@@ -52,17 +72,22 @@ export function takeBuffer(sizeBytes: number): Buffer<ArrayBuffer> {
  * bytes. That does not stop the system: no read or write of a socket or a disk may still be using the buffer.
  */
 export function recycle(buffer: ArrayBuffer): void {
-  const shelf = shelves.find(({ sizeBytes }) => sizeBytes + spareBytes === buffer.byteLength);
-  if (shelf === undefined) return void buffer.transfer(0);
-  shelf.idle.push(buffer.transfer());
+  const shelf = shelfFor(buffer.byteLength, buffer.resizable);
+  if (shelf === undefined || capacityOf(shelf) !== buffer.byteLength) return free(buffer);
+  // `transfer` would copy a resizable buffer.
+  shelf.idle.push(shelf.isAligned ? structuredClone(buffer, { transfer: [buffer] }) : buffer.transfer());
   while (idleBytes() > memoryBudgets().idleBufferBytes) {
     const fullest = shelves.reduce((one, other) => (bytesOn(other) > bytesOn(one) ? other : one));
-    fullest.idle.shift()?.transfer(0);
+    free(fullest.idle.shift());
   }
 }
 
 export function freeIdleBuffers(): void {
-  for (const { idle } of shelves) for (const buffer of idle.splice(0)) buffer.transfer(0);
+  for (const { idle } of shelves) for (const buffer of idle.splice(0)) free(buffer);
+}
+
+function free(buffer: ArrayBuffer | undefined): void {
+  buffer?.transferToFixedLength(0);
 }
 
 /** A buffer of the pool, until one call of `end`. */
@@ -73,8 +98,11 @@ export interface Loan {
 }
 
 /** Lends a buffer outside the budgets, for the little that every request may hold. */
-export function borrow(sizeBytes: number, onEnd?: () => void): Loan {
-  const bytes = takeBuffer(sizeBytes);
+export function borrow(sizeBytes: number): Loan {
+  return loanOf(takeBuffer(sizeBytes));
+}
+
+function loanOf(bytes: Buffer<ArrayBuffer>, onEnd?: () => void): Loan {
   return {
     bytes,
     end(isUnused) {
@@ -111,11 +139,19 @@ export class BufferAccount {
     return this.canLend(sizeBytes) ? this.lend(sizeBytes) : undefined;
   }
 
+  /** Like `tryLend`, for whole pages from a page boundary on. The loan has a page more than the power of two asked for. */
+  tryLendAligned(sizeBytes: number): Loan | undefined {
+    return this.canLend(sizeBytes) ? this.#lend(takeAligned(sizeBytes), costOf(sizeBytes)) : undefined;
+  }
+
   /** Lends even beyond the share. */
   lend(sizeBytes: number): Loan {
-    const costBytes = costOf(sizeBytes);
+    return this.#lend(takeBuffer(sizeBytes), costOf(sizeBytes));
+  }
+
+  #lend(bytes: Buffer<ArrayBuffer>, costBytes: number): Loan {
     this.#charge(costBytes);
-    return borrow(sizeBytes, () => this.#charge(-costBytes));
+    return loanOf(bytes, () => this.#charge(-costBytes));
   }
 
   #charge(bytes: number): void {

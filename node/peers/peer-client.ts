@@ -94,8 +94,8 @@ export class RpcPeerClient implements PeerClient {
     return await batcher.store(blobs);
   }
 
-  readonly openSink: PeerClient["openSink"] = (to, blobId, expectedBytes, hasChecksum = false) =>
-    RemoteSink.open(this.#poolFor(to), { blobId, expectedBytes, hasChecksum }, this.#options.clock);
+  readonly openSink: PeerClient["openSink"] = (to, blobId, expectedBytes, hasChecksum = false, hints = {}) =>
+    RemoteSink.open(this.#poolFor(to), { blobId, expectedBytes, hasChecksum, ...hints }, this.#options.clock);
   readonly readBlob: PeerClient["readBlob"] = (from, blobId, range, signal) =>
     readBlob(this.#poolFor(from), { blobId, ...range, signal });
   readonly readBlobs: PeerClient["readBlobs"] = (from, blobs, signal) => readBlobs(this.#poolFor(from), blobs, signal);

@@ -11,7 +11,7 @@ import { hasCode } from "../base/errors.ts";
 import type { BlobId, NodeId, Sha256, WriteSequence } from "../base/ids.ts";
 import type { BlobInfo } from "../catalog/model/types.ts";
 import { type CallerChecksum } from "./blobs/blob-format.ts";
-import type { BlobRange, FileExtent, SmallBlob, StoreResult } from "./types.ts";
+import type { BlobRange, FileExtent, SmallBlob, StoreResult, WriteHints } from "./types.ts";
 
 /** Writes one blob to the disk of this node or of a peer. The caller awaits each call before the next. */
 export interface BlobSink {
@@ -26,6 +26,14 @@ export interface BlobSink {
   commit(info: BlobInfo, checksum?: number): Promise<WriteSequence>;
   /** Discards what was written. Idempotent, and may be called at any time. */
   abort(): Promise<void>;
+}
+
+export interface SinkHints extends WriteHints {
+  /**
+   * A local file that holds the first bytes. If the caller has already hashed them, the file is hard-linked instead of
+   * rewritten where possible.
+   */
+  readonly spool?: FileExtent | undefined;
 }
 
 /** A request to build a new blob by concatenating blobs that the holder already has. */
@@ -66,15 +74,13 @@ export function lossOf(error: unknown): LostReplica["how"] | undefined {
 export interface LocalHolder {
   /**
    * Opens a sink on this node's disk. `CallerChecksum` says how the bytes are verified.
-   * If the caller has already hashed them, `spool` may name a local file that holds the first bytes;
-   * it is hard-linked instead of rewritten where possible.
    * @throws {DepositoError} `not-enough-space` below the low-water mark.
    */
   openSink(
     blobId: BlobId,
     expectedBytes: number | undefined,
     hasChecksum?: CallerChecksum,
-    spool?: FileExtent,
+    hints?: SinkHints,
   ): Promise<BlobSink>;
   /**
    * @throws {DepositoError} `blob-not-found`, `blob-damaged`, `not-enough-space`; or the signal's reason. Nothing is

@@ -230,6 +230,12 @@ export interface SmallBlob {
 
 export type StoreResult = StoredBlob | { readonly failed: "digest-mismatch" };
 
+/** What makes a write cheaper, and never changes its result. */
+export interface WriteHints {
+  /** This node will read the blob within seconds, so its bytes stay in the page cache. */
+  readonly isReadSoon?: boolean | undefined;
+}
+
 /**
  * The blobs on this node's disk. A blob is staged, then synced, and only then visible. Every implementation must pass
  * `test/storage/blobs/blob-store-conformance.ts`.
@@ -240,7 +246,12 @@ export interface BlobStore {
    * the caller passes a checksum to `commit`, and a large blob is not hashed.
    * @throws {DepositoError} `not-enough-space`, which `write` and `commit` may also throw.
    */
-  stage(blobId: BlobId, expectedBytes: number | undefined, hasChecksum?: CallerChecksum): Promise<BlobWriter>;
+  stage(
+    blobId: BlobId,
+    expectedBytes: number | undefined,
+    hasChecksum?: CallerChecksum,
+    hints?: WriteHints,
+  ): Promise<BlobWriter>;
   /**
    * Stages a new blob made of hard links to bytes that are already on this disk. Older releases cannot read such a
    * blob.

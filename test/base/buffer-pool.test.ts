@@ -6,6 +6,7 @@ import {
   freeIdleBuffers,
   idleBytes,
   largeChunkBytes,
+  pageBytes,
   recycle,
   takeBuffer,
 } from "../../node/base/buffer-pool.ts";
@@ -59,4 +60,17 @@ test("a frame's payload returns its buffer to the pool, but a part of it or a bo
   assert.equal(idleBytes(), 0);
   freeBuffer(frame.subarray(9), 9);
   assert.deepEqual([idleBytes(), frame.length], [blockBytes, 0]);
+});
+
+test("an aligned buffer is charged, detached and used again like any other, but only as an aligned one", () => {
+  const account = new BufferAccount("writers", new FairSharePool(largeChunkBytes));
+  const stale = account.tryLendAligned(largeChunkBytes) ?? assert.fail();
+  assert.equal(account.tryLendAligned(blockBytes), undefined);
+  stale.bytes.fill(1);
+  stale.end(true);
+  recycle(new ArrayBuffer(largeChunkBytes + pageBytes));
+  takeBuffer(largeChunkBytes).fill(2);
+  assert.deepEqual([stale.bytes.length, idleBytes()], [0, largeChunkBytes]);
+  const { bytes } = account.tryLendAligned(largeChunkBytes) ?? assert.fail();
+  assert.deepEqual([bytes.length, bytes[0], idleBytes()], [largeChunkBytes + pageBytes, 1, 0]);
 });

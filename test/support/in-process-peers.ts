@@ -73,9 +73,9 @@ export class InProcessPeers implements PeerClient {
     return results.map((stored) => ("failed" in stored ? undefined : stored.writeSequence));
   }
 
-  async openSink(to: NodeId, blobId: BlobId, expectedBytes?: number, hasChecksum?: boolean): Promise<BlobSink> {
+  async openSink(...[to, blobId, ...rest]: Parameters<PeerClient["openSink"]>): Promise<BlobSink> {
     await this.#intercept("open", to);
-    const sink = await this.#network.holder(to).openSink(blobId, expectedBytes, hasChecksum);
+    const sink = await this.#network.holder(to).openSink(blobId, ...rest);
     return watchedSink(sink, this.#self, this.#network);
   }
 

@@ -16,7 +16,7 @@ import type { Logger } from "../../base/telemetry/logger.ts";
 import type { BlobInfo } from "../../catalog/model/types.ts";
 import type { PeerClient } from "../../peers/types.ts";
 import { type CallerChecksum, schemeToVerify } from "../../storage/blobs/blob-format.ts";
-import type { BlobSink, LinkedParts, LinkRequest } from "../../storage/local-holder.ts";
+import type { BlobSink, LinkedParts, LinkRequest, SinkHints } from "../../storage/local-holder.ts";
 import type {
   BlobRange,
   BlobReader,
@@ -80,13 +80,13 @@ export class BlobHolder implements LocalDisk {
     blobId: BlobId,
     expectedBytes: number | undefined,
     hasChecksum: CallerChecksum = false,
-    spool?: FileExtent,
+    { spool, ...hints }: SinkHints = {},
   ): Promise<BlobSink> {
     const reservation = this.#budget.reserve(expectedBytes);
     try {
       const linkedWriter =
         spool && schemeToVerify(hasChecksum) === undefined ? await this.#stageFromSpool(blobId, spool) : undefined;
-      const writer = linkedWriter ?? (await this.#options.blobs.stage(blobId, expectedBytes, hasChecksum));
+      const writer = linkedWriter ?? (await this.#options.blobs.stage(blobId, expectedBytes, hasChecksum, hints));
       return this.#createSink(writer, reservation);
     } catch (error) {
       reservation.release();

@@ -9,6 +9,7 @@ import { invariant } from "../../base/invariant.ts";
 import { freeBuffer } from "../../base/transient-buffers.ts";
 import type { BlobInfo } from "../../catalog/model/types.ts";
 import type { BlobSink } from "../../storage/local-holder.ts";
+import type { WriteHints } from "../../storage/types.ts";
 import type { ConnectionPool } from "../rpc/connection-pool.ts";
 import type { Exchange } from "../rpc/exchange.ts";
 import { type CallHandler, malformedCall } from "../rpc/serve-calls.ts";
@@ -107,25 +108,27 @@ export async function awaitCommit(
  * Optional hints sent before the blob. Some older peers ignore them.
  *
  *   8 bytes   the expected size, if known, so that the peer can reserve space
- *   1 byte    present if the last message will carry a checksum, so that the peer need not hash the blob
+ *   1 byte    present if the last message will carry a checksum, so that the peer need not hash the blob.
+ *             Its lowest bit is `isReadSoon`.
  */
-interface SinkHeader {
+interface SinkHeader extends WriteHints {
   readonly expectedBytes: number | undefined;
   readonly hasChecksum: boolean;
 }
 
-function encodeSinkHeader({ expectedBytes, hasChecksum }: SinkHeader): readonly Buffer[] {
+function encodeSinkHeader({ expectedBytes, hasChecksum, isReadSoon }: SinkHeader): readonly Buffer[] {
   const size = Buffer.alloc(expectedBytes === undefined ? 0 : sizeLength);
   if (expectedBytes !== undefined) size.writeBigUInt64BE(BigInt(expectedBytes));
-  return [size, Buffer.alloc(hasChecksum ? 1 : 0)];
+  return [size, Buffer.alloc(hasChecksum ? 1 : 0, isReadSoon === true ? 1 : 0)];
 }
 
 function decodeSinkHeader(bytes: Buffer): SinkHeader {
   const hasChecksum = bytes.length % sizeLength === 1;
-  if (bytes.length < sizeLength) return { expectedBytes: undefined, hasChecksum };
+  const isReadSoon = hasChecksum && (bytes.readUInt8(bytes.length - 1) & 1) === 1;
+  if (bytes.length < sizeLength) return { expectedBytes: undefined, hasChecksum, isReadSoon };
   const expectedBytes = Number(bytes.readBigUInt64BE());
   if (!isNonNegativeInteger(expectedBytes)) throw malformedCall("a valid blob size");
-  return { expectedBytes, hasChecksum };
+  return { expectedBytes, hasChecksum, isReadSoon };
 }
 
 function encodeChecksum(checksum: number): Buffer {
@@ -143,8 +146,8 @@ const checksumLength = 4;
 
 export const serveSink: CallHandler = async ({ args, bytes, exchange, services }) => {
   const blobId = decodeBlobId(args);
-  const { expectedBytes, hasChecksum } = decodeSinkHeader(bytes);
-  const sink = await services.holder.openSink(blobId, expectedBytes, hasChecksum);
+  const { expectedBytes, hasChecksum, ...hints } = decodeSinkHeader(bytes);
+  const sink = await services.holder.openSink(blobId, expectedBytes, hasChecksum, hints);
   try {
     await exchange.send();
     for await (const piece of exchange.pieces()) {

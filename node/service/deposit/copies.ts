@@ -37,6 +37,8 @@ export interface CopyPlan extends Pick<RequestContext, "onAbort" | "hasUnreadByt
    * The local file extent that holds the first bytes of the body. This node's copy links it instead of rewriting it.
    */
   readonly spool?: FileExtent | undefined;
+  /** The nodes that will read their copy within seconds. */
+  readonly readers?: readonly NodeId[];
 }
 
 /** Copies that are synced to disk, but that no command refers to yet. */

@@ -9,13 +9,15 @@
 
 import type { NodeId } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
+import { isHidden } from "../../catalog/model/names.ts";
 import type { BlobInfo, FileBlob, FileRecord } from "../../catalog/model/types.ts";
 import { presentNodes } from "../../catalog/placement/holders.ts";
 import { rankAdditional } from "../../catalog/placement/rank-nodes.ts";
 import { readFile } from "../../catalog/tables/read-rows.ts";
+import { blockBytes } from "../../storage/blobs/blob-format.ts";
 import type { LinkedParts } from "../../storage/local-holder.ts";
 import type { ServiceOptions } from "../options.ts";
-import type { DepositRequest } from "../request/file-requests.ts";
+import type { DepositHead } from "../request/file-requests.ts";
 import { linkedAlgorithm } from "./choose-digest.ts";
 import { addCopies, type CopyPlan, copyOf, type DurableCopies, logFailures, tooFewCopies, tryEach } from "./copies.ts";
 
@@ -27,7 +29,7 @@ import { addCopies, type CopyPlan, copyOf, type DurableCopies, logFailures, tooF
 export function planForUpload(
   options: ServiceOptions,
   plan: CopyPlan,
-  { grant, completes, reusable }: Pick<DepositRequest, "grant" | "completes" | "reusable">,
+  { grant, name, completes, reusable, encryption, declaredBytes }: DepositHead,
 ): CopyPlan {
   const { replication } = options;
   const spool = reusable?.spool;
@@ -40,7 +42,11 @@ export function planForUpload(
   const first = upload.holders.map(({ node }) => node).filter(isUsable);
   const others = plan.candidates.filter((node) => !first.includes(node));
   const candidates = [...first, ...rankAdditional(members, others, first)];
-  return { ...plan, candidates, ranking: [...new Set([...candidates, ...plan.ranking])] };
+  const ranking = [...new Set([...candidates, ...plan.ranking])];
+  if (!isHidden(name)) return { ...plan, candidates, ranking };
+  // The first holder hashes each part. The others convert its checksums, unless the parts begin inside a block.
+  const fillsBlocks = encryption === undefined && declaredBytes !== undefined && declaredBytes % blockBytes === 0;
+  return { ...plan, candidates, ranking, readers: fillsBlocks ? candidates.slice(0, 1) : candidates };
 }
 
 /** The holder that computes the digests of the file with this first part. */

@@ -57,10 +57,12 @@ export async function streamCopies(
   try {
     await permit.acquire();
     // Other holders verify a CRC (`hasChecksum`), and only this node computes the digest.
-    const openSink = (node: NodeId) =>
-      node === options.self
-        ? options.holder.openSink(blobId, expectedBytes, checksums, plan.spool)
-        : options.peers.openSink(node, blobId, expectedBytes, true);
+    const openSink = (node: NodeId) => {
+      const isReadSoon = plan.readers?.includes(node);
+      return node === options.self
+        ? options.holder.openSink(blobId, expectedBytes, checksums, { spool: plan.spool, isReadSoon })
+        : options.peers.openSink(node, blobId, expectedBytes, true, { isReadSoon });
+    };
     const { replication } = options;
     await fanOut.open(plan.candidates, plan.count, openSink, (untried, holding) =>
       rankAdditional(replication.members(), untried, holding),

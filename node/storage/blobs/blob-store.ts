@@ -34,6 +34,7 @@ import type {
   LinkingWriter,
   SmallBlob,
   StoreResult,
+  WriteHints,
 } from "../types.ts";
 import { BlobCounter } from "./blob-counter.ts";
 import { type BlobFile, damagedError } from "./blob-file.ts";
@@ -189,18 +190,23 @@ export class BlobStoreOnDisk implements BlobStore {
     this.#counter = counter;
   }
 
-  stage(blobId: BlobId, expectedBytes: number | undefined, hasChecksum: CallerChecksum = false): Promise<BlobWriter> {
+  stage(
+    blobId: BlobId,
+    expectedBytes: number | undefined,
+    hasChecksum: CallerChecksum = false,
+    hints?: WriteHints,
+  ): Promise<BlobWriter> {
     return this.#track(async () => {
       const { maxSegmentBlobBytes, failStop, sequence, writeBuffers } = this.#parts;
       await sequence.reserve();
-      if ((expectedBytes ?? 0) > maxSegmentBlobBytes) return await this.#stage(blobId, hasChecksum);
+      if ((expectedBytes ?? 0) > maxSegmentBlobBytes) return await this.#stage(blobId, hasChecksum, hints);
       const writer = new SpillingWriter({
         blobId,
         expectedBytes,
         limitBytes: maxSegmentBlobBytes,
         writeBuffers,
         failStop,
-        stage: () => this.#track(() => this.#stage(blobId, hasChecksum)),
+        stage: () => this.#track(() => this.#stage(blobId, hasChecksum, hints)),
         store: (blob) => this.#track(() => this.#storeOne(blob)),
         onEnd: (finishedWriter) => this.#writers.delete(finishedWriter),
       });
@@ -391,9 +397,14 @@ export class BlobStoreOnDisk implements BlobStore {
     await this.#parts.sequence.close();
   }
 
-  async #stage(blobId: BlobId, hasChecksum: CallerChecksum = false): Promise<FileBlobWriter> {
+  async #stage(blobId: BlobId, hasChecksum: CallerChecksum = false, hints?: WriteHints): Promise<FileBlobWriter> {
     const onEnd = (finishedWriter: BlobWriter) => this.#writers.delete(finishedWriter);
-    const writer = await FileBlobWriter.open({ ...this.#writerOptions(blobId), hasChecksum, onEnd });
+    const writer = await FileBlobWriter.open({
+      ...this.#writerOptions(blobId),
+      isReadSoon: hints?.isReadSoon,
+      hasChecksum,
+      onEnd,
+    });
     this.#writers.add(writer);
     return writer;
   }

@@ -33,6 +33,8 @@ export class PageCacheReader {
    * so a mark names its owner: a collision then makes warm bytes look cold, and not the reverse.
    */
   readonly #lastAccess = new Uint32Array(2 ** log2Slots);
+  /** The inode numbers of the files that are being written past the cache. */
+  readonly #bypassing = new Set<number | undefined>();
   readonly #reads = new Backoff();
   /** Separate, because on a slow disk a fast open would reset the backoff before each slow read. */
   readonly #opens = new Backoff();
@@ -64,9 +66,27 @@ export class PageCacheReader {
     }
   }
 
-  /** Records a read or write that went through the thread pool. */
+  /** Until `endBypass`, a write to this file caches at most a part of a block, through whichever descriptor. */
+  startBypass(fd: number): void {
+    this.#bypassing.add(this.#files[fd]);
+  }
+
+  endBypass(fd: number): void {
+    this.#bypassing.delete(this.#files[fd]);
+  }
+
+  /** A write past the cache makes its blocks cold: their marks may be those of a deleted file with the same inode. */
+  recordWrite(fd: number, position: number, length: number): void {
+    if (this.#bypassing.has(this.#files[fd])) this.#recordBlocks(fd, position, length, 0);
+    else this.recordAccess(fd, position, length);
+  }
+
+  /** Records that the thread pool has brought these bytes into the cache. */
   recordAccess(fd: number, position: number, length: number): void {
-    const period = periodAt(this.#clock.monotonicMs());
+    this.#recordBlocks(fd, position, length, periodAt(this.#clock.monotonicMs()));
+  }
+
+  #recordBlocks(fd: number, position: number, length: number, period: number): void {
     for (
       let block = Math.floor(position / 2 ** log2BlockBytes);
       block * 2 ** log2BlockBytes < position + length;
@@ -137,7 +157,7 @@ function markOf(hash: number, period: number): number {
   return ((hash << log2Slots) | period) >>> 0;
 }
 
-/** Numbers time in periods of `warmMs`. 0 is reserved for blocks that were never accessed. */
+/** Numbers time in periods of `warmMs`. 0 is reserved for blocks that are not cached. */
 function periodAt(nowMs: number): number {
   return 2 + Math.floor(nowMs / warmMs);
 }

@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { DepositoError } from "../../../node/base/errors.ts";
 import { type BlobId, newBlobId } from "../../../node/base/ids.ts";
 import { SpaceBudget } from "../../../node/maintenance/disk/space-budget.ts";
-import type { BlobSink } from "../../../node/storage/local-holder.ts";
+import type { BlobSink, SinkHints } from "../../../node/storage/local-holder.ts";
 import { examples } from "../../support/long-form.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
 import { retainedBytes } from "../../support/retained-bytes.ts";
@@ -30,15 +30,20 @@ test("openSink: a blob written in chunks of any size, including empty chunks or 
   assert.equal(holder.holder.aborted, 0);
 });
 
-test("openSink: the peer gets the blob's size and checksum if they are known", async () => {
+test("openSink: the peer gets the blob's size, checksum and hints if they are known", async () => {
   const { coordinator, holder } = await pair();
   const received: unknown[] = [];
   const open = holder.holder.openSink.bind(holder.holder);
   Object.assign(holder.holder, {
-    async openSink(blobId: BlobId, expectedBytes: number | undefined, hasChecksum: boolean): Promise<BlobSink> {
+    async openSink(
+      blobId: BlobId,
+      expectedBytes: number | undefined,
+      hasChecksum: boolean,
+      hints: SinkHints,
+    ): Promise<BlobSink> {
       const sink = await open(blobId);
       const commit: BlobSink["commit"] = (blobInfo, checksum) => {
-        received.push([expectedBytes, hasChecksum, checksum]);
+        received.push([expectedBytes, hasChecksum, checksum, hints.isReadSoon]);
         return sink.commit(blobInfo);
       };
       return { ...sink, commit };
@@ -46,14 +51,17 @@ test("openSink: the peer gets the blob's size and checksum if they are known", a
   });
   const bytes = bytesOf("known");
   const known = [
-    [undefined, false, undefined],
-    [5, false, undefined],
-    [undefined, true, 0],
-    [5, true, 0xffffffff],
+    [undefined, false, undefined, false],
+    [5, false, undefined, false],
+    [undefined, true, 0, true],
+    [5, true, 0xffffffff, false],
+    [5, true, 1, true],
   ] as const;
-  for (const [expectedBytes, hasChecksum, checksum] of known) {
+  for (const [expectedBytes, hasChecksum, checksum, isReadSoon] of known) {
     const blobInfo = blobInfoOf(bytes);
-    const sink = await coordinator.client().openSink(holder.id, blobInfo.blobId, expectedBytes, hasChecksum);
+    const sink = await coordinator
+      .client()
+      .openSink(holder.id, blobInfo.blobId, expectedBytes, hasChecksum, { isReadSoon });
     await sink.write([bytes]);
     await sink.commit(blobInfo, checksum);
   }

@@ -251,3 +251,23 @@ test("Assembly: a node follows a limited number of uploads, and ends them all wh
   await cluster.stop();
   assert.ok(mock.calls.every(({ result }) => result?.ended.aborted));
 });
+
+test("a part stays in the page cache of exactly the holders that will read it", async (t) => {
+  const stages = shared.nodes.map(({ id, blobs }) => ({ id, mock: t.mock.method(blobs, "stage").mock }));
+  const cachers = ({ blob }: FileRecord) =>
+    stages
+      .filter(({ mock }) => mock.calls.some(({ arguments: args }) => args[0] === blob.blobId && args[3]?.isReadSoon))
+      .map(({ id }) => id);
+  for (const [encryption, sizeBytes, readerCount] of [
+    [undefined, 10 * blockBytes, 1],
+    [undefined, partBytes, 2],
+    [sealed, 10 * blockBytes, 2],
+  ] as const) {
+    const upload = await startUpload(shared, encryption);
+    const first = await upload.put(1, sizeBytes);
+    const readers = presentNodes(first.holders).slice(0, readerCount).toSorted();
+    for (const part of [first, await upload.put(2, sizeBytes), await upload.put(3, sizeBytes)])
+      assert.deepEqual(cachers(part), readers);
+    await upload.abort();
+  }
+});

@@ -108,8 +108,9 @@ test("simulated disk: rows and blobs that are corrupted while the stores are ope
 test("simulated disk: a misdirected write of a hard-state slot loses no vote and no acknowledgement", async (t) => {
   let misdirected = 0;
   let lostAckStarts = 0;
-  // In about half of the seeds, the hard state is not written before the kill.
-  for (let seed = 1; seed <= 2 * seeds; seed += 1) {
+  const hasEnoughCases = () => lostAckStarts > seeds / 6 && misdirected > seeds / 2;
+  // In about half of the seeds, the hard state is not written before the kill. So a few seeds may have no case at all.
+  for (let seed = 1; seed <= 2 * seeds || (!hasEnoughCases() && seed <= 50); seed += 1) {
     const { disk, history } = await createUsedDisk(seed, (running) => running.misdirectNextWrite("/hard-state"));
     misdirected += disk.events.countOf("write-misdirected");
     const { stores, blobs } = await openAll(disk.boot());
@@ -119,5 +120,5 @@ test("simulated disk: a misdirected write of a hard-state slot loses no vote and
     disk.crash("kill");
   }
   t.diagnostic(`${lostAckStarts} of ${misdirected} were detected at the next start`);
-  assert.ok(lostAckStarts > seeds / 6 && misdirected > seeds / 2, `${lostAckStarts} of ${misdirected}`);
+  assert.ok(hasEnoughCases(), `${lostAckStarts} of ${misdirected}`);
 });

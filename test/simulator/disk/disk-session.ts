@@ -1,5 +1,6 @@
 /** Implements `StorageDisk` for one process on a simulated disk. */
 
+import assert from "node:assert/strict";
 import {
   type DiskLock,
   type DiskSpace,
@@ -17,7 +18,10 @@ import { pageBytes, SimulatedFile } from "./simulated-file.ts";
 import { SimulatedLevelDb } from "./simulated-leveldb.ts";
 import { SimulatedLevelDbHandle } from "./simulated-leveldb-handle.ts";
 
-type Access = "read" | "write" | "update" | "synced";
+type Access = "read" | "write" | "update" | "synced" | "uncached";
+
+/** How often the file system refuses to bypass its cache, at an open and again at each write. */
+const refusalShare = 0.1;
 
 /**
  * The clock determines when each call completes. After a crash, pending and later calls never complete and have no
@@ -74,18 +78,22 @@ export class DiskSession implements StorageDisk {
     });
   }
 
-  open(path: string, access: "read" | "update" | "synced"): Promise<number> {
+  open(path: string, access: Exclude<Access, "write">): Promise<number> {
     return this.perform("read", () => {
       if (access === "read") this.#requireReadable(path);
       const inode = this.machine.tree.lookup(path);
       if (inode === undefined) throw systemError("ENOENT", path);
+      if (access === "uncached") this.#refuseAtRandom(path);
       return this.#allocateFd(path, inode, access);
     });
   }
 
   write(fd: number, parts: readonly Uint8Array[], position: number): Promise<void> {
     const { path, file } = this.#file(fd, "read");
+    const isUncached = this.#openFile(fd).access === "uncached";
+    if (isUncached) requireWholePages(parts, position);
     return this.mutate("write", () => {
+      if (isUncached) this.#refuseAtRandom(path);
       const { faults, events, tree } = this.machine;
       if (faults.take("write", path)) {
         events.record("write-failed");
@@ -327,6 +335,10 @@ export class DiskSession implements StorageDisk {
     }
   }
 
+  #refuseAtRandom(path: string): void {
+    if (this.machine.random() < refusalShare) throw systemError("EINVAL", path);
+  }
+
   #requireSpace(path: string): void {
     if (this.machine.tree.freeBytes > 0) return;
     this.machine.events.record("disk-full");
@@ -356,6 +368,14 @@ export class DiskSession implements StorageDisk {
     if (access === forbiddenAccess) throw systemError("EBADF", `${path} is open to ${access}`);
     if (inode.type !== "file") throw systemError("EISDIR", path);
     return { path, file: inode };
+  }
+}
+
+/** Not a system error, which the writer would take for a refusal and hide. Only a resizable buffer starts at a page. */
+function requireWholePages(parts: readonly Uint8Array[], position: number): void {
+  for (const { buffer, byteOffset, length } of parts) {
+    assert.ok(buffer instanceof ArrayBuffer && buffer.resizable, "an uncached write needs an aligned buffer");
+    assert.deepEqual([position % pageBytes, byteOffset % pageBytes, length % pageBytes], [0, 0, 0]);
   }
 }
 

@@ -226,7 +226,7 @@ onEachDisk((newLocation) => {
 
   test("blob failure: after a failed write an upload keeps returning that error and leaves no staging file", async () => {
     const { store, disk, close, stagesOnDisk } = await opened();
-    const blob = blobOf(300_000);
+    const blob = blobOf(1_200_000); // more than one buffer
     const writer = await store.stage(blob.info.blobId, undefined);
     disk.before = ({ operation }) => {
       if (operation === "write") throw systemError("ENOSPC");

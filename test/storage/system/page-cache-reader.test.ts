@@ -29,6 +29,8 @@ async function reads(t: { after(task: () => Promise<void>): void }) {
     },
   });
   return {
+    cache,
+    fd,
     readCold: () => cache.read(fd, Buffer.alloc(sizeBytes), 0),
     read: (lastsMs = 0, position = 0, length = sizeBytes) => {
       isReading = false;
@@ -140,4 +142,17 @@ test("Page cache: reading a file again needs no pool thread to open it, and noti
   assert.equal(pooledOpens.mock.calls.filter((call) => call.arguments[0] === path).length, 1);
   rmSync(path);
   await assert.rejects(systemFiles.open(path, "read"), { code: "ENOENT" });
+});
+
+test("Page cache: a write past the cache leaves its bytes to the thread pool, even if they looked recent", async (t) => {
+  const { cache, fd, readCold } = await reads(t);
+  cache.recordOpen(fd);
+  cache.recordWrite(fd, 0, sizeBytes);
+  assert.equal(readCold(), sizeBytes);
+  cache.startBypass(fd);
+  cache.recordWrite(fd, 0, sizeBytes);
+  cache.endBypass(fd);
+  assert.equal(readCold(), undefined);
+  cache.recordWrite(fd, 0, sizeBytes);
+  assert.equal(readCold(), sizeBytes);
 });

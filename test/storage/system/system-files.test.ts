@@ -2,7 +2,8 @@ import assert from "node:assert/strict";
 import fs from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { test } from "node:test";
+import { type TestContext, test } from "node:test";
+import { BufferAccount, largeChunkBytes } from "../../../node/base/buffer-pool.ts";
 import { systemFiles } from "../../../node/storage/system/system-files.ts";
 
 type Done = (error: Error | null, written: number) => void;
@@ -40,4 +41,50 @@ test("System files: syncs leave one of four threads free, and the others follow 
     running.shift()?.done(expected[0] === 1 ? new Error("a failed sync frees its thread too") : null);
   }
   await syncs;
+});
+
+/** Opens a new file as a writer does. Returns undefined, and skips the test, if its file system has no uncached access. */
+async function uncachedFile(t: TestContext) {
+  const folder = fs.mkdtempSync(join(tmpdir(), "deposito-system-files-"));
+  const path = join(folder, "file");
+  const fd = await systemFiles.create(path);
+  const uncached = await systemFiles.open(path, "uncached").catch(() => undefined);
+  t.after(() => {
+    if (uncached !== undefined) systemFiles.close(uncached);
+    systemFiles.close(fd);
+    fs.rmSync(folder, { recursive: true });
+  });
+  if (uncached === undefined) t.skip("the temporary folder has no uncached access");
+  return uncached === undefined ? undefined : { path, fd, uncached };
+}
+
+test("System files: the pool's aligned buffers suit an uncached write, also when they are used again", async (t) => {
+  const file = await uncachedFile(t);
+  if (file === undefined) return;
+  for (const value of [1, 2]) {
+    const loan = new BufferAccount("writers").tryLendAligned(largeChunkBytes) ?? assert.fail();
+    await systemFiles.write(file.uncached, [loan.bytes.fill(value)], 0);
+    assert.ok(fs.readFileSync(file.path).equals(loan.bytes));
+    loan.end(true);
+  }
+});
+
+test("System files: uncached writes take one of four threads, and count against the threads of syncs", async (t) => {
+  const file = await uncachedFile(t);
+  if (file === undefined) return;
+  const running: { call: string; end: () => void }[] = [];
+  t.mock.method(fs, "writev", (_fd: number, _parts: unknown, _at: number, done: Done) =>
+    running.push({ call: "write", end: () => done(null, 1) }),
+  );
+  t.mock.method(fs, "fdatasync", (_fd: number, done: Done) => running.push({ call: "sync", end: () => done(null, 0) }));
+  const writes = [0, 1].map((at) => systemFiles.write(file.uncached, [Buffer.alloc(1)], at));
+  const syncs = [0, 1, 2].map(() => systemFiles.syncFile(file.fd));
+  await new Promise(setImmediate);
+  const started = running.map(({ call }) => call);
+  for (const { end } of running) {
+    end();
+    await new Promise(setImmediate);
+  }
+  await Promise.all([...writes, ...syncs]);
+  assert.deepEqual(started, ["write", "sync", "sync"]);
 });

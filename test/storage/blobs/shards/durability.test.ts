@@ -38,7 +38,7 @@ describe("File blob store: durability before acknowledgement", () => {
     test(`${how} is written, synced, renamed and its directory synced, in this order, before it is acknowledged`, async () => {
       await put(inSameShard(blobOf(200_000)));
       const order = disk.done.map((call) => call.operation).filter((operation) => operation !== "write");
-      assert.deepEqual(order, ["create", "sync-file", "rename", "sync-directory"]);
+      assert.deepEqual(order, ["create", "open", "sync-file", "rename", "sync-directory"]);
       const lastWrite = disk.done.findLastIndex((call) => call.operation === "write");
       assert.ok(lastWrite < disk.done.findIndex((call) => call.operation === "sync-file"));
       await harness.close();
@@ -55,7 +55,7 @@ describe("File blob store: durability before acknowledgement", () => {
       await writer.write(bytes);
       await writer.commit(info, checksumsOf(info.blobId, bytes).tableCrc);
       const order = disk.done.map((call) => call.operation).filter((operation) => operation !== "write");
-      assert.deepEqual(order, ["create", ...steps, "sync-directory"]);
+      assert.deepEqual(order, ["create", "open", ...steps, "sync-directory"]);
     }
     await harness.close();
   });

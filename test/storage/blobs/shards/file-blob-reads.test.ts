@@ -321,21 +321,21 @@ describe("File blob store: descriptors", () => {
 });
 
 describe("File blob store: memory", () => {
-  test("a writer buffers two batches of 256 KiB while the disk stalls, and then applies backpressure", async () => {
+  test("a writer buffers two batches of 1 MiB while the disk stalls, and then applies backpressure", async () => {
     disk = spyDisk();
     harness = await blobHarness({ disk, segments: onlyFiles });
     const stall = Promise.withResolvers<void>();
     const writer = await harness.store.stage(newBlobId(), undefined);
     disk.before = ({ operation }) => (operation === "write" ? stall.promise : undefined);
-    for (let written = 0; written < 7; written += 1) await writer.write(Buffer.alloc(blockBytes));
+    for (let written = 0; written < 32; written += 1) await writer.write(Buffer.alloc(blockBytes));
     let isAccepted = false;
-    const eighth = writer.write(Buffer.alloc(blockBytes)).then(() => {
+    const next = writer.write(Buffer.alloc(blockBytes)).then(() => {
       isAccepted = true;
     });
     await new Promise(setImmediate);
     assert.equal(isAccepted, false);
     stall.resolve();
-    await eighth;
+    await next;
     await writer.cancel();
     await harness.close();
   });
