@@ -11,6 +11,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { exitWithUsage, integerOption, readOptions } from "../scripts/options.ts";
 import { runOnHardDisk } from "./hard-disk/run-on-hard-disk.ts";
 import { describeMachine } from "./machine.ts";
+import { defaultFileCount, measureReplicaJobs } from "./replica-jobs.ts";
 import { measureStall, type StallRound, stalls, stallTableOf } from "./slow-node.ts";
 import { makeCertificates } from "./systems/certificates.ts";
 import { type ClusterShape, startDeposito, startServer, threeReplicas } from "./systems/deposito.ts";
@@ -80,7 +81,11 @@ const selected = comparisons().filter(
     new RegExp(values.beside ?? "").test(title) &&
     (hasSlowNode === true ? selectedStalls.length > 0 : hasWarmRows(peer) || select(firstWorkloads, peer).length > 0),
 );
-if (selected.length === 0) exitWithUsage(usage, "Nothing to measure: no workload of an installed system matches.");
+const jobsTitle = "Jobs on small files";
+const hasJobs =
+  new RegExp(values.beside ?? "").test(jobsTitle) && only.test(jobsTitle) && !values["hard-disk"] && !values.s3;
+if (selected.length === 0 && !hasJobs)
+  exitWithUsage(usage, "Nothing to measure: no workload of an installed system matches.");
 if (selected.some(({ peer }) => peer === "MinIO")) ensureMinioAddress();
 const parentFolder = values["hard-disk"] === true ? await runOnHardDisk() : tmpdir();
 
@@ -103,12 +108,25 @@ for (const comparison of selected) {
   process.stdout.write(`### ${comparison.title}\n\n${table}\n\n`);
   for (const processes of started) processes.kill();
 }
+if (hasJobs) {
+  log(jobsTitle);
+  const fileCount = values.quick === true ? 2000 : defaultFileCount;
+  const table = await measureReplicaJobs({ checkouts: listCheckouts(), fileCount, newProcesses });
+  process.stdout.write(`### ${jobsTitle}\n\n${table}\n\n`);
+}
 process.exit();
+
+function listCheckouts(): readonly { readonly name: string; readonly path: string }[] {
+  const { against } = values;
+  return [
+    { name: "deposito", path: here },
+    ...(against === undefined ? [] : [{ name: against, path: resolve(against) }]),
+  ];
+}
 
 function comparisons(): readonly Comparison[] {
   const { against, s3 } = values;
-  const checkouts = [{ name: "deposito", path: here }];
-  if (against !== undefined) checkouts.push({ name: against, path: resolve(against) });
+  const checkouts = listCheckouts();
   const clusters = (shape: ClusterShape, settings?: () => ServerSettings): readonly Start[] =>
     checkouts.map(
       ({ name, path }) =>
