@@ -32,7 +32,14 @@ import { isReadable, trimHolders } from "../placement/holders.ts";
 import { memberInEpoch } from "../placement/members.ts";
 import { nodeReplicaCount } from "../placement/remote-replica.ts";
 import type { Draft } from "../tables/draft.ts";
-import { readCluster, readFileByBlob, readLastReport, readMembers, readReplica } from "../tables/read-rows.ts";
+import {
+  readCluster,
+  readFileByBlob,
+  readLastReport,
+  readMembers,
+  readReplica,
+  readTask,
+} from "../tables/read-rows.ts";
 
 export function decideReports(
   draft: Draft,
@@ -52,7 +59,8 @@ function isStaleReport(draft: Draft, { node, membershipEpoch, position }: LastRe
 }
 
 function applyReport(draft: Draft, cluster: ClusterState, member: MemberRecord, report: ReplicaReport): void {
-  const row = readReplica(draft, member.id, report.blobId);
+  // Nearly every report ends a task, and a replica with a task is not present, so the blob's row can stay unread.
+  const row = readTask(draft, member.id, report.blobId) ?? readReplica(draft, member.id, report.blobId);
   // Bytes without a row are an orphaned blob.
   if (row === undefined) return;
   switch (report.type) {

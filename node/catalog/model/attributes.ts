@@ -93,6 +93,7 @@ const managementAttributes: readonly (keyof FileAttributes)[] = [
 
 /** Whether a download returns the same attributes for both. The `managementAttributes` are ignored. */
 export function isSameForReaders(one: FileAttributes | undefined, other: FileAttributes | undefined): boolean {
+  if (one === other) return true;
   const blanked = Object.fromEntries(managementAttributes.map((name) => [name, undefined]));
   return isDeepStrictEqual({ ...one, ...blanked }, { ...other, ...blanked });
 }

@@ -40,7 +40,7 @@ export function trimHolders(
   const { members } = cluster;
   const counted = holders.filter((holder) => holderStatusOf(holder, members) === "counted");
   const up = hasFeature(cluster.level, "zoneAwareTrimming") ? knownUp(holders, ranking) : holders;
-  const kept = byKeepPriority(counted, cluster, up).slice(0, wanted);
+  const kept = counted.length <= wanted ? counted : byKeepPriority(counted, cluster, up).slice(0, wanted);
   const verified = countPresent(kept.filter((holder) => up.includes(holder)));
   let unassigned = wanted - kept.length;
   const placement = placementMembers(members);
