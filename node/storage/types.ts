@@ -267,6 +267,8 @@ export interface BlobStore {
   store(blobs: readonly SmallBlob[]): Promise<readonly StoreResult[]>;
   /** Opens a visible blob. @throws {DepositoError} `blob-not-found`; `blob-damaged` if its header is damaged. */
   open(blobId: BlobId): Promise<BlobReader>;
+  /** False if `open` would not find this blob of up to `maxSegmentBlobBytes`. It opens no file. */
+  mayHoldSmall(blobId: BlobId): boolean;
   /**
    * Yields the verified bytes of a blob that will be part of a linked blob, and adds them to that blob's `table`. A
    * chunk is valid only until the iterator is advanced. With `skipsBlocks`, a block whose stored CRC is all that the

@@ -375,9 +375,12 @@ export class BlobHolder implements LocalDisk {
    * not just the header: a pull often follows the discovery of a damaged replica, which is still on disk.
    */
   async #findIntactCopy(info: BlobInfo): Promise<WriteSequence | undefined> {
+    const { blobs } = this.#options;
+    // Nearly every pulled blob is absent, and `open` needs several system calls to be sure of that.
+    if (info.sizeBytes <= blobs.maxSegmentBlobBytes && !blobs.mayHoldSmall(info.blobId)) return undefined;
     let reader: BlobReader;
     try {
-      reader = await this.#options.blobs.open(info.blobId);
+      reader = await blobs.open(info.blobId);
     } catch (error) {
       return this.#handleUnreadable(info, error);
     }
@@ -396,7 +399,7 @@ export class BlobHolder implements LocalDisk {
       }
       if (!digest.matches(sha256)) return undefined;
       // A concurrent request may be storing the blob, which is readable before it is durable.
-      await this.#options.blobs.ensureDurable(info.blobId);
+      await blobs.ensureDurable(info.blobId);
       return (await this.#isStillStored(info.blobId, writeSequence)) ? writeSequence : undefined;
     } catch (error) {
       return this.#handleUnreadable(info, error);

@@ -1,23 +1,25 @@
 /**
  * Both sides of the `read` call, which fetches a verified byte range of a blob from a peer. Small ranges come in one
- * response; large ones are streamed.
+ * response; large ones are streamed. A read of a small blob can name further ones, which then share the response.
  */
 
 import { totalLength } from "../../base/chunks.ts";
-import { hasCode } from "../../base/errors.ts";
+import { DepositoError, hasCode, isFatalError } from "../../base/errors.ts";
 import { unlessAborted } from "../../base/flow/abort.ts";
 import type { BlobId, NodeId } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import { freeBuffer } from "../../base/transient-buffers.ts";
 import type { BlobInfo } from "../../catalog/model/types.ts";
 import { blockBytes } from "../../storage/blobs/blob-format.ts";
-import type { ConnectionKind, ConnectionPool } from "../rpc/connection-pool.ts";
+import { inParallel } from "../../storage/blobs/in-parallel.ts";
+import type { LocalHolder } from "../../storage/local-holder.ts";
+import type { ConnectionPool } from "../rpc/connection-pool.ts";
 import { type Exchange, encodeMessage } from "../rpc/exchange.ts";
 import { type CallHandler, malformedCall, reportLoss } from "../rpc/serve-calls.ts";
 import { frameHeaderBytes } from "../transport/frames.ts";
 import { unreachableError } from "../transport/handshake.ts";
 import type { BlobRead } from "../types.ts";
-import { decodeBlobId, isNonNegativeInteger, malformedResponse } from "./arguments.ts";
+import { decodeBlobId, decodeList, isNonNegativeInteger, malformedResponse } from "./arguments.ts";
 
 interface RangeRequest {
   readonly start: number;
@@ -36,8 +38,11 @@ const maxSharedBytes = 64 * 1024;
  * per call.
  */
 const maxStreams = 16;
-/** How many small blobs are read ahead. */
-const readsAhead = 8;
+/** A call ends at its first blob that fails, and the next call names the rest again. So a call names only this many. */
+const maxBlobsPerCall = 128;
+/** How many of them the peer reads from its disk at a time. */
+const readConcurrency = 8;
+const maxCallBytes = 2 * 1024 * 1024;
 const maxBufferedReadBytes = 8 * 1024 * 1024;
 const pieceBytes = 256 * 1024;
 /** What precedes the bytes in the frame that answers a buffered read. */
@@ -62,7 +67,7 @@ async function* readInParts(
     // Stop at a block boundary, because the peer verifies whole blocks.
     const blockEnd = offset - (offset % blockBytes) + blockBytes;
     const part = { blobId, start: offset, end: end - offset <= maxSharedBytes ? end : blockEnd };
-    return unlessAborted(signal, readBuffered(pool, "shared", part));
+    return unlessAborted(signal, readBuffered(pool, part));
   };
   let part = await readPartAt(start);
   yield startMarker;
@@ -132,17 +137,36 @@ export async function* readBlobs(
   blobs: readonly BlobInfo[],
   signal: AbortSignal,
 ): AsyncGenerator<BlobRead> {
-  const pending: Promise<BlobRead>[] = [];
-  for (let next = 0; next < blobs.length || pending.length > 0;) {
-    for (const { blobId, sizeBytes } of blobs.slice(next, next + readsAhead - pending.length)) {
-      const read = readBuffered(pool, "copies", { blobId, start: 0, end: sizeBytes });
-      const result = read.then((bytes) => ({ bytes }), toFailedRead);
-      result.catch(() => undefined); // the consumer may stop before it awaits this result
-      pending.push(result);
-      next += 1;
-    }
-    const first = pending.shift();
-    if (first !== undefined) yield await unlessAborted(signal, first);
+  for (let next = 0; next < blobs.length;) {
+    signal.throwIfAborted();
+    const reads = await unlessAborted(signal, readLeading(pool, blobsOfCall(blobs, next)));
+    next += reads.length;
+    yield* reads;
+  }
+}
+
+function blobsOfCall(blobs: readonly BlobInfo[], start: number): readonly BlobInfo[] {
+  const named = blobs.slice(start, start + maxBlobsPerCall);
+  let totalBytes = 0;
+  return named.filter(({ sizeBytes }, at) => (totalBytes += sizeBytes) <= maxCallBytes || at === 0);
+}
+
+/**
+ * Returns the result for the first blob, and the bytes of as many following ones as the peer has sent. It stops before
+ * a blob that it cannot read, and a peer of 0.10.0 stops after the first.
+ */
+async function readLeading(pool: ConnectionPool, blobs: readonly BlobInfo[]): Promise<readonly BlobRead[]> {
+  const [first, ...following] = blobs as readonly [BlobInfo, ...BlobInfo[]];
+  const extra = following.length === 0 ? undefined : following.map(({ blobId, sizeBytes }) => [blobId, sizeBytes]);
+  try {
+    const { args, bytes } = await pool.call("copies", "read", [first.blobId, 0, first.sizeBytes, true], { extra });
+    let offset = 0;
+    const sent = blobs.slice(0, 1 + (isNonNegativeInteger(args) ? args : 0));
+    const reads = sent.map(({ sizeBytes }) => ({ bytes: bytes.subarray(offset, (offset += sizeBytes)) }));
+    if (offset !== bytes.length) throw malformedResponse(pool.peer, "response to a read");
+    return reads;
+  } catch (error) {
+    return [toFailedRead(error)];
   }
 }
 
@@ -154,19 +178,19 @@ function toFailedRead(error: unknown): BlobRead {
 
 async function readBuffered(
   pool: ConnectionPool,
-  kind: ConnectionKind,
   { blobId, start, end }: Omit<RangeRequest, "signal">,
 ): Promise<Buffer> {
-  const { bytes } = await pool.call(kind, "read", [blobId, start, end, true]);
+  const { bytes } = await pool.call("shared", "read", [blobId, start, end, true]);
   if (bytes.length !== end - start) throw malformedResponse(pool.peer, "response to a read");
   return bytes;
 }
 
 /**
  * Serves `[blob id, start, end, buffered]`. A buffered range is verified in full before it is sent; any other range is
- * verified and sent piece by piece.
+ * verified and sent piece by piece. After a buffered range follow the blobs that `extra` lists as `[blob id, size]`, and
+ * the response says how many of them it holds.
  */
-export const serveRead: CallHandler = async ({ args, exchange, services }) => {
+export const serveRead: CallHandler = async ({ args, extra, exchange, services }) => {
   const [id, start, end, wantsBuffered] = Array.isArray(args) ? (args as readonly unknown[]) : [];
   if (
     !isNonNegativeInteger(start) ||
@@ -176,6 +200,7 @@ export const serveRead: CallHandler = async ({ args, exchange, services }) => {
   )
     throw malformedCall("a valid byte range");
   const blobId = decodeBlobId(id);
+  const following = wantsBuffered === true ? decodeFollowing(extra ?? []) : [];
   const buffered: Uint8Array[] = [];
   let readBytes = 0;
   try {
@@ -200,5 +225,37 @@ export const serveRead: CallHandler = async ({ args, exchange, services }) => {
     throw error;
   }
   invariant(readBytes === end - start, () => `the holder read ${readBytes} of ${end - start} bytes`);
-  return { bytes: buffered };
+  if (following.length === 0) return { bytes: buffered };
+  const contents = await readUntilFailure(services.holder, following);
+  return { args: contents.length, bytes: [...buffered, ...contents.flat()] };
 };
+
+type WholeBlob = Pick<BlobInfo, "blobId" | "sizeBytes">;
+
+function decodeFollowing(extra: unknown): readonly WholeBlob[] {
+  let totalBytes = 0;
+  const blobs = decodeList(extra, (row) => {
+    const [id, sizeBytes] = Array.isArray(row) ? (row as readonly unknown[]) : [];
+    if (!isNonNegativeInteger(sizeBytes)) throw malformedCall("a size for each blob");
+    totalBytes += sizeBytes;
+    return { blobId: decodeBlobId(id), sizeBytes };
+  });
+  if (blobs.length >= maxBlobsPerCall || totalBytes > maxCallBytes)
+    throw malformedCall(`at most ${maxBlobsPerCall} blobs, with ${maxCallBytes} bytes after the first`);
+  return blobs;
+}
+
+/** Returns the chunks of each blob before the first that fails. The caller's next call starts with that one, and gets its error. */
+async function readUntilFailure(holder: LocalHolder, blobs: readonly WholeBlob[]): Promise<readonly Uint8Array[][]> {
+  let hasFailed = false;
+  const contents = await inParallel(blobs, readConcurrency, async ({ blobId, sizeBytes }) => {
+    try {
+      return hasFailed ? undefined : await Array.fromAsync(await holder.read(blobId, { start: 0, end: sizeBytes }));
+    } catch (error) {
+      if (!(error instanceof DepositoError) || isFatalError(error)) throw error;
+      hasFailed = true;
+      return undefined;
+    }
+  });
+  return contents.slice(0, hasFailed ? contents.indexOf(undefined) : undefined) as Uint8Array[][];
+}

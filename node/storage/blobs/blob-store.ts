@@ -246,6 +246,11 @@ export class BlobStoreOnDisk implements BlobStore {
     return this.#track(() => this.#open(blobId));
   }
 
+  mayHoldSmall(blobId: BlobId): boolean {
+    const { segments, shards } = this.#parts;
+    return segments.mayHold(blobId) || shards.shardFor(blobId).mayHoldSmall;
+  }
+
   async *readPart(
     { blobId, sizeBytes, sha256 }: BlobInfo,
     table?: BlockTable,

@@ -429,6 +429,7 @@ function storeWith(calls: Partial<BlobStore>): BlobStore {
     readPart: (...part) => store.readPart(...part),
     stageLinked: (blobId) => store.stageLinked(blobId),
     maxSegmentBlobBytes: store.maxSegmentBlobBytes,
+    mayHoldSmall: (blobId) => store.mayHoldSmall(blobId),
     store: (blobs) => store.store(blobs),
     open: (blobId) => store.open(blobId),
     readUnverified: (...which) => store.readUnverified(...which),

@@ -210,21 +210,30 @@ test("readBlobs: any other read error fails only that blob, which is not reporte
   assert.deepEqual(holder.lost, []);
 });
 
-test("readBlobs: reads only a few blobs ahead of the consumer", async () => {
+test("readBlobs: one call reads many blobs, but only a few MiB ahead of the consumer", async () => {
   const { coordinator, holder } = await pair();
-  const wanted = Array.from({ length: 30 }, (_, at) => blobInfoOf(bytesOf(`${at}`)));
-  for (const [at, info] of wanted.entries()) holder.holder.put(info, bytesOf(`${at}`));
+  const wanted = Array.from({ length: 30 }, (_, at) => blobInfoOf(Buffer.alloc(100_000, at)));
+  for (const [at, info] of wanted.entries()) holder.holder.put(info, Buffer.alloc(100_000, at));
   const read = holder.holder.read.bind(holder.holder);
   let readCount = 0;
   holder.holder.read = (blobId, range) => {
     readCount += 1;
     return read(blobId, range);
   };
-  const reads = coordinator.client().readBlobs(holder.id, wanted, neverAborted);
-  for await (const _ of reads) {
-    assert.ok(readCount <= 8, `${readCount} read`);
-    break;
-  }
+  const countsAtArrival = new Set<number>();
+  for await (const _ of coordinator.client().readBlobs(holder.id, wanted, neverAborted)) countsAtArrival.add(readCount);
+  assert.deepEqual([...countsAtArrival], [20, 30]);
+});
+
+test("readBlobs: a peer of 0.10.0, which sends only the first blob of a call, is asked for each", async () => {
+  const { cluster, coordinator, holder } = await pair();
+  const contents = ["one", "two", "three"];
+  const unsent = contents.values();
+  await startFakePeer(cluster, holder.id, ({ number }, connection) => {
+    connection.send(encodeMessage("answer", number, null, [bytesOf(unsent.next().value ?? "")]), "urgent");
+  });
+  const wanted = contents.map((content) => blobInfoOf(bytesOf(content)));
+  assert.deepEqual(await readEach(coordinator.client().readBlobs(holder.id, wanted, neverAborted)), contents);
 });
 
 test("readBlobs: a broken connection fails the blobs that have not arrived", async () => {
@@ -256,9 +265,13 @@ test("readBlobs: the call ends when the reader stops early or aborts, or when ca
   await assert.rejects(async () => {
     for await (const _ of client.readBlobs(holder.id, wanted, reader.signal)) reader.abort(reason);
   }, reason);
-  await assert.rejects(async () => {
-    for await (const _ of client.readBlobs(holder.id, wanted, neverAborted)) client.abortCalls(holder.id);
-  }, failsWith("peer-unreachable"));
+  const read = holder.holder.read.bind(holder.holder);
+  holder.holder.read = (blobId, range) => {
+    client.abortCalls(holder.id);
+    holder.holder.read = read;
+    return read(blobId, range);
+  };
+  await assert.rejects(readEach(client.readBlobs(holder.id, wanted, neverAborted)), failsWith("peer-unreachable"));
   assert.equal((await readEach(client.readBlobs(holder.id, wanted, neverAborted))).length, 30);
   assert.deepEqual([holder.lost, holder.fatal], [[], []]);
 });
