@@ -507,8 +507,9 @@ export class DepositoClient extends ClusterView {
   }
 
   /**
-   * Returns a client with `put`, `edit`, `move` and `remove` for programs that make many calls concurrently. Calls that
-   * are made while a request is in flight share the next request; large files are uploaded separately.
+   * Returns a client with `put`, `copy`, `edit`, `move` and `remove` for programs that make many calls concurrently.
+   * Calls that are made while a request is in flight share the next request; large files are uploaded
+   * separately.
    */
   batch({ signal }: Abortable = {}): BatchingClient {
     return new BatchingClient(this.connection, this, signal);

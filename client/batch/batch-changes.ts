@@ -6,7 +6,7 @@
 import { digestHeader, sha256Of } from "../base/sha256.ts";
 import { type Connection, readJson } from "../connection/connection.ts";
 import type { ChangeResult, ChangesResponse } from "../wire/batch.ts";
-import type { EditRequest, FileRecordJson } from "../wire.ts";
+import type { CopyRequest, EditRequest, FileRecordJson } from "../wire.ts";
 import { inBatches, type Many, runBatches } from "./in-batches.ts";
 import { type FailedFile, toFileResult } from "./results.ts";
 import { retryBatch } from "./retry-batch.ts";
@@ -47,10 +47,11 @@ export type RemovalResult = Removal | FailedFile;
 export type EditResult = FileRecordJson | FailedFile;
 
 /** One item in the request body. */
-interface ChangeJson extends FileToRemove {
+export interface ChangeJson extends FileToRemove {
   readonly ifNoneMatch?: string | undefined;
   readonly remove?: true;
   readonly edit?: EditRequest;
+  readonly copy?: CopyRequest;
   readonly deposit?: object;
 }
 

@@ -6,11 +6,14 @@
 import { type FileMetadata, pickMetadata } from "../base/file-metadata.ts";
 import type { Source } from "../base/source.ts";
 import type { Connection } from "../connection/connection.ts";
+import { DepositoProblem } from "../errors.ts";
+import type { CopyOptions } from "../operations/copy.ts";
 import type { PutOptions } from "../upload/deposit.ts";
 import type { ChangeResult } from "../wire/batch.ts";
 import type { DepositAnswerJson, EditRequest, FileRecordJson } from "../wire.ts";
 import {
   BatchChanges,
+  type ChangeJson,
   changeFiles,
   type EditOptions,
   type FileToEdit,
@@ -27,6 +30,7 @@ import { type FileToPut, readSmall, type SmallFile, smallBytes } from "./upload-
 interface SingleFileClient {
   put(name: string, source: Source, options?: PutOptions): Promise<DepositAnswerJson>;
   edit(name: string, change: EditRequest, options?: EditOptions): Promise<FileRecordJson>;
+  copy(from: string, name: string, options?: CopyOptions): Promise<DepositAnswerJson>;
 }
 
 /** A deposit of content that the file with this name may already have. */
@@ -45,6 +49,7 @@ export class BatchingClient implements SingleFileClient {
   readonly #signal: AbortSignal | undefined;
   readonly #puts: CallBatcher<SmallFile, DepositAnswerJson>;
   readonly #digests: CallBatcher<DigestDeposit, ChangeResult>;
+  readonly #copies: CallBatcher<ChangeJson, ChangeResult>;
   readonly #edits: CallBatcher<FileToEdit, FileRecordJson>;
   readonly #moves: CallBatcher<FileToEdit, Moved>;
   readonly #removals: CallBatcher<FileToRemove, Removal>;
@@ -54,13 +59,14 @@ export class BatchingClient implements SingleFileClient {
   constructor(connection: Connection, fallback: SingleFileClient, signal: AbortSignal | undefined) {
     this.#fallback = fallback;
     this.#signal = signal;
-    this.#digests = new CallBatcher((files) => {
+    this.#digests = new CallBatcher((files: readonly DigestDeposit[]) => {
       const changes = files.map(({ name, sha256, size, ...metadata }) => ({
         name,
         deposit: { ...pickMetadata(metadata), sha256, size },
       }));
       return changeFiles(connection, changes, signal);
     }, jsonBytesOf);
+    this.#copies = new CallBatcher((changes) => changeFiles(connection, changes, signal), jsonBytesOf);
     const putOne = ({ name, source, ...fileOptions }: FileToPut) =>
       fallback.put(name, source, { ...fileOptions, signal });
     const puts = new BatchPuts(connection, { signal, checkExisting: false }, putOne);
@@ -119,6 +125,20 @@ export class BatchingClient implements SingleFileClient {
     return file.size > smallBytes ? undefined : (await this.#gets.submit(file)).file;
   }
 
+  /** A request is answered when all its copies are made, so `DepositoClient.copy` suits large files better. */
+  async copy(from: string, name: string, options: CopyOptions = {}): Promise<DepositAnswerJson> {
+    const { ifMatch: fromIfMatch, overwrite, replaces: ifMatch, signal } = options;
+    const copy = { ...pickMetadata(options), from, fromIfMatch };
+    const change = { name, ifMatch, ifNoneMatch: overwrite === false ? "*" : undefined, copy };
+    try {
+      return (await this.#copies.submit(change, signal)) as DepositAnswerJson;
+    } catch (error) {
+      // The whole request was refused: for another call's options, or by a node of 0.10.0, which copies no batches.
+      if (!(error instanceof DepositoProblem) || error.slug !== "invalid-body") throw error;
+      return await this.#fallback.copy(from, name, { ...options, signal: signal ?? this.#signal });
+    }
+  }
+
   edit(name: string, change: EditRequest, options: EditOptions = {}): Promise<FileRecordJson> {
     const { ifMatch, waitSeconds } = options;
     if (waitSeconds !== undefined) return this.#fallback.edit(name, change, options);
@@ -138,6 +158,6 @@ export class BatchingClient implements SingleFileClient {
 }
 
 /** An upper bound on the JSON size, which keeps a batch of long names within the node's request size limit. */
-function jsonBytesOf(file: DigestDeposit): number {
+function jsonBytesOf(file: object): number {
   return 3 * JSON.stringify(file).length;
 }

@@ -5,6 +5,7 @@
 
 import { z } from "zod";
 import {
+  copyRequest,
   depositOutcome,
   depositResponse,
   editRequest,
@@ -58,6 +59,7 @@ const changedFile = {
 const change = z.union([
   z.strictObject({ ...changedFile, remove: z.literal(true).meta({ type: "boolean" }) }),
   z.strictObject({ ...changedFile, edit: editRequest }),
+  z.strictObject({ ...changedFile, copy: copyRequest }),
   z.strictObject({
     ...changedFile,
     deposit: z

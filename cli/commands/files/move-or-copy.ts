@@ -6,10 +6,7 @@
 import { shellQuote } from "../../../client/display/shell-quote.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import type { Session } from "../../session.ts";
-import { listPrefix } from "../../stored-files/list-prefix.ts";
 import { unlessNotFound, withResolvedName } from "../../stored-files/resolve-name.ts";
-import type { AdaptiveConcurrency } from "../../transfer/adaptive-concurrency.ts";
-import { inParallel } from "../../transfer/in-parallel.ts";
 
 /** The part that differs between `mv` and `cp`. */
 export interface MoveOrCopy {
@@ -55,21 +52,6 @@ async function moveOrCopyFolder(folder: string, to: string, operation: MoveOrCop
     throw new CommandError("usage", `the destination ${to} is the source folder ${folder} or is inside it`);
   await operation.beforeWriting?.(to);
   await operation.applyToFolder(folder, to);
-}
-
-/** Calls `apply` with the old and the new name of each file in a folder. Returns whether there were any. */
-export async function forEachFile(
-  session: Session,
-  [folder, to]: readonly [string, string],
-  { concurrency, deletes }: { readonly concurrency: number | AdaptiveConcurrency; readonly deletes: boolean },
-  apply: (name: string, to: string) => Promise<void>,
-): Promise<boolean> {
-  let hasFiles = false;
-  await inParallel(listPrefix(session, folder, { deletes }), concurrency, async ({ name }) => {
-    hasFiles = true;
-    await session.attempt(name, () => apply(name, to + name.slice(folder.length)));
-  });
-  return hasFiles;
 }
 
 function asFolder(name: string): string {

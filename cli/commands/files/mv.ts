@@ -8,7 +8,7 @@ import { clusterCommand } from "../../cluster-command.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import type { CommonOptions, Session } from "../../session.ts";
 import { alreadyExistsText, toAlreadyExistsError } from "../../stored-files/already-exists.ts";
-import { emptyPrefixError } from "../../stored-files/list-prefix.ts";
+import { emptyPrefixError, listPrefix } from "../../stored-files/list-prefix.ts";
 import {
   earlierDeletionWarner,
   readPublications,
@@ -18,7 +18,8 @@ import {
 } from "../../stored-files/move-effects.ts";
 import { isPreconditionFailure, unlessNotFound } from "../../stored-files/resolve-name.ts";
 import { batchConcurrency } from "../../transfer/adaptive-concurrency.ts";
-import { forEachFile, moveOrCopy } from "./move-or-copy.ts";
+import { inParallel } from "../../transfer/in-parallel.ts";
+import { moveOrCopy } from "./move-or-copy.ts";
 
 interface MvOptions extends CommonOptions {
   readonly new?: boolean;
@@ -112,15 +113,15 @@ async function planFolder(session: Session, [from, to]: Rename, options: MvOptio
   const rules = await client.rules.move(from, to, { dryRun: true, signal });
   if (rules.reason !== undefined && rules.reason !== "source-has-files") reportRules(session, [from, to], rules);
   const warn = await warnerFor(session, [from, to], bringsRules(rules));
-  const hasFiles = await forEachFile(
-    session,
-    [from, to],
-    { concurrency: batchConcurrency, deletes: true },
-    async (name, newName) => {
+  let hasFiles = false;
+  await inParallel(listPrefix(session, from, { deletes: true }), batchConcurrency, async ({ name }) => {
+    hasFiles = true;
+    const newName = to + name.slice(from.length);
+    await session.attempt(name, async () => {
       await predictMove(session, name, newName, options);
       warn(name, newName);
-    },
-  );
+    });
+  });
   if (!hasFiles && !bringsRules(rules)) throw emptyPrefixError(session, from);
   await printConsequences(session, consequences);
 }

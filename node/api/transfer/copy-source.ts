@@ -23,8 +23,8 @@ export function copiedAttributes({ attributes }: Pick<FileRecord, "attributes">)
 
 /**
  * The request fields that make a deposit a copy of a whole file. The holders read their own replicas of the source; the
- * coordinator reads it only if none of them can. An encrypted file is copied as it is sealed, which needs no key: the
- * deposit then takes the source's stored attributes, whose digests are hidden.
+ * coordinator reads it if it is small, or if none of them can. An encrypted file is copied as it is sealed, which needs
+ * no key: the deposit then takes the source's stored attributes, whose digests are hidden.
  */
 export function copyDepositFields(
   response: ApiResponse,
@@ -49,12 +49,21 @@ export async function* readSource(
   range: Parameters<Retrieval["read"]>[0],
   onChunk: (chunk: Uint8Array) => void = () => undefined,
 ): AsyncGenerator<Uint8Array> {
-  const disconnect = new AbortController();
-  response.once("close", () =>
-    disconnect.abort(new DepositoError("upload-aborted", "the client disconnected before the copy finished")),
-  );
-  for await (const chunk of source.read(range, disconnect.signal, delayForRemote(response))) {
+  for await (const chunk of source.read(range, disconnectOf(response), delayForRemote(response))) {
     onChunk(chunk);
     yield copyTransient(chunk);
   }
+}
+
+/** One signal for each response, because a batch reads hundreds of files at once. */
+const disconnects = new WeakMap<ApiResponse, AbortSignal>();
+
+function disconnectOf(response: ApiResponse): AbortSignal {
+  return disconnects.getOrInsertComputed(response, () => {
+    const disconnect = new AbortController();
+    response.once("close", () =>
+      disconnect.abort(new DepositoError("upload-aborted", "the client disconnected before the copy finished")),
+    );
+    return disconnect.signal;
+  });
 }

@@ -1,6 +1,6 @@
 /**
- * Deposits, edits or removes many files in one request. Each file runs through the single-file operation, but the
- * commands share log entries (`request/batch-proposer.ts`). A retry replays the result of each file that an earlier
+ * Deposits, copies, edits or removes many files in one request. Each file runs through the single-file operation, but
+ * the commands share log entries (`request/batch-proposer.ts`). A retry replays the result of each file that an earlier
  * attempt has changed.
  */
 
@@ -16,6 +16,7 @@ import { readFile } from "../../catalog/tables/read-rows.ts";
 import type { Replication } from "../../consensus/types.ts";
 import { shownSha256 } from "../../encryption/digests.ts";
 import type { ClusterKeys } from "../../encryption/types.ts";
+import { maxBufferedBodyBytes } from "../deposit/body-reader.ts";
 import { fileToCopy } from "../modify/move-copy.ts";
 import type { PreviousAttempt } from "../request/batch-idempotency.ts";
 import { BatchProposer } from "../request/batch-proposer.ts";
@@ -25,11 +26,13 @@ import { changeOne, depositOne, settleEach } from "./items.ts";
 import type { BatchContext, BatchOperations, ChangeResult, FileChange, ItemResult, SmallDeposit } from "./types.ts";
 
 /**
- * Limits on the S3 version moves in one batch. They copy concurrently, and each copy is an orphaned blob until the last
- * ends.
+ * Limits on the files that one batch copies, for a copy or for the move of an S3 version. They copy concurrently, and
+ * each copy is an orphaned blob until the last ends.
  */
 const maxCopies = 64;
 const maxCopiedBytes = 256 * 1024 * 1024;
+/** Small files share their calls and syncs, but pass through memory: 256 of 16 KiB fill a batch, or 64 of 64 KiB. */
+const minSmallShare = 1 / 4;
 
 export interface BatchOptions {
   readonly replication: Pick<Replication, "catalog" | "propose">;
@@ -82,8 +85,10 @@ export function batchOperations(options: BatchOptions, service: FileOperations):
         return effect && replayChange(options, context, change, effect);
       };
       const run = (change: FileChange, itemContext: RequestContext) => changeOne(service, itemContext, change);
-      const copied = (change: FileChange) =>
-        change.type === "edit" ? fileToCopy(catalog, context.grant, change, clock.wallMs()) : undefined;
+      const copied = (change: FileChange) => {
+        if (change.type === "copy") return readFile(catalog, context.grant.clientId, change.from);
+        return change.type === "edit" ? fileToCopy(catalog, context.grant, change, clock.wallMs()) : undefined;
+      };
       for (const chunk of splitIndependent(changes, copied))
         results.push(...(await runBatch(context, chunk, run, replay)));
       return results;
@@ -104,18 +109,23 @@ function* splitIndependent(
   const names = new Set<string>();
   for (const change of changes) {
     const changeNames = namesOf(change);
-    if (copies === maxCopies || copiedBytes >= maxCopiedBytes || changeNames.some((name) => names.has(name))) {
+    if (copies >= maxCopies || copiedBytes >= maxCopiedBytes || changeNames.some((name) => names.has(name))) {
       yield chunk;
       chunk = [];
       [copies, copiedBytes] = [0, 0];
       names.clear();
     }
     const file = copied(change);
-    if (file !== undefined) [copies, copiedBytes] = [copies + 1, copiedBytes + file.blob.sizeBytes];
+    if (file !== undefined) [copies, copiedBytes] = [copies + shareOf(change, file), copiedBytes + file.blob.sizeBytes];
     chunk.push(change);
     for (const name of changeNames) names.add(name);
   }
   if (chunk.length > 0) yield chunk;
+}
+
+/** How much of `maxCopies` the change takes. */
+function shareOf({ type }: FileChange, { blob }: FileRecord): number {
+  return type === "copy" ? Math.min(1, Math.max(minSmallShare, blob.sizeBytes / maxBufferedBodyBytes)) : 1;
 }
 
 /** @throws {DepositoError} `precondition-failed` */
@@ -132,6 +142,15 @@ function replayChange(
     const hasBytes = ({ blob }: FileRecord) => shownSha256(clusterKeys, blob) === change.sha256;
     const record = requireUnchanged(catalog, context, change.name, hasBytes);
     return { type: "deposited", outcome: outcomeOf(effect), record };
+  }
+  if (change.type === "copy") {
+    // The source may have changed since, so it cannot tell whether the file is still this copy.
+    const isOwn = (record: FileRecord) => context.idempotency?.isLater(record) === false;
+    return {
+      type: "deposited",
+      outcome: outcomeOf(effect),
+      record: requireUnchanged(catalog, context, change.name, isOwn),
+    };
   }
   const { name, newName = name, metadata } = change;
   return {
@@ -164,8 +183,9 @@ function requireUnchanged(
   );
 }
 
-/** The names of the files that the change affects. */
+/** The names of the files that the change reads or writes. */
 export function namesOf(change: FileChange): readonly FileName[] {
+  if (change.type === "copy") return [change.name, change.from];
   return change.type === "edit" && change.newName !== undefined ? [change.name, change.newName] : [change.name];
 }
 

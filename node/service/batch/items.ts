@@ -1,6 +1,7 @@
 /** Runs the items of a batch request through the single-file operations. */
 
 import { DepositoError } from "../../base/errors.ts";
+import { maxBufferedBodyBytes } from "../deposit/body-reader.ts";
 import type { Body, FileOperations } from "../request/file-requests.ts";
 import type { DepositResult, RequestContext } from "../types.ts";
 import type { BatchContext, ChangeResult, FileChange, ItemResult, SmallDeposit } from "./types.ts";
@@ -51,12 +52,18 @@ function bodyOf(bytes: Uint8Array): Body {
 
 export async function changeOne(
   service: FileOperations,
-  context: RequestContext,
+  context: RequestContext & Pick<BatchContext, "onCopy">,
   change: FileChange,
 ): Promise<ChangeResult> {
   switch (change.type) {
     case "deposit":
       return await depositWithoutBytes(service, context, change);
+    case "copy": {
+      const { name, preconditions } = change;
+      const request = { ...context, ...(await change.describe()), name, preconditions };
+      if ((request.declaredBytes ?? 0) > maxBufferedBodyBytes) context.onCopy?.();
+      return { type: "deposited", ...(await service.deposit(request)) };
+    }
     case "edit":
       return { type: "edited", record: await service.edit({ ...context, ...change }) };
     case "remove": {

@@ -1,4 +1,4 @@
-/** The request and result types of the batch operations, which deposit, edit or remove many files in one request. */
+/** The request and result types of the batch operations, which deposit, copy, edit or remove many files in one request. */
 
 import type { DepositoError } from "../../base/errors.ts";
 import type { Sha256 } from "../../base/ids.ts";
@@ -7,7 +7,7 @@ import type { FileMetadata } from "../../catalog/model/file-metadata.ts";
 import type { FileName } from "../../catalog/model/names.ts";
 import type { FileRecord } from "../../catalog/model/types.ts";
 import type { BatchIdempotency } from "../request/batch-idempotency.ts";
-import type { DepositRequest, EditRequest } from "../request/file-requests.ts";
+import type { DepositRequest, EditRequest, IncomingBody } from "../request/file-requests.ts";
 import type { DepositResult, RemoveRequest, RemoveResult, RequestContext } from "../types.ts";
 
 /** The result for one file of a batch. A refusal does not affect the other files. */
@@ -27,6 +27,9 @@ export interface SmallDeposit extends Pick<DepositRequest, "name" | "metadata" |
   readonly declaredSha256?: Sha256 | undefined;
 }
 
+/** The fields of a deposit that come from the file that it copies. */
+export type CopyFields = IncomingBody & Pick<DepositRequest, "metadata" | "reusable" | "seal" | "version">;
+
 /** One change in a batch. Each could also be sent as a single-file request. */
 export type FileChange =
   /** A deposit by digest only. The result is `bytes-needed` unless the file already has these bytes. */
@@ -37,6 +40,14 @@ export type FileChange =
       readonly sizeBytes: number;
       readonly metadata: FileMetadata;
       readonly preconditions: Preconditions;
+    }
+  | {
+      readonly type: "copy";
+      readonly name: FileName;
+      readonly from: FileName;
+      readonly preconditions: Preconditions;
+      /** Looks up `from`. Called in the change's turn, because an earlier change of the batch may write that file. */
+      readonly describe: () => Promise<CopyFields>;
     }
   | ({ readonly type: "edit" } & Pick<
       EditRequest,

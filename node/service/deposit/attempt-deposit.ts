@@ -3,7 +3,7 @@
  *
  *   reuseIdentical   The file already has these bytes, so only its record changes.
  *   linkParts        The nodes join the uploaded parts that they hold.
- *   copyFile         The nodes copy the replicas of another file.
+ *   copyFile         The nodes copy the replicas of another file, unless it is small.
  *   streamLarge      The body goes to the nodes while it arrives.
  *   batchSmall       The whole body goes to the nodes together with other small ones.
  *
@@ -62,7 +62,8 @@ export async function attemptDeposit(
     if (result !== undefined) return result;
     let blobId = blobIdOf(attempt, isRepeated);
     if (parts !== undefined) result = await linkParts(attempt, blobId, parts);
-    if (copySource !== undefined) {
+    // Reading a small file costs less than a call and a sync of its own on each holder.
+    if (copySource !== undefined && !body.isSmall) {
       result ??= await copyFile(attempt, blobId, copySource);
       if (result === undefined) blobId = newBlobId(options.random);
     }

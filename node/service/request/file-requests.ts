@@ -69,7 +69,7 @@ export interface IncomingBody {
  * replicas reads these fields, unless `mayReuseBlobs` forbids that.
  */
 interface ReusableBytes {
-  /** A file with the same bytes. Its holders copy their replicas locally; the body is read only as a fallback. */
+  /** A file with the same bytes. Unless it is small, its holders copy their replicas, and the body is only a fallback. */
   readonly copySource?: FileRecord | undefined;
   /**
    * The files whose concatenation is the body. Their holders link them; the body is read only as a fallback. Requires a

@@ -91,7 +91,7 @@ export async function restoreByCopy(
   return record;
 }
 
-/** Streams a version's blob as the body of a copy. It is read only if no holder can copy its local replica. */
+/** Streams a version's blob as the body of a copy. It is read if it is small, or if no holder can copy its replica. */
 export async function* streamRecord(
   options: RetrieveOptions,
   source: FileRecord,

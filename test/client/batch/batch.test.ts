@@ -72,6 +72,23 @@ test("Library: many small files are deposited, retrieved, edited and removed in 
   assert.deepEqual(await all(own.list({ prefix: "few/" })), []);
 });
 
+test("Library: concurrent copies share a request, and one with invalid options does not fail the others", async () => {
+  const own = client();
+  await all(own.putMany(files("originals", 3)));
+  const { records } = await own.page({ prefix: "originals/" });
+  const copyAll = (folder: string, replicas: number) => {
+    const batch = own.batch();
+    requests = [];
+    return Promise.allSettled(
+      records.map(({ name }, at) => batch.copy(name, `${folder}/${at}`, { replicas: at || replicas })),
+    );
+  };
+  const statuses = (results: readonly PromiseSettledResult<unknown>[]) => results.map(({ status }) => status);
+  assert.deepEqual(statuses(await copyAll("valid", 1)), ["fulfilled", "fulfilled", "fulfilled"]);
+  assert.deepEqual(requests, ["POST /v1/changes"]);
+  assert.deepEqual(statuses(await copyAll("mixed", 0.5)), ["rejected", "fulfilled", "fulfilled"]);
+});
+
 test("Library: putMany does not upload files that the cluster already has", async () => {
   const own = client();
   await all(own.putMany(files("known", 20)));

@@ -149,6 +149,10 @@ function compressedArchive(name: string, compress: (bytes: Buffer) => Buffer): S
 const batches = [
   change("remove", () => ({ remove: true })),
   change("edit", (account) => ({ edit: { ...edit(account), description: "new" } })),
+  change("copy", (account) => ({
+    name: newName(account),
+    copy: { ...metadata, from: account.fileName, fromIfMatch: optional(fileTag) },
+  })),
   change("deposit", () => ({ deposit: { ...metadata, description: "new", sha256, size: content.length } })),
   archive("records of a file", "x"),
   archive("global records", "g"),

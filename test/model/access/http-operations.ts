@@ -190,6 +190,7 @@ const batches = {
   putArchive: { request: archiveOf, rule: writesTarget, refusal },
   batchDescribe: change(({ marker }) => ({ edit: { description: marker("description") } }), editsRecord),
   batchDeposit: { ...change(depositByDigest, editsRecord), refusal: /"outcome":"(?:refused|bytes-needed)"/ },
+  batchCopy: change(({ name, to }) => ({ name: to, copy: { from: name } }), all(onName("get"), writesTarget)),
   batchMove: change(({ to }) => ({ edit: { name: to } }), moves),
   batchDelete: change(() => ({ remove: true }), onName("delete")),
   createResumable: {

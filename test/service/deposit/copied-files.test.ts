@@ -33,7 +33,20 @@ async function copy(from: string, name: string, replicas: number): Promise<Depos
 
 const stepsBetweenNodes = () => new Set(cluster.calls.filter(({ from, to }) => from !== to).map(({ type }) => type));
 
-for (const sizeBytes of [0, 1000, megabyte, 3 * megabyte])
+for (const sizeBytes of [0, 65_536])
+  test(`Copies: ${sizeBytes} bytes are stored like any small body, and outlive the source`, async () => {
+    const [source, name] = [`source/${sizeBytes}`, `copy/${sizeBytes}`];
+    const bytes = someBytes(sizeBytes);
+    const { record } = await cluster.deposit(1, source, bytes, { replicas: 4 });
+    const copied = await copy(source, name, 3);
+    assert.deepEqual([...stepsBetweenNodes()], ["store"]);
+    assert.equal(copied.record.holders.filter(({ state }) => state === "present").length, 3);
+    await cluster.node(0).service.remove(parseFileName(source), { ...noPreconditions, grant: cluster.grant });
+    for (const { node } of record.holders) await cluster.holder(node).discard([record.blob.blobId]);
+    for (const at of [0, 1, 2, 3]) assert.ok((await cluster.retrieve(at, name)).equals(bytes), `node ${at}`);
+  });
+
+for (const sizeBytes of [65_537, megabyte, 3 * megabyte])
   test(`Copies: ${sizeBytes} bytes are copied without a network transfer, and outlive the source`, async () => {
     const [source, name] = [`source/${sizeBytes}`, `copy/${sizeBytes}`];
     const bytes = someBytes(sizeBytes);

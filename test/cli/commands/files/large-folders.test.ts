@@ -35,6 +35,21 @@ describe("Commands on a folder of more than one page", async () => {
     assert.deepEqual(calls, ["list", "list", "list", "retrieve", "list", "retrieve"]);
   });
 
+  test("cp copies the small files in one request and one log entry, and a large file in its own", async (t) => {
+    await client.put("many/large", "x".repeat(100_000));
+    const requests: string[] = [];
+    const note = ({ url = "" }) => /^\/v1\/(changes|copies)/.test(url) && requests.push(url);
+    api.server.on("request", note);
+    t.after(() => api.server.off("request", note));
+    const { code, stdout } = await run(["cp", "--json", "many/", "copies/"]);
+    assert.equal(code, 0);
+    assert.deepEqual(requests.toSorted(), ["/v1/changes", "/v1/copies/copies/large"]);
+    assert.equal(jsonLines(stdout).length, names.length + 1);
+    const { records } = await client.page({ prefix: "copies/1" });
+    assert.deepEqual([records.length, new Set(records.map(({ version }) => version)).size], [names.length, 1]);
+    assert.equal((await run(["rm", "-rf", "--quiet", "copies/", "many/large"])).code, 0);
+  });
+
   test("rm removes all the files in a few requests", async (t) => {
     const calls = watch(t, "changeBatch");
     let requests = 0;

@@ -1,6 +1,6 @@
 /**
- * The HTTP route that deletes, renames and edits many files in one request. Each change succeeds or fails on its own,
- * and the response has one result per change.
+ * The HTTP route that deletes, renames, copies and edits many files in one request. Each change succeeds or fails on
+ * its own, and the response has one result per change.
  */
 
 import type { z } from "zod";
@@ -31,6 +31,7 @@ import { clientRoute } from "../../declare-route.ts";
 import { type RecordSource, recordJson } from "../../json/record-json.ts";
 import { idempotencyHeader, jsonResponse, optionalHeader } from "../../openapi/common-schemas.ts";
 import type { Route, RouteOptions } from "../../route.ts";
+import { describeCopy } from "./copy.ts";
 
 const maxBodyBytes = 2 * 1024 * 1024;
 
@@ -41,6 +42,7 @@ const headers = idempotencyHeader.extend({
 });
 
 type ChangeJson = z.output<typeof changesRequest>["changes"][number];
+type CopyJson = Extract<ChangeJson, { copy: unknown }>;
 type Move = Extract<FileChange, { type: "edit" }> & Rename;
 
 export function batchChangesRoute(options: RouteOptions): Route {
@@ -52,7 +54,7 @@ export function batchChangesRoute(options: RouteOptions): Route {
     "s3:DeleteObject",
   ])
     .describe(
-      "Delete, rename or edit many files, or deposit them by digest if their content is unchanged. A refused change does not affect the others",
+      "Delete, rename, copy or edit many files, or deposit them by digest if their content is unchanged. A refused change does not affect the others",
     )
     .problems("invalid-header")
     .headers(headers)
@@ -108,11 +110,14 @@ async function requireConsentToMoves(
 
 async function changeAll(
   service: Service,
-  { request, response }: Exchange,
+  exchange: Exchange,
   context: BatchContext,
   changes: readonly ChangeJson[],
 ): Promise<ChangesResponse> {
-  const parsed = changes.map((change) => parseOrRefuse(() => parseChange(change)));
+  const { request, response } = exchange;
+  const parse = (json: ChangeJson) =>
+    "copy" in json ? parseCopy(service, exchange, context, json) : parseChange(json);
+  const parsed = changes.map((change) => parseOrRefuse(() => parse(change)));
   const outcomes = await runValidItems(parsed, (valid) => service.changeBatch(context, valid));
   const healthView = service.healthView();
   const health = (record: FileRecord) => healthView.of(record);
@@ -126,9 +131,21 @@ async function changeAll(
 }
 
 /** @throws {DepositoError} `invalid-name`, `invalid-header` */
-function parseChange(json: ChangeJson): FileChange {
-  const preconditions = parsePreconditions({ "if-match": json.ifMatch, "if-none-match": json.ifNoneMatch });
-  const common = { name: parseFileName(json.name), preconditions };
+function parseTarget({ name, ifMatch, ifNoneMatch }: ChangeJson): Pick<FileChange, "name" | "preconditions"> {
+  const preconditions = parsePreconditions({ "if-match": ifMatch, "if-none-match": ifNoneMatch });
+  return { name: parseFileName(name), preconditions };
+}
+
+/** @throws as `parseTarget` does */
+function parseCopy(service: Service, exchange: Exchange, { grant }: BatchContext, json: CopyJson): FileChange {
+  const target = parseTarget(json);
+  const describe = () => describeCopy(service, exchange, { grant, name: target.name }, json.copy);
+  return { type: "copy", ...target, from: parseFileName(json.copy.from), describe };
+}
+
+/** @throws as `parseTarget` does */
+function parseChange(json: Exclude<ChangeJson, CopyJson>): FileChange {
+  const common = parseTarget(json);
   if ("remove" in json) return { type: "remove", ...common };
   if ("deposit" in json) {
     const { sha256, size: sizeBytes, ...metadata } = json.deposit;

@@ -8,6 +8,7 @@ import { copyRequest, type DepositAnswerJson, depositResponse } from "../../../.
 import { DepositoError } from "../../../../base/errors.ts";
 import { type FileName, parseFileName } from "../../../../catalog/model/names.ts";
 import { contentTag } from "../../../../catalog/model/preconditions.ts";
+import type { CopyFields } from "../../../../service/batch/types.ts";
 import { checkCarriedTags } from "../../../../service/request/implied-actions.ts";
 import type { Service } from "../../../../service/service.ts";
 import type { DepositResult, RequestContext } from "../../../../service/types.ts";
@@ -78,14 +79,28 @@ function refuseMetadataHeaders(exchange: Exchange): void {
 
 async function copy(
   service: Service,
-  { request, response }: Exchange,
+  exchange: Exchange,
   context: RequestContext & { readonly name: FileName },
-  { from, fromIfMatch, ...fields }: CopyRequestJson,
+  json: CopyRequestJson,
 ): Promise<DepositResult> {
-  const preconditions = parsePreconditions(request.headers);
+  const preconditions = parsePreconditions(exchange.request.headers);
   // A retry returns the stored response before reading the source, which may since have been changed or deleted.
   const stored = await service.storedDeposit(context);
   if (stored !== undefined) return stored;
+  return await service.deposit({
+    ...context,
+    ...(await describeCopy(service, exchange, context, json)),
+    preconditions,
+  });
+}
+
+/** Looks up the source, and returns what makes a deposit under `context.name` its copy. */
+export async function describeCopy(
+  service: Service,
+  { response }: Exchange,
+  context: Pick<RequestContext, "grant"> & { readonly name: FileName },
+  { from, fromIfMatch, ...fields }: CopyRequestJson,
+): Promise<CopyFields> {
   const source = await service.retrieve(context.grant, parseFileName(from));
   const { contentType, replicas, hasDefaultCount } = source.record;
   const { ifMatch } = parsePreconditions({ "if-match": fromIfMatch });
@@ -96,8 +111,7 @@ async function copy(
   const metadata = metadataFromJson(fields);
   // The source's count may include a remote that the copy's folder does not have.
   const { total } = service.rules.maxReplicasOf({ clientId: context.grant.clientId, name: context.name });
-  return await service.deposit({
-    ...context,
+  return {
     ...copyDepositFields(response, source),
     version: { via: "copy" },
     metadata: {
@@ -111,8 +125,7 @@ async function copy(
         ...metadata.attributes,
       },
     },
-    preconditions,
-  });
+  };
 }
 
 function jsonOf(service: RecordSource, { outcome, record }: DepositResult): DepositAnswerJson {

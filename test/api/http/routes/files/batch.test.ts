@@ -422,6 +422,48 @@ describe("POST /v1/changes", () => {
     assert.equal((await change(Array.from({ length: 1000 }, () => fullest))).results.length, 1000);
   });
 
+  test("copies small and large files in a batch, in order, each with its own conditions", async () => {
+    const large = "x".repeat(100_000);
+    await send(archiveOf({ a: "a", b: "b", large }), { "deposito-replicas": "1" });
+    const copy = (from: string, name: string, fields = {}, conditions = {}) => ({
+      name: folder + name,
+      copy: { from: folder + from, ...fields },
+      ...conditions,
+    });
+    const { results } = await change([
+      copy("a", "c", { replicas: 2 }),
+      copy("c", "d"),
+      copy("large", "e"),
+      copy("missing", "f"),
+      copy("b", "g", { fromIfMatch: '"other"' }),
+      copy("a", "b", {}, { ifNoneMatch: "*" }),
+      copy("b", "a"),
+    ]);
+    assert.deepEqual(
+      results.map(({ outcome, replicas, problem }) => `${outcome} ${replicas ?? problem?.status}`),
+      ["created 2", "created 2", "created 1", "refused 404", "refused 412", "refused 412", "replaced 1"],
+    );
+    const contents = ["a", "b", "c", "d", "e"].map(async (name) =>
+      (await request(`/v1/files/${folder}${name}`)).text(),
+    );
+    assert.deepEqual(await Promise.all(contents), ["b", "b", "a", "a", large]);
+  });
+
+  test("a retried copy does not read its source again, and does not overwrite a later file", async () => {
+    await send(archiveOf({ a: "a", b: "b" }));
+    const copies = ["a", "b"].map((name) => ({ name: `${folder}${name}2`, copy: { from: folder + name } }));
+    const key = { "idempotency-key": `"${crypto.randomUUID()}"` };
+    await change(copies, key);
+    await send(archiveOf({ a: "later", b2: "later" }));
+    const { results } = await change(copies, key);
+    assert.deepEqual(
+      results.map(({ outcome, problem }) => problem?.status ?? outcome),
+      ["created", 412],
+    );
+    const contents = ["a2", "b2"].map(async (name) => (await request(`/v1/files/${folder}${name}`)).text());
+    assert.deepEqual(await Promise.all(contents), ["a", "later"]);
+  });
+
   test("removes, renames and edits files in a batch, each with its own conditions", async () => {
     await send(archiveOf({ a: "a", b: "b", c: "c", d: "d", e: "e" }), { "deposito-replicas": "1" });
     const { results } = await change([
