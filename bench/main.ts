@@ -3,7 +3,6 @@
  * another checkout of deposito. A machine's speed drifts within minutes, so in every round each workload runs on all
  * systems back to back.
  */
-import { spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
@@ -17,7 +16,7 @@ import { makeCertificates } from "./systems/certificates.ts";
 import { type ClusterShape, startDeposito, startServer, threeReplicas } from "./systems/deposito.ts";
 import { startEtcd } from "./systems/etcd.ts";
 import { ensureMinioAddress, startMinio } from "./systems/minio.ts";
-import { Processes } from "./systems/processes.ts";
+import { isInstalled, Processes } from "./systems/processes.ts";
 import { startSeaweedfs } from "./systems/seaweedfs.ts";
 import type { ServerSettings, System } from "./systems/system.ts";
 import { type Result, type Round, tableOf } from "./table.ts";
@@ -151,7 +150,6 @@ function comparisons(): readonly Comparison[] {
     return [{ title: "The HTTP API and S3", starts: [...clusters(threeReplicas), throughS3] }];
   }
 
-  const isInstalled = (command: string) => spawnSync(command, ["--version"]).error === undefined;
   const minio = (title: string, nodeCount: number, starts: readonly Start[]): Comparison => ({
     title,
     peer: "MinIO",
@@ -326,7 +324,7 @@ async function measure(system: System, measurement: Measurement, memory: MemoryK
   return {
     ...emptyRound,
     ...outcomes[0],
-    cpuMs: cpuMs / sum(outcomes.map(({ requests }) => requests)),
+    cpuMs: (outcomes[0]?.commandCpuMs ?? cpuMs) / sum(outcomes.map(({ requests }) => requests)),
     peakBytes,
     failures: outcomes.flatMap(({ failures }) => failures),
   };

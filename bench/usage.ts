@@ -66,6 +66,12 @@ function cpuMsByThread(pids: readonly number[]): ReadonlyMap<string, number> {
   return spent;
 }
 
+/** The CPU time of this process's children that have exited: `cutime` and `cstime` of proc(5), in ticks of 10 ms. */
+export function exitedChildrenCpuMs(): number {
+  const stat = readFileSync("/proc/self/stat", "utf8");
+  return 10 * sum(stat.slice(stat.lastIndexOf(")")).split(" ").slice(14, 16).map(Number));
+}
+
 export function sum(values: readonly number[]): number {
   return values.reduce((total, value) => total + value, 0);
 }

@@ -3,17 +3,23 @@
  * and numbers of clients.
  */
 
+import { execFile } from "node:child_process";
 import { randomBytes, randomUUID } from "node:crypto";
-import { existsSync } from "node:fs";
+import { existsSync, mkdtempSync } from "node:fs";
 import { join } from "node:path";
+import { promisify } from "node:util";
 import { Connection } from "./load/connection.ts";
 import { type Outcome, repeat, run } from "./load/run.ts";
 import { makeSmallFiles } from "./small-files.ts";
 import { partOf } from "./systems/s3.ts";
 import { encryptedBucket, type Part, type PartSchedule, type Request, type System } from "./systems/system.ts";
+import { exitedChildrenCpuMs } from "./usage.ts";
 
-/** Runs for about `seconds`. The first outcome is the one reported; the others belong to background clients. */
-export type Measurement = (seconds: number) => Promise<readonly Outcome[]>;
+/**
+ * Runs for about `seconds`. The first outcome is the one reported; the others belong to background clients.
+ * `commandCpuMs` is reported instead of the servers' processor time.
+ */
+export type Measurement = (seconds: number) => Promise<readonly (Outcome & { readonly commandCpuMs?: number })[]>;
 
 export interface Workload {
   readonly title: string;
@@ -216,6 +222,7 @@ export const workloads: readonly Workload[] = [
   { title: "list 200 folders, 8 clients", peers: minio, prepare: clients([8, listFolders("tree", 200, 5)]) },
   { title: "list 100 full folders, 8 clients", peers: minio, prepare: clients([8, listFolders("full", 100, 100)]) },
   { title: "list 1,000 files, 8 clients", peers: all, prepare: clients([8, list]) },
+  { title: "`ls` of 10 files (processor time of the command)", peers: minio, prepare: listByCommand },
   { title: "change replica counts, 16 clients", peers: [], prepare: clients([16, changeCounts]) },
   {
     title: "64 clients retrieve while 16 change replica counts",
@@ -332,6 +339,26 @@ async function scanColumn(system: System): Promise<Measurement | undefined> {
       ]);
   };
   return async (seconds) => [await repeat(seconds, job)];
+}
+
+/** Measures the start of the system's own CLI. The warm-up fills its caches, which are in a new home folder. */
+async function listByCommand(system: System, scratchFolder: string): Promise<Measurement | undefined> {
+  if (system.listCommand === undefined) return undefined;
+  await store(system, (at) => nameOf("new/listed", at), smallBytes, 10);
+  const {
+    words: [program, ...args],
+    environment,
+  } = system.listCommand("new/listed");
+  const env = { PATH: process.env["PATH"], HOME: mkdtempSync(join(scratchFolder, "home-")), ...environment };
+  const job = async () => {
+    const { stdout } = await promisify(execFile)(program, args, { env });
+    if (!stdout.includes(numberText(9))) throw new Error("the listing is incomplete");
+  };
+  return async (seconds) => {
+    const beforeMs = exitedChildrenCpuMs();
+    const outcome = await repeat(seconds, job);
+    return [{ ...outcome, commandCpuMs: exitedChildrenCpuMs() - beforeMs }];
+  };
 }
 
 async function putFolder({ putFolder: put }: System, scratchFolder: string): Promise<Measurement | undefined> {

@@ -92,6 +92,10 @@ export async function startServer(
     pids: processes.pids,
     ...(await s3Requests(root, settings)),
     retrieveAsUser: (key) => retrieveAsUser(root, api, key),
+    listCommand: (folder) => ({
+      words: [process.execPath, builtCommand(checkout), "ls", `${folder}/`],
+      environment: loginVariables([api], root),
+    }),
   };
 }
 
@@ -130,6 +134,10 @@ export async function startDeposito(
   return { name, pids: processes.pids, findLeader: () => findLeader(nodes), ...(await s3Requests(nodes)) };
 }
 
+function loginVariables(api: readonly string[], { clientId, secret }: S3Access): Readonly<Record<string, string>> {
+  return { DEPOSITO_ENDPOINTS: api.join(","), DEPOSITO_CLIENT_ID: clientId, DEPOSITO_CLIENT_SECRET: secret };
+}
+
 async function findLeader({ api, adminToken }: StartedNodes): Promise<number> {
   await fetchWhenReady(`${api[0]}/readyz`);
   const status = await fetchWhenReady(`${api[0]}/v1/cluster`, { headers: { authorization: `Bearer ${adminToken}` } });
@@ -148,12 +156,7 @@ export async function systemOf(
   const { api, clientId, secret } = nodes;
   const authorization = `Basic ${Buffer.from(`${clientId}:${secret}`).toString("base64")}`;
   const writeHeaders = () => ({ authorization, "idempotency-key": `"${randomUUID()}"` });
-  const env = {
-    ...process.env,
-    DEPOSITO_ENDPOINTS: api.join(","),
-    DEPOSITO_CLIENT_ID: clientId,
-    DEPOSITO_CLIENT_SECRET: secret,
-  };
+  const env = { ...process.env, ...loginVariables(api, nodes) };
   return {
     ...(await s3Requests(nodes)),
     name,

@@ -4,7 +4,7 @@ import { randomUUID } from "node:crypto";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { freePorts } from "../../test/support/free-ports.ts";
-import type { Processes } from "./processes.ts";
+import { isInstalled, type Processes } from "./processes.ts";
 import { type S3Access, s3Requests } from "./s3.ts";
 import { fetchWhenReady, keyEnvironment, type ServerSettings, type System } from "./system.ts";
 
@@ -32,7 +32,18 @@ export async function startMinio(
   settings: ServerSettings = {},
 ): Promise<System> {
   const access = await startMinioNodes(nodeCount, processes, settings);
-  return { name: "MinIO", pids: processes.pids, ...(await s3Requests(access, settings)) };
+  const alias = access.s3[0]?.replace("://", `://${access.clientId}:${access.secret}@`) ?? "";
+  return {
+    name: "MinIO",
+    pids: processes.pids,
+    ...(await s3Requests(access, settings)),
+    ...(isInstalled("mc") && {
+      listCommand: (folder) => ({
+        words: ["mc", "ls", `bench/${folder}/`],
+        environment: { MC_HOST_bench: alias, MC_UPDATE: "off" },
+      }),
+    }),
+  };
 }
 
 /** Starts MinIO with one drive for each node. Three nodes keep two data shards and one parity shard, which is their default. */

@@ -1,9 +1,13 @@
 /** Starts and kills the child processes of a benchmarked system. */
 
-import { type ChildProcess, spawn } from "node:child_process";
+import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync, openSync, rmSync } from "node:fs";
 import { join } from "node:path";
+
+export function isInstalled(program: string): boolean {
+  return spawnSync(program, ["--version"]).error === undefined;
+}
 
 /** The processes of one system, and the folder where it keeps its files. */
 export class Processes {

@@ -24,6 +24,11 @@ export interface PartSchedule {
   readonly bytesPerSecond: number;
 }
 
+export interface CommandLine {
+  readonly words: readonly [program: string, ...args: string[]];
+  readonly environment: Readonly<Record<string, string>>;
+}
+
 /** A running storage system on this machine. It syncs each file before it responds. */
 export interface System {
   readonly name: string;
@@ -51,6 +56,8 @@ export interface System {
   readonly changeCount?: (name: string, replicas: number) => Request;
   /** Creates an S3 multipart upload and sends its parts. Returns the function that completes it. */
   readonly uploadParts?: (name: string, parts: readonly Part[], schedule: PartSchedule) => Promise<() => Promise<void>>;
+  /** The program, arguments and variables with which the system's own CLI lists a folder. */
+  readonly listCommand?: (folder: string) => CommandLine;
   /** Uploads a local folder with the system's own CLI. */
   readonly putFolder?: (folder: string, prefix: string) => Promise<void>;
 }
