@@ -15,6 +15,7 @@ import {
   OperatorClient,
   type Retry,
 } from "../client/index.ts";
+import { sendByNode } from "../client/transport/node-http.ts";
 import type { PartialMark } from "../client/wire.ts";
 import { type ExitReason, exitCodes } from "../node/process/exit-codes.ts";
 import { onExitSignal } from "../node/process/exit-signals.ts";
@@ -335,6 +336,7 @@ export class Session {
     return {
       endpoints: this.#unreachableNodes.reachableFirst(endpoints),
       fetch: this.#fetch,
+      transport: sendByNode,
       retry: { timeoutMs, onRetry: (retry) => this.#reportRetry(retry) },
       confirm: (consequences) => this.confirm(consequences),
     };

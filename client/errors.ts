@@ -3,6 +3,7 @@
  * `DepositoProblem`.
  */
 
+import type { IncomingResponse } from "./transport/request.ts";
 import type { Consequence } from "./wire/consequence.ts";
 import type { ProblemDocument } from "./wire.ts";
 
@@ -113,7 +114,7 @@ export class DigestMismatch extends Error {
 }
 
 /** Converts an error response to a `DepositoProblem`. */
-export async function readProblem(response: Response, endpoint: string): Promise<DepositoProblem> {
+export async function readProblem(response: IncomingResponse, endpoint: string): Promise<DepositoProblem> {
   const text = await response.text().catch(() => ""); // if the body breaks off, the status is still useful
   const document = readDocument(response, text);
   if (document === undefined) return unexpectedResponse(response, endpoint, "without a problem document");
@@ -128,7 +129,7 @@ const unexpectedSlug = "unexpected-answer";
  * Builds the `unexpected-answer` error for a response that must come from a proxy or another server, not from a node.
  * `what` completes the sentence "… returned 200".
  */
-export function unexpectedResponse(response: Response, endpoint: string, what: string): DepositoProblem {
+export function unexpectedResponse(response: IncomingResponse, endpoint: string, what: string): DepositoProblem {
   if (response.status === 413)
     return new DepositoProblem({
       ...problemFieldsOf(response, endpoint),
@@ -155,7 +156,7 @@ export function isUnexpected(error: Error): error is DepositoProblem {
 const problemTypePrefix = /^\/problems\//;
 
 function problemFieldsOf(
-  { status, headers }: Response,
+  { status, headers }: IncomingResponse,
   endpoint: string,
 ): Omit<ProblemFields, "slug" | "title" | "detail"> {
   const retryAfter = headers.get("retry-after") ?? "";
@@ -168,7 +169,7 @@ function problemFieldsOf(
   };
 }
 
-function readDocument(response: Response, text: string): ProblemDocument | undefined {
+function readDocument(response: IncomingResponse, text: string): ProblemDocument | undefined {
   if (response.headers.get("content-type")?.startsWith("application/problem+json") !== true) return undefined;
   try {
     const document = JSON.parse(text) as Partial<ProblemDocument> | null;

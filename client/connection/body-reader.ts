@@ -1,5 +1,6 @@
 /** Reads a response body chunk by chunk, with an idle timeout. Downloads and the event stream use it. */
 
+import type { IncomingResponse } from "../transport/request.ts";
 import type { IdleTimer } from "./idle-timer.ts";
 
 export class BodyReader {
@@ -8,7 +9,7 @@ export class BodyReader {
   readonly #signal: AbortSignal | undefined;
   readonly #abort = () => this.cancel();
 
-  constructor(response: Response, startIdleTimer: () => IdleTimer, signal: AbortSignal | undefined) {
+  constructor(response: IncomingResponse, startIdleTimer: () => IdleTimer, signal: AbortSignal | undefined) {
     this.#reader = response.body?.getReader();
     this.#startIdleTimer = startIdleTimer;
     this.#signal = signal;

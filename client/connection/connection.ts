@@ -15,7 +15,13 @@ import {
 } from "../errors.ts";
 import { fetchTransport } from "../transport/fetch.ts";
 import { platformTransport } from "../transport/platform.ts";
-import { isStreamed, type OutgoingRequest, type Transport } from "../transport/request.ts";
+import {
+  headersOf,
+  type IncomingResponse,
+  isStreamed,
+  type OutgoingRequest,
+  type Transport,
+} from "../transport/request.ts";
 import type { OnActivity } from "../upload/keep-alive-stream.ts";
 import type { Consequence } from "../wire/consequence.ts";
 import { isOutcomeUnknown, isPermanent, networkError } from "./classify-error.ts";
@@ -32,6 +38,11 @@ export interface ConnectionOptions {
   readonly endpoints: readonly string[];
   /** Replaces the runtime's `fetch`. */
   readonly fetch?: typeof globalThis.fetch | undefined;
+  /**
+   * Replaces the platform's choice of transports, unless `fetch` is given.
+   * @internal
+   */
+  readonly transport?: Transport | undefined;
   readonly retry?: RetryOptions | undefined;
   /**
    * Decides on a call that would destroy, open or give up more than it names. `true` accepts what is listed, and the
@@ -98,7 +109,8 @@ export class Connection {
   constructor(options: ConnectionOptions, authorization?: string) {
     this.#endpoints = new Endpoints(options.endpoints);
     this.#authorization = authorization;
-    this.#transport = options.fetch === undefined ? platformTransport() : fetchTransport(options.fetch);
+    this.#transport =
+      options.fetch === undefined ? (options.transport ?? platformTransport()) : fetchTransport(options.fetch);
     this.#retry = options.retry ?? {};
     this.#confirm = options.confirm;
   }
@@ -162,7 +174,7 @@ export class Connection {
       maySwitch,
     });
     watch.idleTimer = idleTimer;
-    let response: Response | undefined;
+    let response: IncomingResponse | undefined;
     try {
       const url = `${endpoint}${request.path}`;
       const { signal } = idleTimer;
@@ -178,7 +190,7 @@ export class Connection {
       if (thrown instanceof DepositoProblem) return { endpoint, error: thrown, idleMs };
       const refusal = this.#endpoints.hasResponded(endpoint) ? undefined : await detectCorsRefusal(endpoint);
       const error = refusal ?? networkError(thrown, idleTimer.signal);
-      const isLarge = request.body !== undefined && Number(headers.get("content-length") ?? largeBytes) >= largeBytes;
+      const isLarge = request.body !== undefined && Number(headers["content-length"] ?? largeBytes) >= largeBytes;
       const isCutOff = isLarge && response === undefined && !idleTimer.signal.aborted && isOutcomeUnknown(error);
       return { endpoint, error, idleMs, isCutOff };
     } finally {
@@ -282,7 +294,7 @@ export class Connection {
   /** Undefined if there is no response in time. */
   async #statusOfLivez(endpoint: string): Promise<number | undefined> {
     const signal = AbortSignal.timeout(probeTimeoutMs);
-    const outgoing = { method: "GET", url: `${endpoint}/livez`, headers: new Headers(), body: undefined, signal };
+    const outgoing = { method: "GET", url: `${endpoint}/livez`, headers: {}, body: undefined, signal };
     const response = await this.#transport(outgoing).catch(() => undefined);
     response?.body?.cancel().catch(() => undefined); // a broken stream needs no cancelling
     return response?.status;
@@ -303,15 +315,13 @@ export class Connection {
     return retrySettingsOf(this.#retry).idleTimeoutMs;
   }
 
-  #headersOf({ headers, json, waitSeconds }: RequestOptions): Headers {
-    const fields = {
+  #headersOf({ headers, json, waitSeconds }: RequestOptions): OutgoingRequest["headers"] {
+    return headersOf({
       authorization: this.#authorization,
       "content-type": json === undefined ? undefined : "application/json",
       prefer: waitSeconds === undefined ? undefined : `wait=${waitSeconds}`,
       ...headers,
-    };
-    const given = Object.entries(fields).filter(([, value]) => value !== undefined);
-    return new Headers(given.map(([name, value]) => [name, String(value)]));
+    });
   }
 }
 

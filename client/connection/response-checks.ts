@@ -6,6 +6,7 @@
 
 import { parseDigestHeader } from "../base/sha256.ts";
 import { unexpectedResponse } from "../errors.ts";
+import type { IncomingResponse } from "../transport/request.ts";
 import type { OnActivity } from "../upload/keep-alive-stream.ts";
 import type { AccessAnswer } from "../wire/access-check.ts";
 import type { Bucket, BucketPage, CleanupStep, SpacePage } from "../wire/bucket.ts";
@@ -101,7 +102,7 @@ export function hasShape<T>(value: unknown, shape: Shape<T>): value is T {
 }
 
 /** Whether a response has the headers that nodes always send. Used for responses without a body. */
-export function hasNodeHeaders({ headers }: Response): boolean {
+export function hasNodeHeaders({ headers }: IncomingResponse): boolean {
   return (
     headers.has("x-request-id") &&
     headers.get("referrer-policy")?.includes("no-referrer") === true &&
@@ -156,7 +157,7 @@ export function readUploadPath({ response, endpoint }: OpenResponse): string {
 
 /** A response whose body has not been read yet, and the endpoint that sent it. */
 export interface OpenResponse {
-  readonly response: Response;
+  readonly response: IncomingResponse;
   readonly endpoint: string;
   /** Resets the idle timer. The `read` callback of `Connection.request` must call this for each chunk of the body. */
   readonly onActivity: OnActivity;

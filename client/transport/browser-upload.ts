@@ -60,7 +60,8 @@ function sendBlob(
     xhr.open(method, url);
     xhr.responseType = "arraybuffer";
     // Browsers set `Content-Length` themselves and reject it here.
-    for (const [name, value] of headers) if (name !== "content-length") xhr.setRequestHeader(name, value);
+    for (const [name, value] of Object.entries(headers))
+      if (name !== "content-length") xhr.setRequestHeader(name, value);
     // With this header, a node that rejects the credentials does not trigger the browser's login dialog.
     xhr.setRequestHeader("x-requested-with", "XMLHttpRequest");
     xhr.upload.onprogress = ({ loaded }) => onSent(loaded);

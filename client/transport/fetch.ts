@@ -11,7 +11,7 @@ export function fetchTransport(fetch: typeof globalThis.fetch): Transport {
       : { body: wholeBody(body) };
     const request: RequestInit = {
       method,
-      headers,
+      headers: new Headers(headers),
       signal,
       ...sent,
       // The credentials are already in the headers. With `include`, a browser would show its login dialog after a

@@ -7,7 +7,8 @@
 export interface OutgoingRequest {
   readonly method: string;
   readonly url: string;
-  readonly headers: Headers;
+  /** The names are in lower case. */
+  readonly headers: Readonly<Record<string, string>>;
   readonly body: string | Uint8Array<ArrayBuffer> | StreamedBody | undefined;
   readonly signal: AbortSignal;
   /** Called when part of an in-memory body has been sent (if the transport can detect that), and on `100 Continue`. */
@@ -26,10 +27,33 @@ export interface StreamedBody {
   readonly close: () => void;
 }
 
+/** The part of `Response` that the library reads. */
+export interface IncomingResponse extends Pick<Response, "status" | "ok" | "bodyUsed" | "text"> {
+  readonly type?: string;
+  readonly headers: Pick<Headers, "get" | "has">;
+  readonly body: ReadableStream<Uint8Array<ArrayBuffer>> | null;
+}
+
 /**
  * Sends a request to a node. Resolves with any HTTP response, including errors. Rejects only if there is no response.
  */
-export type Transport = (request: OutgoingRequest) => Promise<Response>;
+export type Transport = (request: OutgoingRequest) => Promise<IncomingResponse>;
+
+/**
+ * Joins and checks header fields as `Headers` does, without loading `fetch`. Omits those whose value is undefined.
+ * @throws {TypeError} if HTTP cannot carry a field.
+ */
+export function headersOf(fields: Readonly<Record<string, string | number | undefined>>): OutgoingRequest["headers"] {
+  const headers = new Map<string, string>();
+  for (const [given, value] of Object.entries(fields)) {
+    if (value === undefined) continue;
+    const [name, text] = [given.toLowerCase(), String(value).replaceAll(/^[\t\n\r ]+|(?<![\t\n\r ])[\t\n\r ]+$/g, "")];
+    if (!/^[\w!#$%&'*+.^`|~-]+$/.test(given) || /[^\t -~\x80-\xff]/.test(text))
+      throw new TypeError(`the header ${JSON.stringify(given)} has a character that HTTP cannot carry`);
+    headers.set(name, headers.has(name) ? `${headers.get(name)}, ${text}` : text);
+  }
+  return Object.fromEntries(headers);
+}
 
 export function isStreamed(body: OutgoingRequest["body"]): body is StreamedBody {
   return typeof body === "object" && "chunks" in body;

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { EventEmitter } from "node:events";
+import { Readable } from "node:stream";
 import { test } from "node:test";
-import { type NodeHttp, NodeUpload, sendBytes } from "../../../client/transport/node-upload.ts";
+import { type NodeHttp, NodeUpload, sendBytes } from "../../../client/transport/node-http.ts";
 import { platformTransport } from "../../../client/transport/platform.ts";
 
 /**
@@ -12,7 +13,7 @@ async function sendTo(
   onWrite: (respond: () => void, onTaken: () => void) => void,
 ): Promise<{ readonly events: readonly string[]; readonly status: number }> {
   const events: string[] = [];
-  const response = { statusCode: status, headers: {}, setEncoding: () => response, toArray: async () => ["said"] };
+  const response = Object.assign(Readable.from([Buffer.from("said")]), { statusCode: status, headers: {} });
   let respond: () => void = () => undefined;
   const request = {
     on: () => request,
@@ -30,7 +31,7 @@ async function sendTo(
   };
   const http = { request: () => request } as unknown as NodeHttp;
   const { signal } = new AbortController();
-  const outgoing = { method: "POST", url: "", headers: new Headers(), signal, onActivity: () => events.push("moved") };
+  const outgoing = { method: "POST", url: "", headers: {}, signal, onActivity: () => events.push("moved") };
   const sent = await sendBytes(http, outgoing, new Uint8Array(150_000));
   assert.equal(await sent.text(), "said");
   return { events, status: sent.status };
@@ -56,7 +57,7 @@ test("Library: a `100 Continue` counts as activity, however late it arrives", ()
   void new NodeUpload(http, {
     method: "PUT",
     url: "",
-    headers: new Headers(),
+    headers: {},
     signal,
     onActivity: () => (activityCount += 1),
   });
@@ -73,6 +74,6 @@ test("Library: small in-memory files are sent through a replaced global `fetch`"
   const send = platformTransport();
   const { signal } = new AbortController();
   for (const size of [1, 256 * 1024])
-    await send({ method: "PUT", url: "http://n1.invalid", headers: new Headers(), signal, body: new Uint8Array(size) });
+    await send({ method: "PUT", url: "http://n1.invalid", headers: {}, signal, body: new Uint8Array(size) });
   assert.deepEqual(sent, [1, 256 * 1024]);
 });

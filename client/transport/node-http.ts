@@ -1,9 +1,11 @@
 /**
- * The upload transport for Node.js. It sends large bodies with `node:http` instead of `fetch`, to get
- * `Expect: 100-continue`, progress reports and fewer copies.
+ * The transport over `node:http`. Compared with `fetch`, it has `Expect: 100-continue` and progress reports, makes fewer
+ * copies, and loads in a quarter of the time. The command sends everything through it, and the library large bodies.
  */
 
-import type { OutgoingRequest, StreamedBody } from "./request.ts";
+import { runtimeModule } from "../base/runtime-module.ts";
+import { type NodeMessage, NodeResponse } from "./node-response.ts";
+import { type IncomingResponse, isStreamed, type OutgoingRequest, type StreamedBody } from "./request.ts";
 
 /**
  * The part of `node:http` and `node:https` that is used here. Importing their real types would force browser projects
@@ -19,7 +21,7 @@ export interface NodeHttp {
 interface NodeRequest {
   on(event: "error", listener: (error: Error) => void): this;
   on(event: "drain", listener: () => void): this;
-  once(event: "response", listener: (response: NodeResponse) => void): this;
+  once(event: "response", listener: (response: NodeMessage) => void): this;
   once(event: "continue" | "close", listener: () => void): this;
   flushHeaders(): void;
   write(bytes: Uint8Array, onTaken?: () => void): boolean;
@@ -27,52 +29,54 @@ interface NodeRequest {
   destroy(): void;
 }
 
-interface NodeResponse {
-  readonly statusCode?: number | undefined;
-  readonly headers: Readonly<Record<string, string | string[] | undefined>>;
-  setEncoding(encoding: "utf8"): this;
-  toArray(): Promise<string[]>;
+/** Only for a runtime that has `node:http`. */
+export function sendByNode(request: OutgoingRequest): Promise<IncomingResponse> {
+  const { body, url } = request;
+  const http = runtimeModule(url.startsWith("https:") ? "node:https" : "node:http") as NodeHttp;
+  if (isStreamed(body)) return new NodeUpload(http, request).run(body);
+  return sendBytes(http, request, typeof body === "string" ? new TextEncoder().encode(body) : body);
+}
+
+/** Adds what `fetch` does: no cache may answer, and a long listing is compressed. */
+function fieldsOf(headers: OutgoingRequest["headers"]): Record<string, string> {
+  const coding = "range" in headers ? "identity" : "gzip";
+  return { "user-agent": "node", "cache-control": "no-cache", "accept-encoding": coding, ...headers };
 }
 
 /** Kept small, so that activity is reported often enough on a slow connection. */
 const chunkBytes = 64 * 1024;
 
-/** Sends an in-memory body. `fetch` would copy the bytes twice and would not report activity. */
+/** Sends an in-memory body, or none. `fetch` would copy the bytes twice and would not report activity. */
 export async function sendBytes(
   http: NodeHttp,
   { method, url, headers, signal, onActivity }: Omit<OutgoingRequest, "body">,
-  bytes: Uint8Array,
-): Promise<Response> {
-  const fields = { ...Object.fromEntries(headers), "content-length": String(bytes.length) };
-  const request = http.request(url, { method, headers: fields, signal });
-  const response = new Promise<NodeResponse>((resolve, reject) => {
+  bytes: Uint8Array | undefined,
+): Promise<IncomingResponse> {
+  const length = bytes && { "content-length": String(bytes.length) };
+  const request = http.request(url, { method, headers: { ...fieldsOf(headers), ...length }, signal });
+  const response = new Promise<NodeMessage>((resolve, reject) => {
     request.once("response", resolve).on("error", reject);
   });
   let isDone = false;
-  const send = async () => {
-    for (let offset = 0; offset < bytes.length && !isDone; offset += chunkBytes) {
+  let isSent = false;
+  const send = async (all: Uint8Array) => {
+    for (let offset = 0; offset < all.length && !isDone; offset += chunkBytes) {
       await new Promise<void>((resolve) => {
-        request.write(bytes.subarray(offset, offset + chunkBytes), () => resolve());
+        request.write(all.subarray(offset, offset + chunkBytes), () => resolve());
       });
       if (!isDone) onActivity?.();
     }
     if (isDone) return;
     request.end();
-    isDone = true;
+    isSent = true;
   };
-  void send();
+  void send(bytes ?? new Uint8Array());
   try {
-    return await toFetchResponse(await response);
+    // If the node has responded early, drop the rest.
+    return new NodeResponse(await response, () => isSent || request.destroy());
   } finally {
-    if (!isDone) request.destroy(); // the node responded early or failed; drop the rest
     isDone = true;
   }
-}
-
-async function toFetchResponse(response: NodeResponse): Promise<Response> {
-  const headers = Object.entries(response.headers).map(([name, value]): [string, string] => [name, String(value)]);
-  const text = (await response.setEncoding("utf8").toArray()).join("");
-  return new Response(text === "" ? null : text, { status: response.statusCode ?? 0, headers });
 }
 
 /** How long to wait for `100 Continue`, which a proxy may drop. After that, the body is sent anyway. */
@@ -84,14 +88,14 @@ const continueMs = 2000;
  */
 export class NodeUpload {
   readonly #request: NodeRequest;
-  readonly #response: Promise<NodeResponse>;
+  readonly #response: Promise<NodeMessage>;
   /** Set once the request has a response or has failed, so that no more of the body is needed. */
   #isDone = false;
   #isSent = false;
   #wake: () => void = () => undefined;
 
   constructor(http: NodeHttp, { method, url, headers, signal, onActivity }: Omit<OutgoingRequest, "body">) {
-    const fields = { ...Object.fromEntries(headers), expect: "100-continue" };
+    const fields = { ...fieldsOf(headers), expect: "100-continue" };
     this.#request = http.request(url, { method, headers: fields, signal });
     const end = () => {
       this.#isDone = true;
@@ -112,7 +116,7 @@ export class NodeUpload {
       .on("drain", () => this.#wake());
   }
 
-  async run(body: StreamedBody): Promise<Response> {
+  async run(body: StreamedBody): Promise<IncomingResponse> {
     try {
       this.#request.flushHeaders();
       const timer = setTimeout(() => this.#wake(), continueMs);
@@ -123,9 +127,11 @@ export class NodeUpload {
         sending,
         this.#response.then(({ statusCode = 0 }) => (statusCode < 300 ? sending : undefined)),
       ]);
-      return await toFetchResponse(await this.#response);
-    } finally {
-      if (!this.#isSent) this.#request.destroy(); // the node responded early or failed; drop the rest
+      // If the node has responded early, drop the rest.
+      return new NodeResponse(await this.#response, () => this.#isSent || this.#request.destroy());
+    } catch (error) {
+      this.#request.destroy();
+      throw error;
     }
   }
 
