@@ -6,101 +6,80 @@
 import type { Command } from "commander";
 import { version } from "../node/base/version.ts";
 import { exitCodes } from "../node/process/exit-codes.ts";
-import { addGroup } from "./commands/access/group.ts";
-import { addKey } from "./commands/access/key.ts";
-import { addLogin } from "./commands/access/login.ts";
-import { addPolicy } from "./commands/access/policy.ts";
-import { addProfile } from "./commands/access/profile.ts";
-import { addUser } from "./commands/access/user.ts";
-import { addBench } from "./commands/cluster/bench.ts";
-import { addClient } from "./commands/cluster/client.ts";
-import { addEncryption } from "./commands/cluster/encryption.ts";
-import { addInvite } from "./commands/cluster/invite.ts";
-import { addLeader } from "./commands/cluster/leader.ts";
-import { addNode } from "./commands/cluster/node.ts";
-import { addNotify } from "./commands/cluster/notify.ts";
-import { addRemote } from "./commands/cluster/remote.ts";
-import { addSettings } from "./commands/cluster/settings.ts";
-import { addStatus } from "./commands/cluster/status.ts";
-import { addTrace } from "./commands/cluster/trace.ts";
-import { addWebhook } from "./commands/cluster/webhook.ts";
-import { addWhatIf } from "./commands/cluster/what-if.ts";
-import { addBucket, addMb, addRb } from "./commands/files/buckets.ts";
-import { addCat } from "./commands/files/cat.ts";
-import { addCheck } from "./commands/files/check.ts";
-import { addCp } from "./commands/files/cp.ts";
-import { addDu } from "./commands/files/du.ts";
-import { addGet } from "./commands/files/get.ts";
-import { addHistory } from "./commands/files/history.ts";
-import { addLs } from "./commands/files/ls.ts";
-import { addMv } from "./commands/files/mv.ts";
-import { addPublish, addUnpublish } from "./commands/files/publish.ts";
-import { addPurge } from "./commands/files/purge-versions.ts";
-import { addPut } from "./commands/files/put.ts";
-import { addReplicas } from "./commands/files/replicas.ts";
-import { addRevert } from "./commands/files/revert.ts";
-import { addRm } from "./commands/files/rm.ts";
-import { addRule } from "./commands/files/rule.ts";
-import { addShare } from "./commands/files/share.ts";
-import { addStat } from "./commands/files/stat.ts";
-import { addSync } from "./commands/files/sync.ts";
-import { addUndelete } from "./commands/files/undelete.ts";
-import { addWatch } from "./commands/files/watch.ts";
-import { addCompletion } from "./commands/machine/completion.ts";
-import { addDev } from "./commands/machine/dev.ts";
-import { addInit } from "./commands/machine/init.ts";
-import { addReset } from "./commands/machine/reset.ts";
 import { withOptionRules } from "./options/option-rules.ts";
 
-/** These follow `server` under the first heading of `--help`. */
-const everydayCommands = [addLogin, addPut, addGet, addLs, addRm, addSync, addReplicas, addStatus];
+type LoadCommand = () => Promise<(program: Command) => void>;
 
-/** The commands under each further heading, in display order. */
-const helpGroups: Readonly<Record<string, readonly ((program: Command) => void)[]>> = {
-  "Files:": [
-    addCat,
-    addDu,
-    addWatch,
-    addStat,
-    addMv,
-    addCp,
-    addMb,
-    addRb,
-    addBucket,
-    addHistory,
-    addUndelete,
-    addRevert,
-    addPurge,
-    addRule,
-    addShare,
-    addPublish,
-    addUnpublish,
-    addCheck,
-  ],
-  "Access:": [addProfile, addUser, addGroup, addPolicy, addKey],
-  "Cluster:": [
-    addTrace,
-    addWhatIf,
-    addInvite,
-    addNode,
-    addRemote,
-    addNotify,
-    addWebhook,
-    addLeader,
-    addSettings,
-    addEncryption,
-    addClient,
-    addBench,
-  ],
-  "On this machine:": [addDev, addInit, addReset, addCompletion],
+/** The commands under each heading of `--help`, by name and in display order. The first ones follow `server`. */
+const helpGroups: Readonly<Record<string, Readonly<Record<string, LoadCommand>>>> = {
+  "Everyday commands:": {
+    login: async () => (await import("./commands/access/login.ts")).addLogin,
+    put: async () => (await import("./commands/files/put.ts")).addPut,
+    get: async () => (await import("./commands/files/get.ts")).addGet,
+    ls: async () => (await import("./commands/files/ls.ts")).addLs,
+    rm: async () => (await import("./commands/files/rm.ts")).addRm,
+    sync: async () => (await import("./commands/files/sync.ts")).addSync,
+    replicas: async () => (await import("./commands/files/replicas.ts")).addReplicas,
+    status: async () => (await import("./commands/cluster/status.ts")).addStatus,
+  },
+  "Files:": {
+    cat: async () => (await import("./commands/files/cat.ts")).addCat,
+    du: async () => (await import("./commands/files/du.ts")).addDu,
+    watch: async () => (await import("./commands/files/watch.ts")).addWatch,
+    stat: async () => (await import("./commands/files/stat.ts")).addStat,
+    mv: async () => (await import("./commands/files/mv.ts")).addMv,
+    cp: async () => (await import("./commands/files/cp.ts")).addCp,
+    mb: async () => (await import("./commands/files/buckets.ts")).addMb,
+    rb: async () => (await import("./commands/files/buckets.ts")).addRb,
+    bucket: async () => (await import("./commands/files/buckets.ts")).addBucket,
+    history: async () => (await import("./commands/files/history.ts")).addHistory,
+    undelete: async () => (await import("./commands/files/undelete.ts")).addUndelete,
+    revert: async () => (await import("./commands/files/revert.ts")).addRevert,
+    purge: async () => (await import("./commands/files/purge-versions.ts")).addPurge,
+    rule: async () => (await import("./commands/files/rule.ts")).addRule,
+    share: async () => (await import("./commands/files/share.ts")).addShare,
+    publish: async () => (await import("./commands/files/publish.ts")).addPublish,
+    unpublish: async () => (await import("./commands/files/publish.ts")).addUnpublish,
+    check: async () => (await import("./commands/files/check.ts")).addCheck,
+  },
+  "Access:": {
+    profile: async () => (await import("./commands/access/profile.ts")).addProfile,
+    user: async () => (await import("./commands/access/user.ts")).addUser,
+    group: async () => (await import("./commands/access/group.ts")).addGroup,
+    policy: async () => (await import("./commands/access/policy.ts")).addPolicy,
+    key: async () => (await import("./commands/access/key.ts")).addKey,
+  },
+  "Cluster:": {
+    trace: async () => (await import("./commands/cluster/trace.ts")).addTrace,
+    "what-if": async () => (await import("./commands/cluster/what-if.ts")).addWhatIf,
+    invite: async () => (await import("./commands/cluster/invite.ts")).addInvite,
+    node: async () => (await import("./commands/cluster/node.ts")).addNode,
+    remote: async () => (await import("./commands/cluster/remote.ts")).addRemote,
+    notify: async () => (await import("./commands/cluster/notify.ts")).addNotify,
+    webhook: async () => (await import("./commands/cluster/webhook.ts")).addWebhook,
+    leader: async () => (await import("./commands/cluster/leader.ts")).addLeader,
+    settings: async () => (await import("./commands/cluster/settings.ts")).addSettings,
+    encryption: async () => (await import("./commands/cluster/encryption.ts")).addEncryption,
+    client: async () => (await import("./commands/cluster/client.ts")).addClient,
+    bench: async () => (await import("./commands/cluster/bench.ts")).addBench,
+  },
+  "On this machine:": {
+    dev: async () => (await import("./commands/machine/dev.ts")).addDev,
+    init: async () => (await import("./commands/machine/init.ts")).addInit,
+    reset: async () => (await import("./commands/machine/reset.ts")).addReset,
+    completion: async () => (await import("./commands/machine/completion.ts")).addCompletion,
+  },
 };
 
-/** Adds the client and operator commands, and appends the exit codes to the help. */
-export function addClientCommands(program: Command): void {
-  for (const add of everydayCommands) add(program);
+/**
+ * Adds the client and operator commands, and appends the exit codes to the help. If `first` names a command, adds only
+ * that one, because loading and declaring all of them takes longer than most take to run.
+ */
+export async function addClientCommands(program: Command, first: string | undefined): Promise<void> {
+  const isNamed = Object.values(helpGroups).some((commands) => Object.hasOwn(commands, first ?? ""));
   for (const [title, commands] of Object.entries(helpGroups)) {
     program.commandsGroup(title);
-    for (const add of commands) add(program);
+    for (const [name, load] of Object.entries(commands)) if (!isNamed || name === first) (await load())(program);
   }
   withOptionRules(program.version(version), { "--version": "always" });
   program.addHelpText("after", () => {

@@ -48,7 +48,7 @@ export async function createProgram(first?: string): Promise<Command> {
   );
   if (first === undefined || !nodeCommands.includes(first)) {
     const { addClientCommands } = await import("./client-commands.ts");
-    addClientCommands(program);
+    await addClientCommands(program, first);
   }
   addNodeCommands(program);
   // Only the image calls it, as `mc`. It has MinIO's syntax and exit codes, so it parses its own arguments.

@@ -8,12 +8,15 @@
 import { readFileSync } from "node:fs";
 import { isBuiltin } from "node:module";
 import { dirname, isAbsolute, join, matchesGlob, relative } from "node:path";
-import { build, type Plugin } from "rolldown";
+import { build, type ChunkingContext, type Plugin } from "rolldown";
 
 /** The files that are started as a process or a thread. They keep their paths. */
 const entries = ["node/main", "node/base/hash/hash-thread-worker", "cli/download/write-thread-worker"];
-/** The only dependency that is bundled, because importing it also loads its messages in 50 languages. */
-const bundledPackage = "zod";
+/**
+ * The only dependencies that are bundled. Importing zod also loads its messages in 50 languages. Every command needs the
+ * other two, whose twelve files and imports of Node's modules would add a tenth to its start.
+ */
+const bundledPackages = ["zod", "commander", "@noble/hashes"];
 
 /** Shortens local names only. Stack traces keep the names of functions, and lines stay short enough to print. */
 const minify = { compress: false, mangle: { toplevel: false }, codegen: { removeWhitespace: false } };
@@ -21,22 +24,63 @@ const minify = { compress: false, mangle: { toplevel: false }, codegen: { remove
 /** Loading a file costs more than these small modules do, which a health check and most other commands need. */
 const basics = [
   "node/base/{addresses,errors,json}",
+  "node/base/outbound/address-timeout",
   "node/config/settings-file",
+  "node/process/exit-codes",
   "node/server/{refusal,running-nodes,directory/server-layout}",
-  "cli/{errors/describe-error,output/terminal-text,profile/app-folders,profile/private-file}",
+  "cli/{errors/describe-error,output/closed-pipes,output/terminal-text,profile/app-folders,profile/private-file}",
 ];
+
+const otherPrograms = ["cli/node/commands", "cli/node/healthcheck", "cli/mc/run", "cli/download/write-thread-worker"];
+
+/** An older Node loads these to switch to the package's own. Their files must have nothing else, and nothing new. */
+const isForOlderNode = (id: string) => /\/node\/process\/(?:reexec|exit-signals)\.ts$/.test(id);
 
 export async function buildCommand(root: string): Promise<void> {
   const dist = join(root, "dist");
   const isBasic = (id: string) => basics.some((pattern) => matchesGlob(relative(root, id), `${pattern}.ts`));
-  const codeSplitting = { groups: [{ name: "basics", test: isBasic }] };
+  const codeSplitting = {
+    groups: [
+      { name: "basics", test: isBasic },
+      { name: commandChunks(root), debugName: "command", includeDependenciesRecursively: false },
+    ],
+  };
+  const isBundled = (id: string) => bundledPackages.some((name) => `${id}/`.startsWith(`${name}/`));
   await build({
     input: Object.fromEntries(entries.map((entry) => [entry, join(root, `${entry}.ts`)])),
     platform: "node",
-    external: (id) => isBuiltin(id) || !(id.startsWith(".") || isAbsolute(id) || id.split("/")[0] === bundledPackage),
-    plugins: [keepModulePaths(root), getBuiltins, escapeNonAscii, addLicense(root)],
+    preserveEntrySignatures: "allow-extension",
+    external: (id) => isBuiltin(id) || !(id.startsWith(".") || isAbsolute(id) || isBundled(id)),
+    plugins: [keepModulePaths(root), getBuiltins, escapeNonAscii, addLicenses(root)],
     output: { dir: dist, chunkFileNames: "chunks/[name]-[hash].js", comments: false, minify, codeSplitting },
   });
+}
+
+/**
+ * Joins the modules that every client command loads into a few files instead of dozens. Modules share a file if the same
+ * other programs need them too, so that a node or a health check loads none of the client's code.
+ */
+function commandChunks(root: string): (id: string, context: ChunkingContext) => string | undefined {
+  const loaded = new Map<string, ReadonlySet<string>>();
+  return (id, context) => {
+    const isLoadedBy = (file: string) => loaded.getOrInsertComputed(file, () => importsOf(root, file, context)).has(id);
+    if (isForOlderNode(id)) return undefined;
+    if (isLoadedBy("cli/program")) return "program";
+    if (!isLoadedBy("cli/cluster-command")) return undefined;
+    return `session-${otherPrograms.map((file) => Number(isLoadedBy(file))).join("")}`;
+  };
+}
+
+/** The module, and all that it imports directly or indirectly. Of lazy imports, only those of a running node count. */
+function importsOf(root: string, file: string, context: ChunkingContext): ReadonlySet<string> {
+  const ids = new Set([join(root, `${file}.ts`)]);
+  const isOfNode = (id: string) =>
+    id.startsWith(join(root, "node/")) && !id.startsWith(join(root, "node/minio-import/"));
+  for (const id of ids) {
+    const { importedIds = [], dynamicallyImportedIds = [] } = context.getModuleInfo(id) ?? {};
+    for (const next of [...importedIds, ...dynamicallyImportedIds.filter(isOfNode)]) ids.add(next);
+  }
+  return ids;
 }
 
 /** Gives each module the `import.meta` that it would have in its own file, since modules find other files by it. */
@@ -57,14 +101,17 @@ function keepModulePaths(root: string): Plugin {
   };
 }
 
-/** An import of these modules runs all their lazy getters, and so loads worker threads, file watchers and more. */
+/** An import of one of Node's modules runs all its lazy getters, and so loads worker threads, `fetch` and more. */
 const getBuiltins: Plugin = {
   name: "get-builtins",
-  renderChunk: (code) =>
-    code.replaceAll(
-      /^import (\{[^}]*\}) from ("node:(?:fs|util)");$/gm,
-      (_, names: string, id: string) => `const ${names.replaceAll(" as ", ": ")} = process.getBuiltinModule(${id});`,
-    ),
+  renderChunk: (code, { moduleIds }) =>
+    moduleIds.some(isForOlderNode)
+      ? code
+      : code.replaceAll(
+          /^import (\{[^}]*\}|[\w$]+) from ("node:[\w/]+");$/gm,
+          (_, names: string, id: string) =>
+            `const ${names.replaceAll(" as ", ": ")} = globalThis.process.getBuiltinModule(${id});`,
+        ),
 };
 
 /** V8 stores a text with two bytes per character if one character needs them. */
@@ -77,12 +124,14 @@ const escapeNonAscii: Plugin = {
   },
 };
 
-function addLicense(root: string): Plugin {
+function addLicenses(root: string): Plugin {
   return {
-    name: "add-license",
+    name: "add-licenses",
     generateBundle() {
-      const source = readFileSync(join(root, "node_modules", bundledPackage, "LICENSE"));
-      this.emitFile({ type: "asset", fileName: `chunks/LICENSE-${bundledPackage}`, source });
+      for (const name of bundledPackages) {
+        const source = readFileSync(join(root, "node_modules", name, "LICENSE"));
+        this.emitFile({ type: "asset", fileName: `chunks/LICENSE-${name.replace(/^@(.+)\//, "$1-")}`, source });
+      }
     },
   };
 }

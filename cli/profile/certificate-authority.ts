@@ -3,7 +3,6 @@
  * TLS.
  */
 
-import { X509Certificate } from "node:crypto";
 import { readPemFile } from "../../node/config/settings-file.ts";
 import { CommandError } from "../errors/command-error.ts";
 import type { Texts } from "../texts/texts.ts";
@@ -38,6 +37,7 @@ export function trustCaCertificates(ca: string | undefined): void {
 
 /** @throws if a certificate is malformed */
 function parseCertificates(pem: string): readonly string[] {
+  const { X509Certificate } = process.getBuiltinModule("node:crypto");
   const blocks = pem.match(/-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/g) ?? [];
   return blocks.map((block) => new X509Certificate(block).toString());
 }

@@ -11,6 +11,7 @@ const languages: Readonly<Record<string, Texts>> = { en: english, pt: portuguese
 export function textsFor(environment: NodeJS.ProcessEnv): Texts {
   // The first variable that is set takes precedence (POSIX, XBD 8.2).
   const set = ["LC_ALL", "LC_MESSAGES", "LANG"].map((name) => environment[name]).find((value) => value);
-  const locale = set ?? Intl.DateTimeFormat().resolvedOptions().locale;
+  // Linux has no other setting, and starting `Intl` would add a third to a short command.
+  const locale = set ?? (process.platform === "linux" ? "en" : Intl.DateTimeFormat().resolvedOptions().locale);
   return languages[locale.slice(0, 2).toLowerCase()] ?? english;
 }

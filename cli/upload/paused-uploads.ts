@@ -1,8 +1,8 @@
 /** Saves the state of interrupted uploads on the local disk, so that a later command can resume them. */
 
-import { createHash } from "node:crypto";
 import { readdirSync, readFileSync, renameSync, rmSync, statSync } from "node:fs";
 import { basename, join } from "node:path";
+import { sha256Of } from "../../client/base/sha256.ts";
 import type { PausedUpload } from "../../client/index.ts";
 import { writePrivateFile } from "../profile/private-file.ts";
 
@@ -65,7 +65,7 @@ export class PausedUploads {
   }
 
   #fileOf(name: string): string {
-    return join(this.#folder, createHash("sha256").update(`${this.#clientId} ${name}`).digest("hex"));
+    return join(this.#folder, sha256Of(Buffer.from(`${this.#clientId} ${name}`)));
   }
 }
 

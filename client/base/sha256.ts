@@ -18,18 +18,20 @@ interface RuntimeCrypto {
   readonly hash?: (algorithm: "sha256", bytes: Uint8Array, encoding: "hex") => string;
 }
 
-const crypto = runtimeModule<RuntimeCrypto>("node:crypto");
+/** Loaded on demand, because a listing does not need it. */
+const runtimeCrypto = () => runtimeModule<RuntimeCrypto>("node:crypto");
 
 /**
  * Prefers the runtime's native hash, which is many times faster. Browsers get a JavaScript implementation, because Web
  * Crypto cannot hash incrementally.
  */
 export function newSha256(): Sha256 {
-  return crypto?.createHash("sha256") ?? sha256.create();
+  return runtimeCrypto()?.createHash("sha256") ?? sha256.create();
 }
 
 /** Hashes a buffer and returns the digest in lower-case hex, the form that records use. */
 export function sha256Of(bytes: Uint8Array): string {
+  const crypto = runtimeCrypto();
   if (crypto?.hash !== undefined) return crypto.hash("sha256", bytes, "hex");
   const hash = newSha256();
   hash.update(bytes);

@@ -2,18 +2,11 @@
 
 const units = ["B", "KiB", "MiB", "GiB", "TiB", "PiB"] as const;
 
-const digitOptions = {
-  whole: { maximumFractionDigits: 0 },
-  tenths: { maximumFractionDigits: 1, minimumFractionDigits: 1 },
-  rough: { maximumSignificantDigits: 2 },
-} as const;
-type Digits = keyof typeof digitOptions;
-
 /** Formats a byte count, such as `47.1 KiB`. */
 export function sizeText(bytes: number, locale: string): string {
   const power = powerOf(bytes);
   const value = bytes / 1024 ** power;
-  return `${numberFormat(locale, power === 0 || value >= 100 ? "whole" : "tenths").format(value)} ${units[power]}`;
+  return `${numberText(value.toFixed(power === 0 || value >= 100 ? 0 : 1), locale)} ${units[power]}`;
 }
 
 function powerOf(bytes: number): number {
@@ -37,7 +30,7 @@ export function statusSizeText(bytes: number, { sizesRounded }: Rounding, locale
   if (bytes < 10 * parts * roundingStepBytes)
     return `< ${Math.ceil((bytes + parts * roundingStepBytes) / 1024 ** 2)} MiB`;
   const power = powerOf(bytes);
-  return `~${numberFormat(locale, "rough").format(bytes / 1024 ** power)} ${units[power]}`;
+  return `~${numberText(String(Number((bytes / 1024 ** power).toPrecision(2))), locale)} ${units[power]}`;
 }
 
 interface NodeUsage {
@@ -52,14 +45,20 @@ export function usedText(nodes: readonly NodeUsage[], rounding: Rounding, locale
   return statusSizeText(total, rounding, locale, sizes.length);
 }
 
-/** Cached, because creating a formatter takes as long as sending a small file. */
-const formats = new Map<string, Intl.NumberFormat>();
+/** Filled in for the command's languages, because starting `Intl` would add a tenth to a short command. */
+const marksByLocale = new Map([
+  ["en", { group: ",", decimal: "." }],
+  ["pt", { group: ".", decimal: "," }],
+]);
 
-function numberFormat(locale: string, digits: Digits): Intl.NumberFormat {
-  const key = `${locale} ${digits}`;
-  const cached = formats.get(key);
-  if (cached !== undefined) return cached;
-  const format = new Intl.NumberFormat(locale, digitOptions[digits]);
-  formats.set(key, format);
-  return format;
+/** Writes `1023.5` as the locale does, such as `1,023.5`. */
+function numberText(digits: string, locale: string): string {
+  let marks = marksByLocale.get(locale);
+  if (marks === undefined) {
+    const parts = new Intl.NumberFormat(locale).formatToParts(1000.5);
+    const markOf = (kind: string) => parts.find(({ type }) => type === kind)?.value ?? "";
+    marks = { group: markOf("group"), decimal: markOf("decimal") };
+    marksByLocale.set(locale, marks);
+  }
+  return digits.replace(".", marks.decimal).replaceAll(/\B(?=(?:\d{3})+\b)/g, marks.group);
 }

@@ -25,6 +25,8 @@ describe("Command line: unit tests", () => {
     const sizes = [0, 1023, 1024, 48_213, 150 * 1024 ** 2, 1024 ** 4].map((bytes) => sizeText(bytes, "en"));
     assert.deepEqual(sizes, ["0 B", "1,023 B", "1.0 KiB", "47.1 KiB", "150 MiB", "1.0 TiB"]);
     assert.equal(sizeText(48_213, "pt"), "47,1 KiB");
+    const inLocales = ["pt", "pt-PT", "en-GB"].map((locale) => `${sizeText(1023, locale)} ${sizeText(1280, locale)}`);
+    assert.deepEqual(inLocales, ["1.023 B 1,3 KiB", "1023 B 1,3 KiB", "1,023 B 1.3 KiB"]);
     assert.deepEqual([0.2, 59, 187, 8100].map(durationText), ["1 s", "59 s", "3:07 min", "2:15 h"]);
     assert.deepEqual(
       ["4096", "4K", "64KiB", "1.5 MiB", "1 GB"].map((text) => parseSize(text)),
