@@ -54,8 +54,8 @@ export class SocketConnection implements PeerConnection {
       closed(reason);
     };
     socket.on("data", (chunk: Buffer) => {
-      const { frames, malformed } = decoder.push(chunk);
       receivedBytes += chunk.length;
+      const { frames, malformed } = decoder.push(chunk);
       for (const received of frames) {
         // A handler may have closed the connection.
         if (this.#isClosed) return;

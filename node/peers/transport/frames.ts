@@ -7,7 +7,7 @@
 
 import { splitChunks, totalLength } from "../../base/chunks.ts";
 import { invariant } from "../../base/invariant.ts";
-import { freeBuffer, joinTransient } from "../../base/transient-buffers.ts";
+import { allocateTransient, freeBuffer } from "../../base/transient-buffers.ts";
 
 /**
  * The values of a frame's type byte. Other values come from a newer release and are ignored.
@@ -67,73 +67,74 @@ const partBytes = 16 * 1024;
 
 /**
  * Splits a byte stream into frames, regardless of chunk boundaries. A frame within one chunk is a view of that chunk.
+ * Any other frame gets a buffer of its own. Each chunk is copied there and freed at once, so that the next chunk reuses
+ * memory that the processor still caches.
  */
 export class FrameDecoder {
-  #chunks: Buffer[] = [];
-  #sizeBytes = 0;
+  /** The start of a frame whose header is incomplete. */
+  #head: Buffer | undefined;
+  /** The frame whose first `#filledBytes` bytes have arrived. */
+  #partial: Buffer | undefined;
+  #filledBytes = 0;
   #isMalformed = false;
   /** Reassembles split frames: the payloads of `part` frames form a byte stream of their own. */
   #partsDecoder: FrameDecoder | undefined;
 
   /** The call number of the partly received frame; 0 if it is not known yet, undefined if there is no such frame. */
   get partialFrameNumber(): number | undefined {
-    if (this.#sizeBytes === 0) return this.#partsDecoder?.partialFrameNumber;
-    const [first] = this.#chunks;
-    return first !== undefined && first.length >= lengthBytes + typeAndNumberBytes ? first.readUInt32BE(5) : 0;
+    if (this.#head !== undefined) return 0;
+    return this.#partial?.readUInt32BE(5) ?? this.#partsDecoder?.partialFrameNumber;
   }
 
   /**
    * Returns the frames that the chunk completes, in order. If `malformed` is set, close the connection after handling
-   * them.
+   * them. The chunk may be empty afterwards.
    */
   push(chunk: Buffer): { readonly frames: readonly Frame[]; readonly malformed: boolean } {
     const frames: Frame[] = [];
-    if (this.#isMalformed) return { frames, malformed: true };
-    this.#chunks.push(chunk);
-    this.#sizeBytes += chunk.length;
-    while (!this.#isMalformed && this.#sizeBytes >= lengthBytes) {
-      const length = this.#peekLength();
-      this.#isMalformed = length < typeAndNumberBytes || length > maxFrameBytes;
-      if (this.#isMalformed || this.#sizeBytes < lengthBytes + length) break;
-      const bytes = this.#take(lengthBytes + length);
-      const frame = { type: bytes.readUInt8(4), number: bytes.readUInt32BE(5), payload: bytes.subarray(9) };
-      if (frame.type !== frameTypes.part) frames.push(frame);
-      else {
-        this.#partsDecoder ??= new FrameDecoder();
-        const reassembled = this.#partsDecoder.push(frame.payload);
-        frames.push(...reassembled.frames);
-        this.#isMalformed = reassembled.malformed;
-      }
-    }
+    const bytes = this.#head === undefined ? chunk : Buffer.concat([this.#head, chunk]);
+    this.#head = undefined;
+    for (let at = 0; at < bytes.length && !this.#isMalformed;)
+      at = this.#partial === undefined ? this.#start(bytes, at, frames) : this.#fill(this.#partial, bytes, at, frames);
     return { frames, malformed: this.#isMalformed };
   }
 
-  #peekLength(): number {
-    // Concatenate only if the length field spans chunks.
-    if ((this.#chunks[0] as Buffer).length < lengthBytes) this.#chunks = [Buffer.concat(this.#chunks)];
-    return (this.#chunks[0] as Buffer).readUInt32BE(0);
+  /** Handles the frame that starts at `at`. Like `#fill`, it returns the offset of the first byte that is left. */
+  #start(bytes: Buffer, at: number, frames: Frame[]): number {
+    const availableBytes = bytes.length - at;
+    const length = availableBytes < lengthBytes ? typeAndNumberBytes : bytes.readUInt32BE(at);
+    const sizeBytes = lengthBytes + length;
+    if (length < typeAndNumberBytes || length > maxFrameBytes) this.#isMalformed = true;
+    else if (availableBytes < frameHeaderBytes) this.#head = bytes.subarray(at);
+    else if (availableBytes >= sizeBytes) this.#deliver(bytes.subarray(at, at + sizeBytes), frames);
+    else {
+      // Only pieces of blobs pass through. Other frames may be kept, and would never return to the pool.
+      const isPiece = bytes[at + lengthBytes] === frameTypes.piece;
+      this.#partial = isPiece ? allocateTransient(sizeBytes) : Buffer.allocUnsafe(sizeBytes);
+      this.#filledBytes = 0;
+      return at;
+    }
+    return at + sizeBytes;
   }
 
-  /**
-   * Removes the next `sizeBytes` buffered bytes. Returns a view if they are in one chunk, and otherwise copies them
-   * once.
-   */
-  #take(sizeBytes: number): Buffer {
-    this.#sizeBytes -= sizeBytes;
-    const first = this.#chunks[0] as Buffer;
-    if (first.length > sizeBytes) {
-      this.#chunks[0] = first.subarray(sizeBytes);
-      return first.subarray(0, sizeBytes);
-    }
-    // Only the last chunk can extend beyond the frame, because a frame is taken as soon as it is complete.
-    const last = this.#chunks.at(-1) as Buffer;
-    const surplusBytes = this.#sizeBytes;
-    const parts = [...this.#chunks.slice(0, -1), last.subarray(0, last.length - surplusBytes)];
-    this.#chunks = surplusBytes > 0 ? [last.subarray(last.length - surplusBytes)] : [];
-    if (parts.length === 1) return parts[0] as Buffer;
-    // Only pieces of blobs pass through. Other frames may be kept, and would never return to the pool.
-    const bytes = first[lengthBytes] === frameTypes.piece ? joinTransient(parts) : Buffer.concat(parts, sizeBytes);
-    for (const part of parts) freeBuffer(part);
-    return bytes;
+  #fill(frame: Buffer, bytes: Buffer, at: number, frames: Frame[]): number {
+    const end = Math.min(bytes.length, at + frame.length - this.#filledBytes);
+    const isWholeChunk = end - at === bytes.length;
+    frame.set(isWholeChunk ? bytes : bytes.subarray(at, end), this.#filledBytes);
+    this.#filledBytes += end - at;
+    if (isWholeChunk) freeBuffer(bytes);
+    if (this.#filledBytes < frame.length) return end;
+    this.#partial = undefined;
+    this.#deliver(frame, frames);
+    return end;
+  }
+
+  #deliver(bytes: Buffer, frames: Frame[]): void {
+    const frame = { type: bytes.readUInt8(4), number: bytes.readUInt32BE(5), payload: bytes.subarray(9) };
+    if (frame.type !== frameTypes.part) return void frames.push(frame);
+    this.#partsDecoder ??= new FrameDecoder();
+    const reassembled = this.#partsDecoder.push(frame.payload);
+    frames.push(...reassembled.frames);
+    this.#isMalformed = reassembled.malformed;
   }
 }
