@@ -195,8 +195,8 @@ const threads = new Set<HashThread>();
 const md5Threads = new Set<HashThread>();
 
 /**
- * Starts hashing a body. `onSections` gets the digests of its sections, in order. A large body's MD5 is a second stage
- * on another thread, if cores and memory allow.
+ * Starts hashing a body. `onSections` gets the digests of its sections, in order. A large body's MD5 is computed on a
+ * thread of its own, if cores and memory allow.
  */
 export function startHashJob(
   algorithms: readonly DigestAlgorithm[],
@@ -207,9 +207,23 @@ export function startHashJob(
   // The event loop needs a core itself, and more threads would keep apart small bodies that are cheaper to hash together.
   if (expectedBytes < minStagedBytes || maxThreads === 1)
     return leastBusy(threads, Math.min(maxThreads, Math.max(1, cores - 1))).startJob(algorithms, { onSections });
-  const thread = leastBusy(threads, maxThreads);
-  if (!algorithms.includes("md5")) return thread.startJob(algorithms, { onSections });
-  return startTwoStages(thread, algorithms, onSections);
+  if (!algorithms.includes("md5")) return leastBusy(threads, maxThreads).startJob(algorithms, { onSections });
+  // CRCs alone, as of a multipart upload's part, cost less than a further thread's turn. Each section needs a SHA-256.
+  return startWithFirstBytes((hasSections) =>
+    hasSections || algorithms.some((algorithm) => algorithm.startsWith("sha"))
+      ? startTwoStages(leastBusy(threads, maxThreads), algorithms, onSections)
+      : leastBusy(md5Threads, 1).startJob(algorithms, { onSections }),
+  );
+}
+
+/** Starts a job at its first call, which shows whether the body has sections. */
+function startWithFirstBytes(start: (hasSections: boolean) => HashJob): HashJob {
+  let job: HashJob | undefined;
+  return {
+    add: (chunks, sections, isLastUse) => (job ??= start(sections.length > 0)).add(chunks, sections, isLastUse),
+    digests: () => (job ??= start(false)).digests(),
+    drop: () => (job ??= start(false)).drop(),
+  };
 }
 
 /**

@@ -92,6 +92,25 @@ test("Hash thread: concurrent bodies are spread over threads", async (t) => {
   for (const hashing of hashes) hashing.drop();
 });
 
+test("Hash thread: a body passes through two threads only if it needs a SHA beside its MD5", async (t) => {
+  const posts = t.mock.method(Worker.prototype, "postMessage").mock;
+  const bytes = randomBytes(100_000);
+  const crc = { algorithm: "crc64nvme", prefix: "" } as const;
+  for (const [scheme, hasSection, threadCount] of [
+    [crc, false, 1],
+    [crc, true, 2],
+    [undefined, false, 2],
+  ] as const) {
+    posts.resetCalls();
+    const [hash, inline] = [hashInWorker(["md5", "crc32"], scheme), hashInline(["md5", "crc32"], scheme)];
+    if (hasSection) hash.hashSection({ start: 0, end: 10 }, () => undefined);
+    for (const each of [hash, inline]) await each.add([bytes]);
+    assert.deepEqual(await hash.digests(), await inline.digests());
+    hash.drop();
+    assert.equal(new Set(posts.calls.map((call) => call.this)).size, threadCount);
+  }
+});
+
 test("Hash thread: bodies that are dropped midway release their capacity", async () => {
   const chunk = Buffer.alloc(256 * 1024);
   const abandoned = Array.from({ length: 50 }, () => hashInWorker(["md5"]));
