@@ -88,3 +88,13 @@ test("System files: uncached writes take one of four threads, and count against 
   await Promise.all([...writes, ...syncs]);
   assert.deepEqual(started, ["write", "sync", "sync"]);
 });
+
+test("System files: FUSE and network shares get no uncached access, although they may accept it", async (t) => {
+  for (const type of [0x65735546, 0x6969, 0xfe534d42]) {
+    const statfs = t.mock.method(fs, "statfs", (_path: string, done: (error: null, disk: object) => void) =>
+      done(null, { type }),
+    );
+    await assert.rejects(systemFiles.open(`/mounted/${type}/file`, "uncached"), { code: "ENOTSUP" });
+    statfs.mock.restore();
+  }
+});
