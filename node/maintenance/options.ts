@@ -12,6 +12,7 @@ import type { Logger } from "../base/telemetry/logger.ts";
 import type { Metrics } from "../base/telemetry/metrics.ts";
 import type { Gossip, Replication } from "../consensus/types.ts";
 import type { ClusterKeys } from "../encryption/types.ts";
+import type { PeerDelays } from "../peers/peer-delays.ts";
 import type { PeerClient } from "../peers/types.ts";
 import type { Remotes } from "../remote/remotes.ts";
 import type { Incidents } from "../storage/incidents.ts";
@@ -30,6 +31,7 @@ export interface MaintenanceOptions {
   /** This node's own disk. */
   readonly holder: LocalDisk;
   readonly peers: PeerClient;
+  readonly delays: PeerDelays;
   readonly remotes: Remotes;
   readonly clusterKeys: ClusterKeys;
   readonly gossip: Gossip;

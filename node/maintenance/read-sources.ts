@@ -8,7 +8,7 @@ import type { FileRecord } from "../catalog/model/types.ts";
 import { stayingMembers } from "../catalog/placement/members.ts";
 import type { MaintenanceOptions } from "./options.ts";
 
-type SourceOptions = Pick<MaintenanceOptions, "self" | "gossip" | "replication">;
+type SourceOptions = Pick<MaintenanceOptions, "self" | "gossip" | "delays" | "replication">;
 
 /** All nodes to try, in order: first the holders with a present replica, then all other members. */
 export function sourcesOf(options: SourceOptions, record: FileRecord): readonly NodeId[] {
@@ -16,8 +16,8 @@ export function sourcesOf(options: SourceOptions, record: FileRecord): readonly 
 }
 
 /**
- * The nodes with a present replica, in this order: this node, live peers, leaving peers (which are often faulty), and
- * silent peers (which may only be slow to report). The blob id rotates the peers, which spreads the load.
+ * The nodes with a present replica, in this order: this node, live peers, leaving peers (which are often faulty), late
+ * peers, and silent peers (which may only be slow to report). The blob id rotates the peers, which spreads the load.
  */
 export function presentSources(options: SourceOptions, { holders, blob }: FileRecord): readonly NodeId[] {
   const present = holders.filter(({ state }) => state === "present").map(({ node }) => node);
@@ -48,7 +48,7 @@ function orderSources(options: SourceOptions, blobId: BlobId, nodes: readonly No
 
 /** Those of the ordered `sources` that rank as high as the first. */
 export function bestRankedSources(
-  options: Pick<MaintenanceOptions, "gossip" | "replication">,
+  options: Pick<MaintenanceOptions, "gossip" | "delays" | "replication">,
   sources: readonly NodeId[],
 ): readonly NodeId[] {
   const rank = sourceRanker(options);
@@ -57,8 +57,12 @@ export function bestRankedSources(
 
 function sourceRanker({
   gossip,
+  delays,
   replication,
-}: Pick<MaintenanceOptions, "gossip" | "replication">): (node: NodeId) => number {
+}: Pick<MaintenanceOptions, "gossip" | "delays" | "replication">): (node: NodeId) => number {
   const staying = stayingMembers(replication.members()).map(({ id }) => id);
-  return (node) => (gossip.of(node)?.alive !== true ? 2 : staying.includes(node) ? 0 : 1);
+  return (node) => {
+    if (gossip.of(node)?.alive !== true) return Number.MAX_SAFE_INTEGER;
+    return 2 * delays.lateness(node) + (staying.includes(node) ? 0 : 1);
+  };
 }

@@ -155,6 +155,7 @@ function createNodeService(
     replication: replicated,
     holder,
     peers,
+    delays: cluster.delays,
     remotes,
     clusterKeys: encryption.keyring,
     operatorKey: context.operatorKeys[0],

@@ -22,8 +22,10 @@ import { openReplicatedCatalog, type ReplicatedCatalog } from "../consensus/repl
 import { spaceDeficit } from "../maintenance/disk/capacity.ts";
 import { LevelBackup } from "../maintenance/disk/level-backup.ts";
 import { findReplacements, type ListView } from "../maintenance/health/listed-members.ts";
+import { comparablePeers } from "../maintenance/health/slow-nodes.ts";
 import { Supervisor } from "../maintenance/leader/supervisor.ts";
 import { Conversion } from "../migrations/conversion.ts";
+import { PeerDelays } from "../peers/peer-delays.ts";
 import type { NodeAlert } from "../peers/streams/node-alert.ts";
 import type { NodeStatus } from "../peers/streams/node-status.ts";
 import type { AcceptingPeerStreams } from "../peers/streams/peer-streams.ts";
@@ -43,6 +45,7 @@ const earlyStatusMs = 50;
 export interface ClusterParticipation {
   readonly replicated: ReplicatedCatalog;
   readonly gossip: GossipTable;
+  readonly delays: PeerDelays;
   readonly streams: AcceptingPeerStreams;
   readonly members: MemberDirectory;
   readonly meetings: StoreMeetings;
@@ -95,10 +98,23 @@ export async function joinCluster(
       replicated.quorumAlerts(),
       context.machineAlerts?.(),
     ].flatMap((found) => found ?? []);
-  const currentStatus = (): NodeStatus => ({
-    ...buildLocalStatus(context, replicated, disk, startedAtMs, alerts()),
-    ...(conversion.progress !== undefined && { conversion: conversion.progress }),
+  const delays = new PeerDelays({
+    clock,
+    electionTimeoutMs: config.raft.electionTimeoutMs,
+    comparablePeers: (peer) => comparablePeers(self.id, peer, replicated.members(), gossip),
+    onSlow: (peer, kind) => {
+      logger.warn({ peer, kind }, "a peer is much slower than the others");
+      sendStatusSoon();
+    },
   });
+  const currentStatus = (): NodeStatus => {
+    const slowPeers = delays.slowPeers();
+    return {
+      ...buildLocalStatus(context, replicated, disk, startedAtMs, alerts()),
+      ...(conversion.progress !== undefined && { conversion: conversion.progress }),
+      ...(slowPeers.length > 0 && { slowPeers }),
+    };
+  };
   const levelBackup = await LevelBackup.open({
     dataDir: nodeConfig.dataDir,
     disk: environment.disk,
@@ -189,6 +205,7 @@ export async function joinCluster(
     random: random.random,
     logger,
     metrics,
+    delays,
     maxQueuedBytes: memoryBudgets().backlogBytes,
     events: {
       frame: (from, frame) => {
@@ -206,7 +223,10 @@ export async function joinCluster(
       },
       silent: (peer) => peers.abortCalls(peer),
       disconnected: (peer) => logger.info({ peer }, "connection to peer lost"),
-      refused: (peer) => replicated.peerRefused(peer),
+      refused: (peer) => {
+        delays.forget(peer);
+        replicated.peerRefused(peer);
+      },
       stranger: (peer, address) => {
         // Its successor is known to be of this store, and each meeting would cost both a read barrier.
         if (!isReplaced(peer)) meetings.call(peer, address);
@@ -297,6 +317,7 @@ export async function joinCluster(
   return {
     replicated,
     gossip,
+    delays,
     streams,
     members,
     meetings,

@@ -66,6 +66,7 @@ test("Pins: a node's status, with each role", () => {
         | keyof FeatureReport
         | "catalogReplacedAtMs"
         | "kept"
+        | "slowPeers"
         | "incidents"
         | "inodesPercent"
         | "alerts"

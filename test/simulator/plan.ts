@@ -16,6 +16,8 @@ export interface Plan {
   /** `load` runs clients under brief faults. The other scenarios are in the folders of their names. */
   readonly scenario: "load" | "claims" | "encryption" | "spares" | "points" | "mirrors";
   readonly nodes: number;
+  /** Puts all nodes into one zone, each on its own machine. Otherwise the seed chooses. */
+  readonly hasOneZone?: boolean | undefined;
   /** How many of the nodes store replicas but do not vote. */
   readonly storageNodes: number;
   /** How long clients and faults are active. The final checks run afterwards. */

@@ -21,7 +21,7 @@ const timeoutMs = 300_000;
 /** A short log, so that a node that was away needs a snapshot, however small the catalog is. */
 const shortLog = { syncEveryEntries: 16, keepEntries: 8, awayPeerCatalogRatio: 0, checkpointEntries: 16 };
 
-export interface ScriptOptions {
+export interface ScriptOptions extends Pick<Plan, "hasOneZone"> {
   /** Default: 3. */
   readonly nodes?: number;
   readonly tuning?: Partial<ReplicationTuning>;
@@ -39,10 +39,11 @@ export async function simulate(options: ScriptOptions, script: (world: ScriptedW
   if (violation !== undefined) throw violation.cause instanceof Error ? violation.cause : violation;
 }
 
-function planOf({ nodes = 3, tuning, level }: ScriptOptions): Plan {
+function planOf({ nodes = 3, tuning, level, hasOneZone }: ScriptOptions): Plan {
   const plan = drawPlan(1, { nodes, remotes: false, hurtsCopies: false, upgrades: false, upgradesFrom: level });
   return {
     ...withoutFaults(plan),
+    hasOneZone,
     others: [],
     storageNodes: 0,
     changesRoles: false,

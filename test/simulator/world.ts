@@ -203,7 +203,8 @@ export class World {
  * The zone and machine of the node at `index`. In two of five seeds, nodes share machines, and a machine may span zones
  * as in a local cluster. Otherwise each node is a machine of its own.
  */
-function domainsAt({ seed }: Plan, index: number): { readonly zone: string; readonly machine?: string } {
+function domainsAt({ seed, hasOneZone }: Plan, index: number): { readonly zone: string; readonly machine?: string } {
+  if (hasOneZone) return { zone: "z0" };
   const random = new SeededRandom(seed, "machines");
   if (!random.happens(0.4)) return { zone: `z${index % new SeededRandom(seed, "zones").pick([2, 3])}` };
   const [zones, machines] = [random.pick([1, 1, 2, 3]), random.pick([2, 2, 3])];

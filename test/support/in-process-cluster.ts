@@ -33,8 +33,10 @@ import type { Gossip } from "../../node/consensus/types.ts";
 import type { ClusterKeys } from "../../node/encryption/types.ts";
 import { ClientTraffic } from "../../node/maintenance/client-traffic.ts";
 import { BlobHolder } from "../../node/maintenance/disk/blob-holder.ts";
+import { comparablePeers } from "../../node/maintenance/health/slow-nodes.ts";
 import type { RemoteTuning } from "../../node/maintenance/remote-tuning.ts";
 import type { Hello } from "../../node/peers/calls/hello.ts";
+import { PeerDelays } from "../../node/peers/peer-delays.ts";
 import type { NodeStatus } from "../../node/peers/streams/node-status.ts";
 import type { RemoteStore, RemoteStoreSettings } from "../../node/remote/types.ts";
 import { SealedSecrets } from "../../node/service/access/sealed-secrets.ts";
@@ -66,6 +68,7 @@ import { InProcessLog, InProcessReplication } from "./in-process-log.ts";
 import { type HolderCall, InProcessPeers, type TestNetwork, watchedHolder } from "./in-process-peers.ts";
 import { ManualClock } from "./manual-clock.ts";
 import { nodeStatus } from "./node-status.ts";
+import { neverLate } from "./peer-delays.ts";
 import { stagesIn } from "./replicas-on-disk.ts";
 import { nextPosition } from "./report-positions.ts";
 import { testKeys } from "./test-keys.ts";
@@ -83,6 +86,7 @@ export interface InProcessMember {
   readonly service: RunningService;
   readonly metrics: Metrics;
   readonly jobs: Jobs;
+  readonly delays: PeerDelays;
 }
 
 /** Overrides for a deposit; everything else has defaults. */
@@ -233,7 +237,7 @@ export class InProcessCluster implements TestNetwork {
     }
   }
   async before(call: HolderCall): Promise<void> {
-    this.calls.push(call);
+    if (call.type !== "read-more") this.calls.push(call);
     await this.onCall(call);
   }
   async hello(address: Address): Promise<Hello> {
@@ -405,6 +409,7 @@ export class InProcessCluster implements TestNetwork {
     const incidents = await Incidents.open({ dataDir, disk, logger, clock });
     this.incidents.set(id, incidents);
     const jobs = new Jobs({ clock, logger, onFatal });
+    const delays = this.#delaysOf(id, replication);
     const service = createService({
       openid: { configUrl: "https://id.example/.well-known/openid-configuration", clientId: "store" },
       remotes,
@@ -413,6 +418,7 @@ export class InProcessCluster implements TestNetwork {
       replication,
       holder: watchedHolder(id, holder, this),
       peers,
+      delays,
       gossip: this.#gossip(),
       clock,
       clients: new ClientTraffic(clock),
@@ -448,7 +454,17 @@ export class InProcessCluster implements TestNetwork {
       onFatal,
     });
     if (this.#options.reconciling) service.start();
-    return { id, dataDir, replication, blobs, holder, service, metrics, jobs };
+    return { id, dataDir, replication, blobs, holder, service, metrics, jobs, delays };
+  }
+
+  #delaysOf(self: NodeId, replication: InProcessReplication): PeerDelays {
+    if (this.#options.noticesDelays !== true) return neverLate();
+    return new PeerDelays({
+      clock: this.#nodeClock,
+      electionTimeoutMs: 500,
+      comparablePeers: (peer) => comparablePeers(self, peer, replication.members(), this.#gossip()),
+      onSlow: () => undefined,
+    });
   }
 
   #freeOn(node: NodeId): number {
@@ -500,6 +516,8 @@ export interface InProcessClusterOptions {
   readonly zones?: readonly string[];
   /** The peer host of each node, which tells its machine. Default: all nodes are on one machine. */
   readonly hosts?: readonly string[];
+  /** Whether nodes go on without a late peer. Default: false, so that a test can hold a call while time passes. */
+  readonly noticesDelays?: boolean;
   /** Whether the nodes run replica maintenance. Default: false. */
   readonly reconciling?: boolean;
   /** See `GcSettings.restMs`. By default the collector does not rest, so that a test can await its passes. */

@@ -24,6 +24,7 @@ export interface HolderCall {
     | "commit"
     | "abort"
     | "read"
+    | "read-more"
     | "pull"
     | "copy"
     | "link"
@@ -81,7 +82,8 @@ export class InProcessPeers implements PeerClient {
 
   async readBlob(from: NodeId, blobId: BlobId, range: { readonly start: number; readonly end: number }) {
     await this.#intercept("read", from);
-    return lendEach(withReadFailure(this.#read(from, blobId, range), range.start, from, this.#network));
+    const chunks = withReadFailure(this.#read(from, blobId, range), range.start, from, this.#network);
+    return lendEach(chunks, (bytes) => this.#network.before({ type: "read-more", from: this.#self, to: from, bytes }));
   }
 
   async *readBlobs(from: NodeId, blobs: readonly BlobInfo[]): AsyncGenerator<BlobRead> {
@@ -248,11 +250,13 @@ function watchedLink(linked: LinkedParts, from: NodeId, network: TestNetwork): L
 
 function watchedSink(sink: BlobSink, from: NodeId, network: TestNetwork): BlobSink {
   let bytes = 0;
+  let isAborted = false;
   const to = sink.node;
   const intercept = async (type: HolderCall["type"]) => {
     try {
       if (network.isDown(to)) throw unreachable(to);
       await network.before({ type, from, to, bytes });
+      if (isAborted && type !== "abort") throw unreachable(to); // the test has held this call until after the abort
     } catch (error) {
       await sink.abort(); // as the holder does when the connection breaks
       throw error;
@@ -270,6 +274,7 @@ function watchedSink(sink: BlobSink, from: NodeId, network: TestNetwork): BlobSi
       return sink.commit(...info);
     },
     async abort() {
+      isAborted = true;
       await intercept("abort");
       await sink.abort();
     },
@@ -296,8 +301,14 @@ async function* withReadFailure(
 }
 
 /** Takes each chunk back as a real peer's read does, so that a consumer that keeps one fails its tests. */
-async function* lendEach(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+async function* lendEach(
+  chunks: AsyncIterable<Uint8Array>,
+  beforeLaterChunk: (bytes: number) => void | Promise<void>,
+): AsyncGenerator<Uint8Array> {
+  let bytes = 0;
   for await (const chunk of chunks) {
+    if (bytes > 0) await beforeLaterChunk(bytes);
+    bytes += chunk.length;
     const lent = new Uint8Array(chunk);
     yield Buffer.from(lent.buffer);
     lent.buffer.transfer(0);

@@ -16,6 +16,8 @@ const en = {
       `Writes fail: a new file needs ${needed === 1 ? "1 running node" : `${needed} running nodes`} with free space, and the cluster has ${usable}.`,
     "no-spare-machine": () => "The failure of one more machine can leave the voters without a majority.",
     "node-down": ({ node }: Node) => `Node ${node} is down.`,
+    "node-slow": ({ node, seenBy }: Node & { readonly seenBy: readonly string[] }) =>
+      `Node ${node} is slow: it keeps ${seenBy.join(", ")} waiting much longer than other nodes do. Requests avoid it where they can.`,
     "node-unlisted": ({ node, host }: Node & Host) =>
       `${host} is not in the list of peers, but its node ${node} is still a member.`,
     "node-replaced": ({ node, successor, host }: Node & Host & { readonly successor: string }) =>
@@ -36,6 +38,10 @@ const en = {
   },
   steps: {
     "start-nodes": ({ nodes }: Nodes) => `Start ${nodes.join(", ")}, or repair the network connection.`,
+    "check-slow-node": ({ node, kinds }: Node & { readonly kinds: readonly string[] }) =>
+      kinds.includes("ping")
+        ? `Check the processor load, the swapping and the network of ${node}.`
+        : `Check the disk of ${node}, and the speed of its network link.`,
     "add-space": () => "Free up space on the fullest disks, or add a node.",
     "free-space": ({ nodes }: Nodes) => `Free up space on ${nodes.join(", ")}.`,
     "start-and-free-space": ({ nodes, full }: Nodes & { readonly full: readonly string[] }) =>
@@ -67,6 +73,8 @@ const pt: typeof en = {
       `As gravações falham: um arquivo novo precisa de ${needed === 1 ? "1 nó ativo" : `${needed} nós ativos`} com espaço livre, e o cluster tem ${usable}.`,
     "no-spare-machine": () => "A falha de mais uma máquina pode deixar os votantes sem maioria.",
     "node-down": ({ node }) => `O nó ${node} está fora do ar.`,
+    "node-slow": ({ node, seenBy }) =>
+      `O nó ${node} está lento: ele faz ${seenBy.join(", ")} esperar muito mais do que os outros nós. As requisições o evitam quando podem.`,
     "node-unlisted": ({ node, host }) => `${host} não está na lista de pares, mas o seu nó ${node} ainda é membro.`,
     "node-replaced": ({ node, successor, host }) =>
       `O nó ${successor} substituiu o nó ${node} em ${host}, mas alguns arquivos só existem em ${node}.`,
@@ -85,6 +93,10 @@ const pt: typeof en = {
   },
   steps: {
     "start-nodes": ({ nodes }) => `Inicie ${nodes.join(", ")}, ou conserte a conexão de rede.`,
+    "check-slow-node": ({ node, kinds }) =>
+      kinds.includes("ping")
+        ? `Verifique a carga do processador, o uso de swap e a rede de ${node}.`
+        : `Verifique o disco de ${node} e a velocidade da sua conexão de rede.`,
     "add-space": () => "Libere espaço nos discos mais cheios, ou adicione um nó.",
     "free-space": ({ nodes }) => `Libere espaço em ${nodes.join(", ")}.`,
     "start-and-free-space": ({ nodes, full }) => `Libere espaço em ${full.join(", ")}, e inicie ${nodes.join(", ")}.`,

@@ -22,6 +22,8 @@ export interface Candidate extends Domains {
   readonly tier?: number;
   /** Whether the node is already creating this replica. If so, it has the highest score. */
   readonly isAssigned?: boolean;
+  /** Of the nodes that spread the replicas equally well, those with a lower number rank first. Defaults to 0. */
+  readonly lateness?: number;
 }
 
 /** The coordinator is preferred while it has at least this fraction of the other candidates' mean free space. */
@@ -70,7 +72,12 @@ function byScore(key: string, candidates: readonly Candidate[]): readonly Candid
   if (candidates.length < 2) return candidates;
   return candidates
     .map((candidate) => ({ candidate, score: scoreOf(key, candidate, candidates) }))
-    .sort((a, b) => compareScores(b.score, a.score) || (a.candidate.node < b.candidate.node ? -1 : 1))
+    .sort(
+      (a, b) =>
+        (a.candidate.lateness ?? 0) - (b.candidate.lateness ?? 0) ||
+        compareScores(b.score, a.score) ||
+        (a.candidate.node < b.candidate.node ? -1 : 1),
+    )
     .map(({ candidate }) => candidate);
 }
 

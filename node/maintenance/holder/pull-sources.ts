@@ -10,10 +10,10 @@ import type { MaintenanceOptions } from "../options.ts";
 import { bestRankedSources, otherSources, presentSources, sourcesOf } from "../read-sources.ts";
 
 export class PullSources {
-  readonly #options: Pick<MaintenanceOptions, "self" | "gossip" | "replication">;
+  readonly #options: Pick<MaintenanceOptions, "self" | "gossip" | "delays" | "replication">;
   /** The number of pulls in flight from each node. */
   readonly #inFlight = new Map<NodeId, number>();
-  constructor(options: Pick<MaintenanceOptions, "self" | "gossip" | "replication">) {
+  constructor(options: Pick<MaintenanceOptions, "self" | "gossip" | "delays" | "replication">) {
     this.#options = options;
   }
 

@@ -47,7 +47,10 @@ import { checkRemoteReplicas, type RemoteBlob, type RemoteReplicaOptions, remote
 import type { LocalProver } from "./local-prover.ts";
 
 export interface ReplicaProofsOptions
-  extends Pick<MaintenanceOptions, "self" | "replication" | "gossip" | "peers" | "remotes" | "clock" | "logger"> {
+  extends Pick<
+    MaintenanceOptions,
+    "self" | "replication" | "gossip" | "delays" | "peers" | "remotes" | "clock" | "logger"
+  > {
   readonly localProver: Pick<LocalProver, "prove">;
 }
 

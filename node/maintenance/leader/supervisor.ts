@@ -5,6 +5,7 @@
  *   members change, fail or catch up   ──► planMembershipChange            ──► Raft configuration change
  *   all nodes support a higher level   ──► LevelWatch                      ──► raise-level
  *   a node is silent for too long      ──► AwayDetector                    ──► note-away
+ *   other nodes find this one slow     ──► SlowLeaderWatch                 ──► transfer of leadership
  *   files need different holders       ──► PlacementScanner                ──► reassign-replicas, move-replicas
  *   nodes have joined a small cluster  ──► countGrowth                     ──► raise-counts
  *   a rule names another remote        ──► remoteAssignment                ──► assign-remote
@@ -40,6 +41,7 @@ import { MemberRemoval } from "./member-removal.ts";
 import { planMembershipChange } from "./membership-planner.ts";
 import { PlacementScanner } from "./placement-scanner.ts";
 import { remoteAssignment } from "./remote-assignment.ts";
+import { SlowLeaderWatch } from "./slow-leader.ts";
 import { UploadExpiry, type UploadExpiryOptions } from "./upload-expiry.ts";
 import { VersionExpiry, type VersionExpiryOptions } from "./version-expiry.ts";
 
@@ -47,7 +49,15 @@ import { VersionExpiry, type VersionExpiryOptions } from "./version-expiry.ts";
 export interface SupervisedCluster
   extends Pick<
     Replication,
-    "catalog" | "changes" | "configuration" | "members" | "onClusterChange" | "propose" | "raft" | "totals"
+    | "catalog"
+    | "changes"
+    | "configuration"
+    | "members"
+    | "onClusterChange"
+    | "propose"
+    | "raft"
+    | "totals"
+    | "transferLeadership"
   > {
   changeMembership(wanted: DesiredMembers): MembershipRefusal | undefined;
 }
@@ -111,6 +121,7 @@ function createScans(options: SupervisorOptions): Scans {
 export class Supervisor {
   readonly #options: SupervisorOptions;
   readonly #awayDetector: AwayDetector;
+  readonly #slowLeader: SlowLeaderWatch;
   readonly #levelWatch: LevelWatch;
   readonly #memberRemoval: MemberRemoval;
   /** Never waits for the log. It has the only timer, and wakes the other two. */
@@ -130,6 +141,7 @@ export class Supervisor {
     const { jobs } = options;
     this.#options = options;
     this.#awayDetector = new AwayDetector(options);
+    this.#slowLeader = new SlowLeaderWatch(options);
     this.#levelWatch = new LevelWatch(options);
     this.#memberRemoval = new MemberRemoval(options);
     const details = () => ({ state: this.#isLeader ? "idle" : "standby" }) as const;
@@ -177,6 +189,7 @@ export class Supervisor {
     this.#applied = applied;
     if ((role === "leader" || !this.#isAtCurrentLevel) && !this.#watchJob.isStepping) this.#watchJob.wake();
     if (role === "leader") {
+      this.#slowLeader.check();
       this.#syncRaftMembership();
       if (!this.#scanJob.isStepping) this.#scanJob.wake();
     } else this.#endScans();

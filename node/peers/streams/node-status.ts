@@ -270,6 +270,8 @@ const status = z.object({
   listedHosts: lenient(z.array(z.string()).readonly()).optional(),
   /** See `Conversion.progress`. */
   conversion: lenient(z.string()).optional(),
+  /** See `PeerDelays.slowPeers`. Omitted if there are none. */
+  slowPeers: lenient(z.array(z.object({ node, kind: z.string() })).readonly()).optional(),
   consensus,
 });
 

@@ -9,6 +9,7 @@ import type { NodeId } from "../../base/ids.ts";
 import type { Logger } from "../../base/telemetry/logger.ts";
 import type { Metrics } from "../../base/telemetry/metrics.ts";
 import type { Address } from "../../catalog/model/types.ts";
+import type { PeerDelays } from "../peer-delays.ts";
 import type { PeerDirectory } from "../peer-directory.ts";
 import { SocketConnection } from "../transport/connection.ts";
 import type { ClusterSecrets } from "../transport/encryption.ts";
@@ -27,6 +28,8 @@ export interface PeerStreamsOptions extends ClusterSecrets {
   readonly random: Random;
   readonly logger: Logger;
   readonly metrics: Metrics | undefined;
+  /** Gets the time that each ping takes. */
+  readonly delays: Pick<PeerDelays, "time" | "isSuspect">;
   /** Frames for a peer are dropped while more bytes than this are queued for it. */
   readonly maxQueuedBytes: number;
 }
@@ -53,6 +56,8 @@ interface StreamSession {
   readonly sinceMs: number;
   /** The fingerprint of the last full status queued on this connection. */
   statusFingerprint: string | undefined;
+  /** Set while a ping is being timed. */
+  pong: PromiseWithResolvers<void> | undefined;
 }
 
 /**
@@ -108,6 +113,7 @@ export class OutgoingStream {
   close(): void {
     this.#closing.abort(new Error("closed"));
     this.#cancelTimer();
+    this.#session?.pong?.reject(this.#closing.signal.reason);
     this.#session?.connection.close();
     this.#session = undefined;
   }
@@ -132,7 +138,13 @@ export class OutgoingStream {
       splitsBulk: true,
       isFireAndForget: true,
     });
-    this.#session = { connection, sinceMs: clock.monotonicMs(), statusFingerprint: undefined };
+    const session: StreamSession = {
+      connection,
+      sinceMs: clock.monotonicMs(),
+      statusFingerprint: undefined,
+      pong: undefined,
+    };
+    this.#session = session;
     this.#lastAddress = address;
     this.#pings = new PingSchedule(timing.maxUnansweredPings);
     this.#refusals = 0;
@@ -140,7 +152,10 @@ export class OutgoingStream {
       // Any frame shows that the peer is responding.
       frame: ({ type }) => {
         this.#pings.noteResponse();
-        if (type === frameTypes.pong) connection.queue.onPong();
+        if (type !== frameTypes.pong) return;
+        connection.queue.onPong();
+        session.pong?.resolve();
+        session.pong = undefined;
       },
       closed: () => this.#onDisconnected(),
     });
@@ -154,9 +169,11 @@ export class OutgoingStream {
 
   /** Pings the peer periodically, and reconnects if it stops responding. */
   #startPinging(): void {
-    const { clock, timing, logger, events, onPing } = this.#context;
+    const { clock, timing, logger, events, onPing, delays } = this.#context;
     this.#cancelTimer = repeatEvery(clock, timing.pingMs, () => {
       if (this.#session === undefined) return;
+      // Frequent pings show sooner whether a late peer is slow, or has recovered.
+      if (delays.isSuspect(this.#peer, "ping")) this.#pings.noteTraffic();
       const action = this.#pings.tick();
       if (action === "skip") return;
       if (action === "give-up") {
@@ -167,14 +184,23 @@ export class OutgoingStream {
         return;
       }
       this.#session.connection.queue.ping();
+      this.#timePing(this.#session);
       onPing(this.#peer);
     });
+  }
+
+  #timePing(session: StreamSession): void {
+    if (session.pong !== undefined) return;
+    session.pong = Promise.withResolvers();
+    // It fails when the connection ends, which has its own event.
+    this.#context.delays.time(this.#peer, "ping", session.pong.promise).catch(() => undefined);
   }
 
   #onDisconnected(): void {
     if (this.#closing.signal.aborted || this.#session === undefined) return;
     const { events, clock, logger } = this.#context;
     const uptimeMs = clock.monotonicMs() - this.#session.sinceMs;
+    this.#session.pong?.reject(new Error("disconnected"));
     this.#session = undefined;
     this.#cancelTimer();
     logger.debug({ peer: this.#peer }, "stream lost");

@@ -15,20 +15,17 @@ import { readBlob } from "../../catalog/tables/read-rows.ts";
 import type { FileExtent, SmallBlob } from "../../storage/types.ts";
 import type { ServiceOptions } from "../options.ts";
 import type { RequestContext } from "../types.ts";
+import { type NodeChoice, repeatIfLate, spareFor } from "./late-copies.ts";
 
 /** Where the bytes of a deposit go. */
-export interface CopyPlan extends Pick<RequestContext, "onAbort" | "hasUnreadBytes"> {
+export interface CopyPlan extends NodeChoice, Pick<RequestContext, "onAbort" | "hasUnreadBytes"> {
   /** See `Grant.share`. */
   readonly share: string;
   readonly blobId: BlobId;
-  /** Live nodes with enough space, best first. Those after the first `count` are spares. */
-  readonly candidates: readonly NodeId[];
   /** All storing nodes, best first. The log assigns the replicas that are still missing in this order. */
   readonly ranking: readonly NodeId[];
   /** Each node's membership epoch: the log index that added it. Commands call this number `membershipEpoch`. */
   readonly epochs: ReadonlyMap<NodeId, LogIndex>;
-  /** How many copies are wanted. */
-  readonly count: number;
   /** The write quorum: how many copies must be durable before the deposit may be proposed. */
   readonly minCopies: number;
   /** The most bytes that a restricted key may send, for a body without a declared length. */
@@ -55,28 +52,49 @@ export interface SmallCopy {
   readonly blob: SmallBlob;
 }
 
-/** Stores small blobs on their chosen nodes, with one call per node. If nodes fail, a blob may have too few copies. */
+/**
+ * Stores small blobs on their chosen nodes, with one call per node. A late call is repeated on a spare. If nodes fail, a
+ * blob may have too few copies.
+ */
 export async function storeSmallCopies(
   options: ServiceOptions,
   items: readonly SmallCopy[],
 ): Promise<readonly DurableCopies[]> {
-  const byNode = new Map<NodeId, SmallBlob[]>();
-  for (const { plan, blob } of items)
-    for (const node of plan.candidates.slice(0, plan.count))
-      if (byNode.get(node)?.push(blob) === undefined) byNode.set(node, [blob]);
-  const calls = await tryEach([...byNode.keys()], (node) => storeOn(options, node, byNode.get(node) as SmallBlob[]));
+  const byNode = new Map<NodeId, SmallCopy[]>();
+  for (const item of items)
+    for (const node of chosenNodes(item.plan)) byNode.getOrInsertComputed(node, () => []).push(item);
+  const spares: NodeId[] = [];
+  const calls = await tryEach([...byNode.keys()], (node) => {
+    const ofNode = byNode.get(node) as SmallCopy[];
+    const blobs = ofNode.map(({ blob }) => blob);
+    const findSpare = () => {
+      const found = ofNode.map(({ plan }) =>
+        spareFor(options, plan, node, { holding: [...chosenNodes(plan), ...spares] }),
+      );
+      const [spare] = found;
+      if (spare === undefined || found.some((other) => other !== spare)) return undefined;
+      spares.push(spare);
+      return spare;
+    };
+    return repeatIfLate(options, { node, call: (to, onLate) => storeOn(options, to, blobs, onLate), findSpare });
+  });
   for (const { target, error } of calls.failed) logFailures(options, [{ node: target, error }]);
   const errorOf = (node: NodeId) => calls.failed.find(({ target }) => target === node)?.error;
   return items.map(({ plan, blob }) => {
     const copies: Copy[] = [];
     const failed: FailedCopy[] = [];
-    for (const node of plan.candidates.slice(0, plan.count)) {
-      const writeSequence = calls.succeeded.find(({ target }) => target === node)?.result.next().value;
+    for (const chosen of chosenNodes(plan)) {
+      const call = calls.succeeded.find(({ target }) => target === chosen)?.result;
+      const [node, writeSequence] = [call?.node ?? chosen, call?.result.next().value];
       if (writeSequence !== undefined) copies.push(copyOf(plan, { node, writeSequence }));
-      else failed.push({ node, error: errorOf(node) ?? arrivedDamaged(options, node, blob) });
+      else failed.push({ node, error: errorOf(chosen) ?? arrivedDamaged(options, node, blob) });
     }
     return { blob: blob.info, copies, failed };
   });
+}
+
+function chosenNodes({ candidates, count }: CopyPlan): readonly NodeId[] {
+  return candidates.slice(0, count);
 }
 
 /**
@@ -116,7 +134,8 @@ export async function copyReplicas(
   const { self, holder, peers, logger, replication } = options;
   const blob: BlobInfo = { blobId: plan.blobId, sizeBytes: source.blob.sizeBytes, sha256: source.blob.sha256 };
   const holding = source.holders.filter(({ state }) => state === "present").map(({ node }) => node);
-  const usable = plan.candidates.filter((node) => holding.includes(node));
+  const isAvoided = (node: NodeId) => options.delays.lateness(node) > 0 && spareFor(options, plan, node, { holding });
+  const usable = plan.candidates.filter((node) => holding.includes(node) && !isAvoided(node));
   const sourceHolders = rankAdditional(replication.members(), usable, []).slice(0, plan.count);
   const isTooLargeToPull = blob.sizeBytes > maxPulledBytes;
   if (isTooLargeToPull && sourceHolders.length < plan.count) return undefined;
@@ -183,7 +202,8 @@ export async function discardCopies(options: ServiceOptions, durable: DurableCop
 }
 
 /**
- * Calls `make` for spare nodes until the write quorum is met. Copies on nodes that have left the cluster do not count.
+ * Calls `make` for spare nodes until the write quorum is met, and there are `wantedCount` copies if that is possible.
+ * Copies on nodes that have left the cluster do not count.
  * @throws {DepositoError} if the quorum cannot be met; all copies are then discarded.
  */
 export async function topUpCopies(
@@ -191,12 +211,12 @@ export async function topUpCopies(
   plan: CopyPlan,
   durable: DurableCopies,
   make: (node: NodeId, copies: readonly Copy[]) => Promise<WriteSequence>,
+  wantedCount = 0,
 ): Promise<DurableCopies> {
-  if (hasEnoughCopies(options, plan, durable)) return durable;
   const copies = [...durable.copies];
   const failed = [...durable.failed];
   const tried = new Set([...copies, ...failed].map(({ node }) => node));
-  const missingCount = () => plan.minCopies - countUsable(options, copies);
+  const missingCount = () => Math.max(plan.minCopies, wantedCount) - countUsable(options, copies);
   while (missingCount() > 0) {
     const untried = plan.candidates.filter((node) => !tried.has(node));
     const holding = copies.map(({ node }) => node);
@@ -211,7 +231,7 @@ export async function topUpCopies(
     logFailures(options, more);
     failed.push(...more);
   }
-  if (missingCount() <= 0) return { blob: durable.blob, copies, failed };
+  if (countUsable(options, copies) >= plan.minCopies) return { blob: durable.blob, copies, failed };
   await discardCopies(options, { blob: durable.blob, copies, failed });
   throw tooFewCopies(plan, copies.length, failed);
 }
@@ -234,11 +254,15 @@ export function copyOf(plan: CopyPlan, { node, writeSequence }: SyncedCopy): Cop
 }
 
 async function storeOn(
-  { self, holder, peers }: ServiceOptions,
+  { self, holder, peers, delays }: ServiceOptions,
   node: NodeId,
   blobs: readonly SmallBlob[],
+  onLate?: () => void,
 ): Promise<ArrayIterator<WriteSequence | undefined>> {
-  if (node !== self) return (await peers.storeSmall(node, blobs)).values();
+  if (node !== self) {
+    const sizeBytes = blobs.reduce((sum, { bytes }) => sum + bytes.length, 0);
+    return (await delays.time(node, "store", peers.storeSmall(node, blobs), sizeBytes, onLate)).values();
+  }
   return (await holder.storeSmall(blobs))
     .map((result) => ("failed" in result ? undefined : result.writeSequence))
     .values();

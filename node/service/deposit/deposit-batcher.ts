@@ -20,6 +20,7 @@ import type { BlobCache } from "../read/blob-cache.ts";
 import type { DepositResult } from "../types.ts";
 import { type BatchedDeposit, commitDeposit, commitDeposits, type DepositResponse } from "./commit-deposit.ts";
 import { type CopyPlan, type DurableCopies, hasEnoughCopies, storeOnSpares, storeSmallCopies } from "./copies.ts";
+import { latenessOf } from "./late-copies.ts";
 import type { PendingDeposit } from "./pending-deposit.ts";
 
 type BatchOptions = ServiceOptions & { readonly blobCache: BlobCache };
@@ -81,25 +82,35 @@ export class DepositBatcher {
   }
 
   async #run(batch: readonly Write[]): Promise<void> {
-    const fail = (error: unknown): void => {
-      const failure = Promise.reject(error);
-      failure.catch(() => undefined); // requests that already have a response ignore it
-      for (const { respond } of batch) respond(failure);
-    };
     try {
-      commitDeposits(this.#options, await storeBatch(this.#options, batch)).catch(fail);
+      // A file with two replicas must not wait for a late node that only a file with three needs.
+      const groups = Map.groupBy(placeBatch(this.#options, batch), ({ plan }) => latenessOf(this.#options, plan));
+      await Promise.all(groups.values().map((writes) => this.#store(writes)));
     } catch (error) {
-      fail(error);
+      failAll(batch, error);
     }
     // The next batch does not wait for the commit.
     this.#storing.delete(batch);
     if (this.#storing.size === 0 && this.#cancelHold !== undefined) this.#scheduleFlush();
   }
+
+  async #store(writes: readonly PlacedWrite[]): Promise<void> {
+    const fail = (error: unknown): void => failAll(writes, error);
+    await storeBatch(this.#options, writes).then(
+      (stored) => void commitDeposits(this.#options, stored).catch(fail),
+      fail,
+    );
+  }
+}
+
+function failAll(writes: readonly Write[], error: unknown): void {
+  const failure = Promise.reject(error);
+  failure.catch(() => undefined); // requests that already have a response ignore it
+  for (const { respond } of writes) respond(failure);
 }
 
 /** Stores the copies and returns the writes that have a quorum. The others continue individually on spare nodes. */
-async function storeBatch(options: BatchOptions, batch: readonly Write[]): Promise<readonly BatchedDeposit[]> {
-  const writes = placeBatch(options, batch);
+async function storeBatch(options: BatchOptions, writes: readonly PlacedWrite[]): Promise<readonly BatchedDeposit[]> {
   const first = writes[0];
   if (first === undefined) return [];
   const sizeBytes = writes.reduce((sum, { blob }) => sum + blob.bytes.length, 0);

@@ -24,29 +24,31 @@ import { addCopies, type CopyPlan, copyOf, type DurableCopies, logFailures, tooF
 /**
  * Adapts a plan to the upload that the deposit belongs to. The parts of an S3 multipart upload, and the final object,
  * prefer the holders of the hidden file that represents the upload. That ranking is the same on every node, and does
- * not drift as the parts fill the disks.
+ * not drift as the parts fill the disks. A holder that is only late keeps its place, because a single part elsewhere
+ * makes the completion copy all bytes. A slow one loses it.
  */
 export function planForUpload(
   options: ServiceOptions,
   plan: CopyPlan,
   { grant, name, completes, reusable, encryption, declaredBytes }: DepositHead,
 ): CopyPlan {
-  const { replication } = options;
+  const { replication, delays } = options;
   const spool = reusable?.spool;
   if (spool !== undefined) return { ...plan, spool };
   const upload = completes && readFile(replication.catalog, grant.clientId, completes.name);
   if (upload === undefined) return plan;
   const members = replication.members();
+  const slow = delays.slowPeers().map(({ node }) => node);
   const isUsable = (node: NodeId) =>
-    plan.candidates.includes(node) && members.some(({ id, away }) => id === node && !away);
+    plan.candidates.includes(node) && !slow.includes(node) && members.some(({ id, away }) => id === node && !away);
   const first = upload.holders.map(({ node }) => node).filter(isUsable);
   const others = plan.candidates.filter((node) => !first.includes(node));
   const candidates = [...first, ...rankAdditional(members, others, first)];
   const ranking = [...new Set([...candidates, ...plan.ranking])];
-  if (!isHidden(name)) return { ...plan, candidates, ranking };
+  if (!isHidden(name)) return { ...plan, candidates, ranking, keepsNodes: true };
   // The first holder hashes each part. The others convert its checksums, unless the parts begin inside a block.
   const fillsBlocks = encryption === undefined && declaredBytes !== undefined && declaredBytes % blockBytes === 0;
-  return { ...plan, candidates, ranking, readers: fillsBlocks ? candidates.slice(0, 1) : candidates };
+  return { ...plan, candidates, ranking, keepsNodes: true, readers: fillsBlocks ? candidates.slice(0, 1) : candidates };
 }
 
 /** The holder that computes the digests of the file with this first part. */

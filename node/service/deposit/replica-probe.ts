@@ -14,7 +14,7 @@ import type { ServiceOptions } from "../options.ts";
 
 export type ProbeOptions = Pick<
   ServiceOptions,
-  "self" | "replication" | "gossip" | "holder" | "peers" | "clock" | "logger"
+  "self" | "replication" | "gossip" | "delays" | "holder" | "peers" | "clock" | "logger"
 >;
 
 /** How long a client waits for the probe. Receiving its bytes again would take no longer. */

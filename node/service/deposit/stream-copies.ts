@@ -9,25 +9,14 @@
 import { totalLength } from "../../base/chunks.ts";
 import type { FairSharePool } from "../../base/flow/fair-share-pool.ts";
 import type { NodeId } from "../../base/ids.ts";
+import type { Copy } from "../../catalog/commands/command-types.ts";
 import type { BlobInfo } from "../../catalog/model/types.ts";
-import { rankAdditional } from "../../catalog/placement/rank-nodes.ts";
 import { BlockTable } from "../../storage/blobs/blob-format.ts";
-import type { BlobSink } from "../../storage/local-holder.ts";
 import type { ServiceOptions } from "../options.ts";
 import { BodyPermit } from "./body-permit.ts";
 import { type BodyReader, pieceBytes } from "./body-reader.ts";
-import {
-  type CopyPlan,
-  copyOf,
-  type DurableCopies,
-  type FailedCopy,
-  logFailures,
-  pullTo,
-  type SyncedCopy,
-  tooFewCopies,
-  topUpCopies,
-  tryEach,
-} from "./copies.ts";
+import { type CopyPlan, copyOf, type DurableCopies, logFailures, pullTo, tooFewCopies, topUpCopies } from "./copies.ts";
+import { CopyFanOut } from "./copy-fan-out.ts";
 
 /**
  * Streams a body of any size to the chosen nodes. If too many of them fail, spare nodes pull from one that succeeded.
@@ -40,7 +29,7 @@ export async function streamCopies(
   expectedBytes: number | undefined,
 ): Promise<DurableCopies> {
   const { blobId } = plan;
-  const fanOut = new CopyFanOut();
+  const fanOut = new CopyFanOut(options, plan, expectedBytes);
   const checksums = new BlockTable(blobId);
   const { clock, clients } = options;
   const permit = new BodyPermit({ ...plan, semaphore: clients.transferMemory, clock, owner: plan.share });
@@ -63,10 +52,7 @@ export async function streamCopies(
         ? options.holder.openSink(blobId, expectedBytes, checksums, { spool: plan.spool, isReadSoon })
         : options.peers.openSink(node, blobId, expectedBytes, true, { isReadSoon });
     };
-    const { replication } = options;
-    await fanOut.open(plan.candidates, plan.count, openSink, (untried, holding) =>
-      rankAdditional(replication.members(), untried, holding),
-    );
+    await fanOut.open(openSink);
     const requireSinks = () => {
       if (fanOut.hasNoSinks) throw tooFewCopies(plan, 0, fanOut.failed);
     };
@@ -93,7 +79,7 @@ export async function streamCopies(
     permit.release();
     const durable: DurableCopies = { blob, copies, failed: fanOut.failed };
     if (durable.copies.length === 0) throw tooFewCopies(plan, 0, fanOut.failed);
-    return await topUpCopies(options, plan, durable, (node, copies) => pullTo(options, node, copies, blob));
+    return await addMissingCopies(options, plan, durable, fanOut.replaced);
   } catch (error) {
     // Spreads mass aborts over several event loop ticks. There is nothing to release.
     await clients.abortCleanups.acquire();
@@ -104,6 +90,25 @@ export async function streamCopies(
     clients.pieceMemory.release(plan.share, fullBytes);
     logFailures(options, fanOut.failed);
   }
+}
+
+/** A node that was dropped for being late has not failed, so its copy is made up for, if need be by that node itself. */
+function addMissingCopies(
+  options: ServiceOptions,
+  plan: CopyPlan,
+  durable: DurableCopies,
+  replaced: CopyFanOut["replaced"],
+): Promise<DurableCopies> {
+  const { blob } = durable;
+  const pull = (node: NodeId, copies: readonly Copy[]) => {
+    const pulled = pullTo(options, node, copies, blob);
+    // The spare's time shows whether the late node is slow, or the whole network.
+    return node === options.self ? pulled : options.delays.time(node, "upload", pulled, blob.sizeBytes);
+  };
+  if (replaced === undefined) return topUpCopies(options, plan, durable, pull);
+  const others = plan.candidates.filter((node) => node !== replaced.spare && node !== replaced.late);
+  const candidates = [replaced.spare, ...others, replaced.late];
+  return topUpCopies(options, { ...plan, candidates }, durable, pull, durable.copies.length + 1);
 }
 
 function isShort(expectedBytes: number | undefined): expectedBytes is number {
@@ -117,93 +122,4 @@ function reservePieces(memory: FairSharePool, owner: string, expectedBytes: numb
     (expectedBytes > 2 * pieceBytes.medium && memory.canAcquire(owner, 4 * pieceBytes.large));
   const sizes = wantsLarge ? [pieceBytes.large, pieceBytes.medium] : [pieceBytes.medium];
   return sizes.find((sizeBytes) => memory.tryAcquire(owner, sizeBytes)) ?? 0;
-}
-
-/**
- * Writes one stream of bytes to several nodes at once.
- *
- *            ┌─► sink n1 (local disk)
- *   bytes ──►├─► sink n2 ✗ ──► dropped and listed in `failed`; the others continue
- *            └─► sink n3 (the slowest sink sets the pace)
- *
- * A sink that has failed is never used again, because it has missed bytes.
- */
-export class CopyFanOut {
-  readonly failed: FailedCopy[] = [];
-  #sinks: readonly BlobSink[] = [];
-  #isWriting = false;
-  /** The aborts of dropped sinks. They are awaited only at the end, because a dead node responds late. */
-  readonly #aborts: Promise<unknown>[] = [];
-
-  /**
-   * Opens sinks on the first `count` candidates that accept one, or on fewer if not enough do. After a failure,
-   * `rankSpares` orders the untried nodes, given the nodes that already have a sink.
-   */
-  async open(
-    candidates: readonly NodeId[],
-    count: number,
-    openSink: (node: NodeId) => Promise<BlobSink>,
-    rankSpares: (untried: readonly NodeId[], holding: readonly NodeId[]) => readonly NodeId[] = (untried) => untried,
-  ): Promise<void> {
-    let untried = candidates;
-    while (untried.length > 0 && this.#sinks.length < count) {
-      const holding = this.#sinks.map(({ node }) => node);
-      const ranked = holding.length === 0 ? untried : rankSpares(untried, holding);
-      const next = ranked.slice(0, count - holding.length);
-      untried = ranked.slice(next.length);
-      const opened = await tryEach(next, openSink);
-      this.#sinks = [...this.#sinks, ...opened.succeeded.map(({ result }) => result)];
-      this.failed.push(...opened.failed.map(({ target, error }) => ({ node: target, error })));
-    }
-  }
-
-  /** Whether every sink has failed or been closed. */
-  get hasNoSinks(): boolean {
-    return this.#sinks.length === 0;
-  }
-
-  /** Whether a write is still waiting for a sink. */
-  get isWriting(): boolean {
-    return this.#isWriting;
-  }
-
-  /**
-   * Resolves when every remaining sink is ready for more. Returns whether the chunks' memory may be freed, which needs all
-   * sinks to have accepted them: a failed sink may not have sent them yet.
-   */
-  async write(chunks: readonly Uint8Array[]): Promise<boolean> {
-    const { length: count } = this.#sinks;
-    this.#isWriting = true;
-    const accepted = await this.#onEach((sink) => sink.write(chunks));
-    this.#isWriting = false;
-    return accepted.length === count;
-  }
-
-  /** Makes the copies durable. Waits for all sinks, and returns the copies that succeeded. */
-  async commit(...args: Parameters<BlobSink["commit"]>): Promise<readonly SyncedCopy[]> {
-    const committed = await this.#onEach((sink) => sink.commit(...args));
-    this.#sinks = [];
-    return committed.map(({ target, result }) => ({ node: target.node, writeSequence: result }));
-  }
-
-  /** Discards every copy that has not been made durable by `commit`. */
-  async abort(): Promise<void> {
-    for (const sink of this.#sinks) this.#abortSink(sink);
-    this.#sinks = [];
-    await Promise.all(this.#aborts);
-  }
-
-  async #onEach<R>(action: (sink: BlobSink) => Promise<R>) {
-    const { succeeded, failed } = await tryEach(this.#sinks, action);
-    this.#sinks = succeeded.map(({ target }) => target);
-    for (const { target, error } of failed) {
-      this.failed.push({ node: target.node, error });
-      this.#abortSink(target);
-    }
-    return succeeded;
-  }
-
-  #abortSink(sink: BlobSink): void {
-    this.#aborts.push(tryEach([sink], (each) => each.abort()));
-  }
 }

@@ -1,6 +1,6 @@
 /**
- * Chooses the nodes that receive a blob's copies. It ranks the members by liveness, free space, zone and machine, using the
- * status that each last gossiped, and refuses a write if too few of them qualify.
+ * Chooses the nodes that receive a blob's copies. It ranks the members by liveness, free space, zone, machine and
+ * delay, using the status that each last gossiped, and refuses a write if too few of them qualify.
  */
 
 import { DepositoError } from "../../base/errors.ts";
@@ -13,7 +13,10 @@ import { fitsInto, reserveNote, usableBytesOf } from "../../maintenance/disk/cap
 import type { ServiceOptions } from "../options.ts";
 import { reserveFor, reserveRefusal, type Writer } from "./undo-reserve.ts";
 
-export type NodeChoiceOptions = Pick<ServiceOptions, "self" | "replication" | "gossip" | "limits" | "freeBytes">;
+export type NodeChoiceOptions = Pick<
+  ServiceOptions,
+  "self" | "replication" | "gossip" | "delays" | "limits" | "freeBytes"
+>;
 
 type ScoredNode = Candidate & { readonly tier: number };
 
@@ -83,7 +86,7 @@ export function writableNodes(options: NodeChoiceOptions): readonly NodeId[] {
 }
 
 function scoreNode(
-  { self, gossip, limits, freeBytes }: NodeChoiceOptions,
+  { self, gossip, delays, limits, freeBytes }: NodeChoiceOptions,
   member: MemberRecord,
   sizeBytes: number,
   reservedBytes: number,
@@ -98,7 +101,7 @@ function scoreNode(
   const hasSpace = (isSelf || gossiped?.status.takesBytes === true) && fitsInto(availableBytes, sizeBytes);
   // A node that has just returned stays marked as away for a moment. Its replicas count once the mark is cleared.
   const tier = !isLive ? tiers.silent : !hasSpace ? tiers.full : away ? tiers.back : tiers.fit;
-  return { node: id, zone, machine, weight, isCoordinator: isSelf, tier };
+  return { node: id, zone, machine, weight, isCoordinator: isSelf, tier, lateness: delays.lateness(id) };
 }
 
 function isCandidate({ tier }: ScoredNode): boolean {

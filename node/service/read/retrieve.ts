@@ -1,6 +1,6 @@
 /**
  * The read path of a GET. It looks up the file's record, and streams the bytes from the cache, the local disk, a
- * peer or a remote. If a replica fails in mid-stream, the next one continues at the same offset.
+ * peer or a remote. If a replica fails or falls behind in mid-stream, the next one continues at the same offset.
  */
 
 import { type BufferAccount, borrow, largeChunkBytes } from "../../base/buffer-pool.ts";
@@ -29,6 +29,7 @@ import type { Grant } from "../request/grant.ts";
 import { readRecord } from "../request/read-record.ts";
 import type { OnRemoteRead, Retrieval } from "../types.ts";
 import type { BlobCache } from "./blob-cache.ts";
+import { LateReadError, readFromPeer } from "./read-from-peer.ts";
 
 /** A shorter read from a remote is not worth a buffer from the pool. */
 const minJoinedBytes = 4 * 1024 * 1024;
@@ -92,6 +93,16 @@ interface Opening {
   readonly key: FileKey;
 }
 
+/** A read in progress. The bytes before `at` have been returned. */
+interface Read {
+  record: FileRecord;
+  readonly opening: Opening | undefined;
+  at: number;
+  readonly end: number;
+  readonly signal: AbortSignal;
+  readonly onRemoteRead: OnRemoteRead | undefined;
+}
+
 /**
  * Reads from the replicas, and caches a small file for the next reader. Each source is decrypted on its own, so a block
  * that fails authentication is read from the next one.
@@ -107,37 +118,12 @@ async function* readReplicas(
   const { replication } = options;
   const { blobId } = requested.blob;
   const { sizeBytes } = opening?.seal ?? requested.blob;
-  let record = requested;
-  let onAnswer: (() => void) | undefined;
-  invariant(0 <= start && start <= end && end <= sizeBytes, () => `[${start}, ${end}) of ${record.name}`);
-  for (let at = start; at < end;) {
-    const passStart = at;
-    const failures: Failures = { nodes: [] };
-    for (const source of sourcesToRead(options, record)) {
-      if (typeof source !== "string") onAnswer = onRemoteRead?.();
-      try {
-        const range = { start: at, end };
-        const inBlob = opening === undefined ? range : sealedRange(opening.seal, range);
-        const chunks =
-          typeof source === "string"
-            ? await open(options, source, record, inBlob, opening !== undefined, signal)
-            : readFromRemote(options, record, source, inBlob, signal);
-        for await (const chunk of opening === undefined ? chunks : decrypt(options, opening, range, chunks)) {
-          onAnswer?.();
-          at += chunk.length;
-          invariant(at <= end, () => `a holder sent ${at - end} bytes beyond [${start}, ${end}) of ${record.name}`);
-          if (chunk.length === sizeBytes && opening === undefined)
-            options.blobCache.put(blobId, chunk, source === options.self);
-          yield chunk;
-        }
-        if (at < end) throw new DepositoError("peer-unreachable", `the holder ended ${end - at} bytes early`);
-      } catch (error) {
-        if (signal.aborted || !(error instanceof DepositoError)) throw error;
-        if (isRemoteLoss(error)) onAnswer?.();
-        noteFailure(options, failures, { source, blobId, at, error });
-      }
-      if (at === end) return;
-    }
+  invariant(0 <= start && start <= end && end <= sizeBytes, () => `[${start}, ${end}) of ${requested.name}`);
+  const read: Read = { record: requested, opening, at: start, end, signal, onRemoteRead };
+  while (read.at < end) {
+    const passStart = read.at;
+    const failures = yield* readFromEachSource(options, read);
+    const { at, record } = read;
     // A long download can outlive many holder restarts, so all holders are tried again while a pass makes progress.
     if (at > passStart) continue;
     await replication.barrier();
@@ -147,8 +133,39 @@ async function* readReplicas(
       return yield* retrievalOf(options, current).read({ start: at, end }, signal, onRemoteRead);
     if (current === undefined || failures.remote !== undefined || remoteBlobOf(current) === undefined)
       throw unreadableError(options, record, failures);
-    record = current;
+    read.record = current;
   }
+}
+
+/** One pass over the sources, until the read is complete. Returns why each source could not complete it. */
+async function* readFromEachSource(options: RetrieveOptions, read: Read): AsyncGenerator<Uint8Array, Failures> {
+  const { record, opening, end, signal } = read;
+  const { blobId, sizeBytes } = record.blob;
+  const failures: Failures = { nodes: [] };
+  const sources = [...sourcesToRead(options, record)];
+  let onAnswer: (() => void) | undefined;
+  for (const [index, source] of sources.entries()) {
+    if (typeof source !== "string") onAnswer = read.onRemoteRead?.();
+    try {
+      for await (const chunk of await open(options, read, source, sources[index + 1])) {
+        onAnswer?.();
+        read.at += chunk.length;
+        invariant(read.at <= end, () => `a holder sent ${read.at - end} bytes beyond ${end} of ${record.name}`);
+        if (chunk.length === sizeBytes && opening === undefined)
+          options.blobCache.put(blobId, chunk, source === options.self);
+        yield chunk;
+      }
+      if (read.at < end) throw new DepositoError("peer-unreachable", `the holder ended ${end - read.at} bytes early`);
+    } catch (error) {
+      if (signal.aborted || !(error instanceof DepositoError)) throw error;
+      if (isRemoteLoss(error)) onAnswer?.();
+      // A late peer has not failed: it may yet be the only one that can serve the rest.
+      if (error instanceof LateReadError) sources.splice(index + 2, 0, source);
+      else noteFailure(options, failures, { source, blobId, at: read.at, error });
+    }
+    if (read.at === end) break;
+  }
+  return failures;
 }
 
 function decrypt(
@@ -208,20 +225,25 @@ function noteFailure(
   if (source === self) reportLoss({ reportLost }, blobId, error);
 }
 
-/** A peer always checks the CRCs, because only the holder can report its replica as damaged. */
-function open(
+/** Opens the rest of the read at `source`. `next` is the source to which a late peer would yield. */
+async function open(
   options: RetrieveOptions,
-  node: NodeId,
-  record: FileRecord,
-  range: ByteRange,
-  isAuthenticated: boolean,
-  signal: AbortSignal,
-) {
+  { record, opening, at, end, signal }: Read,
+  source: NodeId | RemoteBlob,
+  next: NodeId | RemoteBlob | undefined,
+): Promise<AsyncIterable<Uint8Array>> {
   signal.throwIfAborted();
-  const { blobId } = record.blob;
-  return node === options.self
-    ? options.holder.read(blobId, { ...range, isAuthenticated }, options.buffers)
-    : options.peers.readBlob(node, blobId, range, signal);
+  const wanted = { start: at, end };
+  const range = opening === undefined ? wanted : sealedRange(opening.seal, wanted);
+  let chunks: AsyncIterable<Uint8Array>;
+  if (typeof source !== "string") chunks = readFromRemote(options, record, source, range, signal);
+  // A peer always checks the CRCs, because only the holder can report its replica as damaged.
+  else if (source !== options.self) chunks = readFromPeer(options, { node: source, record, range, signal, next });
+  else {
+    const isAuthenticated = opening !== undefined;
+    chunks = await options.holder.read(record.blob.blobId, { ...range, isAuthenticated }, options.buffers);
+  }
+  return opening === undefined ? chunks : decrypt(options, opening, wanted, chunks);
 }
 
 /**

@@ -17,6 +17,7 @@ import type { ServiceOptions } from "../../../node/service/options.ts";
 import { chooseNodes } from "../../../node/service/placement/choose-nodes.ts";
 import { InProcessCluster, minFreeBytes, someBytes } from "../../support/in-process-cluster.ts";
 import { nodeStatus } from "../../support/node-status.ts";
+import { neverLate } from "../../support/peer-delays.ts";
 
 const [n1, n2] = ["n1", "n2"] as NodeId[] as [NodeId, NodeId];
 const limits = { minFreeBytes: 1000 };
@@ -52,7 +53,14 @@ function verdicts({ sizeBytes, freeBytes, missingBytes = 0 }: Case): readonly bo
     }
   };
   const replication = { members: () => members, totals: () => totals };
-  const options = { self: n1, replication, gossip: { of: gossipOf }, limits, freeBytes: () => 0 };
+  const options = {
+    delays: neverLate(),
+    self: n1,
+    replication,
+    gossip: { of: gossipOf },
+    limits,
+    freeBytes: () => 0,
+  };
   const blob = { blobId: newBlobId(), sizeBytes, sha256: "ab".repeat(32) as Sha256 };
   const chosen = chooseNodes(options as unknown as ServiceOptions, blob.blobId, sizeBytes, () => missingBytes);
   const record = { clientId: newClientId(), name: parseFileName("f"), blob, replicas: 1 as ReplicaCount, holders: [] };

@@ -12,6 +12,7 @@ import { blobOf } from "../../storage/blobs/builders.ts";
 import { InProcessCluster, someBytes } from "../../support/in-process-cluster.ts";
 import { InProcessPeers } from "../../support/in-process-peers.ts";
 import { nothingSetAside } from "../../support/nothing-set-aside.ts";
+import { neverLate } from "../../support/peer-delays.ts";
 
 // After a restore, the catalog is the backup's, but replicas may have moved to other nodes since the backup.
 
@@ -55,6 +56,7 @@ function yearlyCollector(at: number): GarbageCollector {
     replication,
     holder,
     proofs: new ReplicaProofs({
+      delays: neverLate(),
       self,
       replication,
       gossip,

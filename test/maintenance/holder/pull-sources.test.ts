@@ -7,6 +7,7 @@ import type { MaintenanceOptions } from "../../../node/maintenance/options.ts";
 import { FakeFiles } from "../../consensus/support/fake-files.ts";
 import { foundingOf } from "../../consensus/support/node-disk.ts";
 import { InProcessLog, InProcessReplication } from "../../support/in-process-log.ts";
+import { neverLate } from "../../support/peer-delays.ts";
 import { nextPosition } from "../../support/report-positions.ts";
 
 const all = ["n1", "n2", "n3", "n4"] as NodeId[];
@@ -24,7 +25,7 @@ test("Sources: if the record lists no present replica, every reachable member is
     refreshLocal: () => undefined,
     isSilent: (node) => node === n4,
   } as MaintenanceOptions["gossip"];
-  const sources = new PullSources({ self: n1, replication, gossip });
+  const sources = new PullSources({ self: n1, replication, gossip, delays: neverLate() });
   const tried: NodeId[] = [];
   const search = (failure: (source: NodeId) => DepositoError) =>
     sources.search(files.record("f"), async (source) => {

@@ -13,6 +13,7 @@ import { grantTo } from "../../support/grants.ts";
 import { InProcessCluster, noPreconditions, someBytes } from "../../support/in-process-cluster.ts";
 import { InProcessPeers } from "../../support/in-process-peers.ts";
 import { nodeStatus } from "../../support/node-status.ts";
+import { neverLate } from "../../support/peer-delays.ts";
 import { flipReplicaByte, locateBlob } from "../../support/replicas-on-disk.ts";
 
 let cluster: InProcessCluster;
@@ -195,6 +196,7 @@ test("Proofs: each copy is deleted as soon as its proof arrives, without waiting
     blobIds.push((await cluster.deposit(0, name, someBytes(1_500_000), { replicas: 3 })).record.blob.blobId);
   const { id: self, replication } = cluster.node(0);
   const proofs = new ReplicaProofs({
+    delays: neverLate(),
     self,
     replication,
     gossip: {

@@ -31,6 +31,7 @@ import type { PeerEncryption } from "../../../node/peers/transport/encryption.ts
 import type { PeerClient, PeerFrame, PeerStreamEvents, SnapshotSource } from "../../../node/peers/types.ts";
 import type { LocalHolder, LostReplica } from "../../../node/storage/local-holder.ts";
 import type { UploadHolder } from "../../../node/storage/uploads/upload-holder.ts";
+import { neverLate } from "../../support/peer-delays.ts";
 import { MemoryHolder } from "./memory-holder.ts";
 
 export const testClusterId: ClusterId = ok(parseClusterId("11111111-2222-3333-4444-555555555555"));
@@ -150,6 +151,7 @@ export async function startNode(cluster: PeerCluster, id: NodeId, overrides: Nod
     random: () => 0.5,
     logger: silentLogger,
     metrics: undefined,
+    delays: neverLate(),
     maxQueuedBytes: overrides.maxQueuedBytes ?? 4 * 1024 * 1024,
   });
   const services = {

@@ -8,6 +8,7 @@ import type { PeerStreamsOptions, StreamTiming } from "../../../node/peers/strea
 import { SocketPeerStreams } from "../../../node/peers/streams/peer-streams.ts";
 import { dial as dialNode, type Purpose } from "../../../node/peers/transport/handshake.ts";
 import type { PeerFrame } from "../../../node/peers/types.ts";
+import { neverLate } from "../../support/peer-delays.ts";
 import { SteadyClock } from "../../support/steady-clock.ts";
 import { ok, type PeerCluster, RecordedEvents, secret, type TestNode } from "./nodes.ts";
 import { atEnd, handshakeOf, neverAborted } from "./pair.ts";
@@ -30,6 +31,7 @@ export function streamOptionsOf(cluster: PeerCluster, id: NodeId, overrides: Par
     random: () => 0.5,
     logger: silentLogger,
     metrics: undefined,
+    delays: neverLate(),
     maxQueuedBytes: 1_000_000,
     ...overrides,
   };

@@ -208,7 +208,7 @@ describe("a leaving node", () => {
     const { record } = await cluster.deposit(0, "f", someBytes(100), { replicas: 3 });
     const { service, replication } = cluster.node(0);
     const gossip = { of: (node: NodeId) => ({ alive: node !== n3 }) } as unknown as Gossip;
-    const sources = () => sourcesOf({ self: n4, gossip, replication }, record);
+    const sources = () => sourcesOf({ self: n4, gossip, delays: cluster.node(0).delays, replication }, record);
     const first = sources()[0];
     assert.ok(first !== undefined && first !== n3);
     await service.removeMember(first, { acceptLoss: false });

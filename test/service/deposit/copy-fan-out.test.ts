@@ -6,8 +6,11 @@ import { markTransient } from "../../../node/base/transient-buffers.ts";
 import { encodeMessage } from "../../../node/peers/rpc/exchange.ts";
 import type { SocketConnection } from "../../../node/peers/transport/connection.ts";
 import { encodeFrame, frameTypes } from "../../../node/peers/transport/frames.ts";
-import { CopyFanOut } from "../../../node/service/deposit/stream-copies.ts";
+import type { CopyPlan } from "../../../node/service/deposit/copies.ts";
+import { CopyFanOut } from "../../../node/service/deposit/copy-fan-out.ts";
+import type { ServiceOptions } from "../../../node/service/options.ts";
 import { pair, startFakePeer } from "../../peers/support/pair.ts";
+import { neverLate } from "../../support/peer-delays.ts";
 
 /** Fits into one frame, but exceeds the operating system's socket buffers. */
 const longBytes = 15 * 1024 * 1024;
@@ -28,8 +31,12 @@ test("Copies: bytes in flight to a node that refuses mid-stream are still sent i
     (socket) => socket.on("close", () => arrived.reject(new Error("the connection broke"))),
   );
   const client = coordinator.client();
-  const fanOut = new CopyFanOut();
-  await fanOut.open([holder.id], 1, (node) => client.openSink(node, newBlobId()));
+  const fanOut = new CopyFanOut(
+    { self: coordinator.id, delays: neverLate(), replication: { members: () => [] } } as unknown as ServiceOptions,
+    { candidates: [holder.id], count: 1 } as unknown as CopyPlan,
+    undefined,
+  );
+  await fanOut.open((node) => client.openSink(node, newBlobId()));
   await fanOut.write([Buffer.alloc(1)]);
   const { line, number } = await started.promise;
   const bytes = randomBytes(longBytes);

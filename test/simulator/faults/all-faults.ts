@@ -60,6 +60,7 @@ import {
   slowRemote,
   verifyRemote,
 } from "./remotes.ts";
+import { stallLeader, stallOne, thinLink, wearOutDisk } from "./slow-nodes.ts";
 import { strandLeader } from "./strand-leader.ts";
 
 export const faultsByName: Readonly<Record<FaultName, Fault>> = {
@@ -120,4 +121,8 @@ export const faultsByName: Readonly<Record<FaultName, Fault>> = {
   "verify a remote": verifyRemote,
   "back up to a remote": backUpToRemote,
   "rotate a remote's key": rotateRemoteKey,
+  "stall a node": stallOne,
+  "stall the leader": stallLeader,
+  "thin the link of a node": thinLink,
+  "wear out a disk": wearOutDisk,
 };

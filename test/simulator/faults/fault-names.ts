@@ -64,6 +64,10 @@ export const faultNames = [
   "lose power and a page",
   "lose power and the end of a log",
   ...remoteFaultNames,
+  "stall a node",
+  "stall the leader",
+  "thin the link of a node",
+  "wear out a disk",
 ] as const;
 export type FaultName = (typeof faultNames)[number];
 

@@ -41,6 +41,7 @@ export class Links {
   readonly #profile: NetworkProfile;
   readonly #cuts = new Map<string, number>();
   readonly #extraLatencyMs = new Map<NodeId, number>();
+  readonly #bytesPerMs = new Map<string, number>();
   /** When each direction finishes transmitting its queued bytes. */
   readonly #busyUntilMs = new Map<string, number>();
   #stalled: { readonly from: string; readonly to: string; readonly task: () => void }[] = [];
@@ -78,7 +79,14 @@ export class Links {
     this.#extraLatencyMs.delete(node);
   }
 
+  /** Limits the bandwidth from and to the node. Undefined lifts the limit. */
+  throttle(node: NodeId, bytesPerMs: number | undefined): void {
+    if (bytesPerMs === undefined) this.#bytesPerMs.delete(node);
+    else this.#bytesPerMs.set(node, bytesPerMs);
+  }
+
   healAll(): void {
+    this.#bytesPerMs.clear();
     this.#cuts.clear();
     this.#extraLatencyMs.clear();
     this.#releaseStalled();
@@ -99,7 +107,8 @@ export class Links {
     const { sizeBytes, notBeforeMs, task, lost } = packet;
     const direction = `${from} ${to}`;
     const freeMs = Math.max(this.#timeline.nowMs, sizeBytes === 0 ? 0 : (this.#busyUntilMs.get(direction) ?? 0));
-    const sentMs = freeMs + sizeBytes / this.#profile.bytesPerMs;
+    const limitOf = (node: string) => this.#bytesPerMs.get(node) ?? this.#profile.bytesPerMs;
+    const sentMs = freeMs + sizeBytes / Math.min(limitOf(from), limitOf(to), this.#profile.bytesPerMs);
     if (sentMs > this.#timeline.nowMs) this.#busyUntilMs.set(direction, sentMs);
     const arrivesMs = Math.max(sentMs + this.delayMs(from, to), notBeforeMs);
     this.#timeline.at(arrivesMs, () => {

@@ -1,17 +1,19 @@
-/** The problems of nodes that are down, or on their way out. */
+/** The problems of nodes that are down, slow, or on their way out. */
 
 import type { NodeId } from "../../../base/ids.ts";
 import type { MemberRecord } from "../../../catalog/model/types.ts";
 import { isStaying } from "../../../catalog/placement/members.ts";
+import { findSlowNodes } from "../../../maintenance/health/slow-nodes.ts";
 import { removeNodes, replaceNodes, startNodes, stepsThatReach } from "../advice.ts";
 import type { Facts, NodeFacts } from "../facts.ts";
 import { defaultCount } from "../forecast.ts";
 import { type Finding, problemSource, type Step } from "./types.ts";
 
 export const nodeProblems = problemSource(
-  ["node-down", "node-unlisted", "node-replaced", "node-leaving", "node-draining"],
+  ["node-down", "node-slow", "node-unlisted", "node-replaced", "node-leaving", "node-draining"],
   (facts) => [
     ...facts.nodes.filter(({ member, state }) => isStaying(member) && state !== "up").map((node) => down(facts, node)),
+    ...slow(facts),
     ...unlisted(facts),
     ...replaced(facts),
     ...facts.nodes.filter(({ member }) => member.state !== "member").map(emptying),
@@ -54,6 +56,18 @@ function stepsToRetire(facts: Facts, member: MemberRecord): readonly Step[] {
 /** The removal of such a node would wait for its return. */
 function mayHaveOnlyReplicas({ failureCost }: Facts, { id }: MemberRecord): boolean {
   return !failureCost.isExact || failureCost.disks.some(({ name, files }) => name === id && files > 0);
+}
+
+function slow({ nodes }: Facts): readonly Finding<"node-slow">[] {
+  const up = nodes.flatMap(({ state, status }) => (state === "up" ? (status ?? []) : []));
+  return findSlowNodes(up).map(({ node, seenBy, kinds }) => ({
+    code: "node-slow",
+    severity: "warning",
+    subject: node,
+    values: { node, seenBy, kinds },
+    steps: [{ code: "check-slow-node", values: { node, kinds }, reversible: true }],
+    forClients: true,
+  }));
 }
 
 function unlisted(facts: Facts): readonly Finding<"node-unlisted">[] {
