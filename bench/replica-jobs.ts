@@ -3,7 +3,7 @@
  * job lasts until no node has a replica left to create or delete. `npm run bench` includes the table.
  */
 import { execFile } from "node:child_process";
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
@@ -71,15 +71,16 @@ async function fileJobs({ measure, deposito }: Cluster, source: string, fileCoun
 }
 
 async function nodeJobs(cluster: Cluster, source: string): Promise<JobResult[]> {
-  const { measure, deposito, operator } = cluster;
-  await deposito("put", source);
+  const { measure, deposito, operator, api } = cluster;
+  // A node keeps a replica of each file that it receives, so all nodes receive equally many.
+  const folders = readdirSync(source).map((name) => join(source, name));
+  for (const [node, share] of Map.groupBy(folders, (_, at) => at % api.length))
+    await deposito("put", ...share, `--endpoint=${api[node]}`);
   const empty = async (title: string, begin: (id: string) => Promise<unknown>) => {
     const { leader, nodes } = await operator.cluster();
     // Not the leader, whose loss would add an election, nor the first node, which this benchmark asks.
-    const others = nodes.filter(({ id }, at) => at > 0 && id !== leader);
-    const { id, replicas } = others.reduce((one, other) =>
-      other.replicas.present > one.replicas.present ? other : one,
-    );
+    const chosen = nodes.findLast(({ id, replicas }) => id !== leader && replicas.present > 0) as ClusterNodeJson;
+    const { id, replicas } = chosen;
     const isEmpty = (node: ClusterNodeJson) => node.id !== id || node.replicas.present === 0;
     return await measure(title, replicas.present, () => begin(id), isEmpty);
   };
@@ -132,7 +133,7 @@ async function startCluster(checkout: string, processes: Processes, nodeCount: n
     return { title, replicaCount, seconds: (performance.now() - startedMs) / 1000, cpuSeconds };
   }
 
-  return { operator, deposito, loseNode, measure };
+  return { api, operator, deposito, loseNode, measure };
 }
 
 async function waitUntil(isDone: () => Promise<boolean>): Promise<void> {
@@ -173,7 +174,7 @@ if (import.meta.main) {
   --against DIR  compares with another checkout of deposito. Run npm run build in it first
 `;
   const { values } = readOptions(usage, { options: { files: { type: "string" }, against: { type: "string" } } });
-  const fileCount = integerOption(usage, "files", values.files, { from: 100 }) ?? defaultFileCount;
+  const fileCount = integerOption(usage, "files", values.files, { from: 500 }) ?? defaultFileCount;
   const checkouts = [{ name: "deposito", path: join(import.meta.dirname, "..") }];
   if (values.against !== undefined) checkouts.push({ name: values.against, path: resolve(values.against) });
   const folder = mkdtempSync(join(tmpdir(), "deposito-replica-jobs-"));
