@@ -214,7 +214,7 @@ export class Reconciler {
     if (this.#deletions.isDeleting(blobId)) return undefined; // the deletion rechecks the row when it finishes
     if (this.#remotePulls.deferIfPulling(blobId)) return undefined;
     try {
-      if (this.#readTask(blobId)?.state === "missing") await this.#pullReplica(blobId, priority, onTransferred);
+      await this.#pullReplica(blobId, priority, onTransferred);
       this.#failures.delete(blobId);
       if (this.#readTask(blobId)?.state === "pendingDeletion") this.#recheck(blobId);
       return undefined;

@@ -70,8 +70,8 @@ export class ReplicaReporter {
   #add(report: ReplicaReport | undefined): Promise<void> {
     if (this.#closing.signal.aborted) return Promise.reject(stoppingError());
     return new Promise((resolve, reject) => {
-      this.#waiting.push({ report, resolve, reject });
-      this.#flushIfDue();
+      // Deferred, or the first report of a batch of replicas would take a command of its own.
+      if (this.#waiting.push({ report, resolve, reject }) === 1) queueMicrotask(() => this.#flushIfDue());
     });
   }
 

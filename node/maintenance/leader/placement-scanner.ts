@@ -41,13 +41,18 @@ const rebalancePauseMs = 10_000;
 const noOpPauseMs = 600_000;
 /**
  * Files in one command. Each file costs every node a few reads and writes, and a node applies a command without
- * interruption. But each command also takes a round trip, which dominates on a slow link.
+ * interruption, so this is the size of a batch of deposits. Each command also takes a round trip and a sync, and its
+ * files are then pulled and reported together.
  */
-const reassignBatchSize = 64;
+const reassignBatchSize = 256;
+/** Disk usage is estimated again after each command. */
+const separateBatchSize = 64;
 /** Small, because rebalancing is not urgent and disk usage is estimated again after each command. */
 const moveBatchSize = 16;
 /** Most rows are skipped, at a few microseconds each. */
 const pageRows = 256;
+/** Enough to fill a command if a fourth of the files have a replica on the node that is gone. */
+const reassignPageRows = 4 * reassignBatchSize;
 /** Rebalancing starts when the disks' used ratios differ by more than the first gap, and stops at the second. */
 const rebalanceStartGap = 0.1;
 const rebalanceStopGap = 0.05;
@@ -185,7 +190,7 @@ export class PlacementScanner {
   /** Reassigns the files of at least this urgency in the page that starts at `from`. */
   async #reassignPage(urgency: Urgency, from: Uint8Array | undefined): Promise<PageResult> {
     const { cluster: replicated } = this.#options;
-    const { rows, next } = await this.#readPage(from);
+    const { rows, next } = await this.#readPage(from, reassignPageRows);
     const membership = readCluster(replicated.catalog);
     const capacity = { ...this.#options, totals: replicated.totals() };
     const files: Reassignment[] = [];
@@ -236,7 +241,7 @@ export class PlacementScanner {
       this.#separatedOver = undefined;
       this.#moves.add(planned.move, file.blob.sizeBytes);
       files.push(planned.move);
-      if (files.length < reassignBatchSize) continue;
+      if (files.length < separateBatchSize) continue;
       await this.#move(files);
       [files, disks] = [[], this.#disks()];
     }
@@ -315,10 +320,11 @@ export class PlacementScanner {
 
   async #readPage(
     from: Uint8Array | undefined,
+    limit = pageRows,
   ): Promise<{ readonly rows: readonly Row[]; readonly next: PageResult["next"] }> {
     const range = allFilesRange(undefined);
-    const rows = await this.#options.cluster.catalog.range({ ...range, from: from ?? range.from, limit: pageRows });
-    const last = rows.length < pageRows ? undefined : rows.at(-1);
+    const rows = await this.#options.cluster.catalog.range({ ...range, from: from ?? range.from, limit });
+    const last = rows.length < limit ? undefined : rows.at(-1);
     return { rows, next: last && keyAfter(last.key) };
   }
 

@@ -61,9 +61,22 @@ function reporting(
   return { reports, lose, clock, commands, answers, fatal };
 }
 
+test("Reports: the first report after a quiet time shares its command with those of the same batch", async () => {
+  const { lose, commands, answers } = reporting();
+  const lost = Promise.all([lose(), lose(), lose()]);
+  await tick();
+  assert.deepEqual(
+    commands.map(({ reports }) => reports),
+    [3],
+  );
+  answers[0]?.();
+  await lost;
+});
+
 test("Reports: a node's commands are proposed in order, including the one that announces its start", async () => {
   const { reports, lose, clock, commands, answers } = reporting();
   const lost = lose();
+  await tick();
   const announced = reports.announceStart();
   await tick();
   clock.advance(1000);

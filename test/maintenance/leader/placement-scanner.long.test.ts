@@ -140,7 +140,7 @@ test("Placement scan: the replicas of an away node are reassigned once, in batch
   await cluster.note(n3);
   assert.deepEqual(
     await cluster.passAll(),
-    Array.from({ length: 5 }, () => "reassign-replicas"),
+    Array.from({ length: 2 }, () => "reassign-replicas"),
   );
   assert.equal(cluster.replication.totals().missing, 300);
   for (let minute = 0; minute < 10; minute++) {
@@ -172,7 +172,7 @@ test("Placement scan: a healthy cluster needs no scan", async () => {
 test("Placement scan: handles lost nodes before away nodes before draining nodes, one page at a time", async () => {
   const { cluster, files } = await PlacementHarness.open();
   await files.deposit("drained", [n2], 1);
-  for (let file = 0; file < 200; file++) await files.deposit(`away ${file}`, [n3], 1);
+  for (let file = 0; file < 600; file++) await files.deposit(`away ${file}`, [n3], 1);
   await cluster.drain(n2);
   await cluster.note(n3);
   assert.equal(await cluster.scanner.step(), true);
@@ -183,7 +183,7 @@ test("Placement scan: handles lost nodes before away nodes before draining nodes
   const reassigned = cluster.replication.proposed
     .slice(before)
     .flatMap((command) => (command.type === "reassign-replicas" ? command.files : []));
-  assert.equal(reassigned.length, 64, "the scan starts over, because the node is lost instead of away");
+  assert.equal(reassigned.length, 256, "the scan starts over, because the node is lost instead of away");
 });
 
 test("Placement scan: an unreachable assignee is replaced by a reachable one, and nodes without space come last", async () => {

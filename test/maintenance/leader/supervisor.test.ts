@@ -434,7 +434,7 @@ describe("membership supervisor", () => {
 
   test("spends at most half of the time reassigning replicas, and stops without waiting for a pause to end", async () => {
     const cluster = new SupervisorHarness();
-    for (let file = 0; file < 400; file++) await cluster.deposit(n3, `f${file}`);
+    for (let file = 0; file < 1100; file++) await cluster.deposit(n3, `f${file}`);
     const commandMs = 30;
     let commands = 0;
     cluster.replication.intercept = (command, propose) => {
