@@ -36,7 +36,8 @@ export async function runPaced({ urls, perSecond, seconds, request }: PacedLoad)
   for (let number = 0; number < perSecond * seconds; number++) {
     // A random moment in each slot, so that the requests do not keep step with another load or with a server's timer.
     const dueMs = startMs + (1000 * (number + Math.random())) / perSecond;
-    if (dueMs > performance.now()) await delay(dueMs - performance.now());
+    const earlyMs = dueMs - performance.now();
+    if (earlyMs > 0) await delay(earlyMs);
     sent.push(send(number, Math.min(dueMs, performance.now())).catch((error: unknown) => stats.fail(number, error)));
   }
   await Promise.all(sent);

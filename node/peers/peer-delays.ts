@@ -1,12 +1,15 @@
 /**
  * Measures how long each peer keeps this node waiting, and decides which peers are late or slow (decision 78).
  *
- * A call is *late* when it takes four times as long as the same kind of call to comparable peers. So load that slows
- * all peers alike makes none late. Each peer has a score for each kind of call, which changes at most once a second:
+ * A call is *late* when it takes four times as long as the same kind of call to comparable peers. Each peer has a
+ * score for each kind of call, which changes at most once a second:
  *
- *   score   0 ──late──► 2 ──late──► 4 ──late──► 6 ──late──► 8      a call that is on time takes 1 off
- *   avoided             2 s         8 s         32 s        60 s   after the last late call; then it is tried again
- *   slow                                        from 6, until the score is below 3
+ *   score   0 ──late──► 2 ──again──► 4 ──again──► 6 ──again──► 8      a call that is on time takes 1 off
+ *   avoided             2 s          8 s          32 s         60 s   after the last late call; then it is tried again
+ *   slow                                          from 6, until the score is below 3
+ *
+ * A peer is late *again* only if many of its recent calls were late, and far fewer of the other peers' calls. So neither
+ * rare hiccups nor load that slows all peers alike make a peer slow.
  *
  * The kinds are scored apart, because a node with a failing disk answers pings at once, and one behind a thin link
  * stores small files at once.
@@ -16,7 +19,15 @@ import type { Clock } from "../base/clock.ts";
 import type { NodeId } from "../base/ids.ts";
 
 /** No call is late before this fraction of the election timeout, the setting that says which delays are normal. */
-const minLateFraction = { ping: 0.25, open: 0.1, store: 0.1, read: 0.1, upload: 0.5, download: 0.5 } as const;
+const minLateFraction = {
+  ping: 0.25,
+  open: 0.1,
+  store: 0.1,
+  read: 0.1,
+  upload: 0.5,
+  download: 0.5,
+  copy: 0.5,
+} as const;
 export type CallKind = keyof typeof minLateFraction;
 
 const lateFactor = 4;
@@ -24,6 +35,10 @@ const lateFactor = 4;
 const unitBytes = 256 * 1024;
 /** No peer is expected to beat a gigabit link. Socket buffers can make one seem much faster than it is. */
 const minUnitMs = 2.5;
+/** A long transfer is judged anew after each 16 MiB, so that its start does not decide for all the rest. */
+const sectionUnits = 64;
+/** A peer whose previous call was late has at least this share of late calls. */
+const repeatedShare = 0.25;
 /** An older measurement says nothing about the present load. */
 const comparableForMs = 60_000;
 const scores = { perLateCall: 2, slowFrom: 6, slowUntil: 3, max: 8 } as const;
@@ -51,18 +66,22 @@ export interface SlowPeer {
 /** What is known of one kind of call to one peer. */
 interface Measured {
   unitMs: number;
+  /** The share of late calls, in which the last call weighs a quarter. */
+  lateShare: number;
   measuredAtMs: number;
   score: number;
-  scoredAtMs: number;
+  raisedAtMs: number;
+  loweredAtMs: number;
+  /** When a late call last kept this node waiting. */
   lateAtMs: number;
   isSlow: boolean;
 }
 
 /** Times one call, which may wait for its peer several times, as an upload does for each piece. */
 export interface Stopwatch {
-  /** Returns the result of `step`. If the call becomes late meanwhile, `onLate` is called, once in the call's life. */
+  /** Returns the result of `step`, and calls `onLate` if the call becomes late meanwhile. A failed step ends the call. */
   time<T>(step: Promise<T>, sizeBytes: number, onLate?: () => void): Promise<T>;
-  /** Records the call. Call it only if the call has succeeded, or was given up for being late. */
+  /** Records the call. Call it when the call has succeeded. */
   stop(): void;
 }
 
@@ -114,11 +133,16 @@ export class PeerDelays {
     const { clock, electionTimeoutMs } = this.#options;
     const minLateMs = minLateFraction[kind] * electionTimeoutMs;
     let [waitedMs, units, isLate] = [0, 1, false];
+    const record = (): void => this.#noteDuration(peer, kind, waitedMs / units, isLate);
     return {
       time: async (step, sizeBytes, onLate) => {
+        if (units > 2 * sectionUnits || (isLate && units > sectionUnits)) {
+          record();
+          [waitedMs, units, isLate] = isLate ? [0, 1, false] : [waitedMs / 2, units / 2, false];
+        }
         const startedMs = clock.monotonicMs();
         units += sizeBytes / unitBytes;
-        let isWaiting = true;
+        let [isWaiting, hasFailed] = [true, true];
         let cancel: (() => void) | undefined;
         // Deferred, so that responses are read first. After a pause of this process, every timer is overdue.
         const checkAt = (totalMs: number): void => {
@@ -132,44 +156,53 @@ export class PeerDelays {
           const lateMs = lateFactor * expected.unitMs * units;
           if (lateMs > totalMs) return checkAt(lateMs);
           isLate = true;
-          this.#noteLate(peer, kind, expected.isMeasured);
+          this.#noteLate(peer, kind, expected.lateShare);
           onLate?.();
         };
         if (!isLate) checkAt(Math.max(minLateMs, lateFactor * minUnitMs * units));
         try {
-          return await step;
+          const result = await step;
+          hasFailed = false;
+          return result;
         } finally {
           isWaiting = false;
           cancel?.();
           waitedMs += clock.monotonicMs() - startedMs;
+          if (isLate) this.#measured(peer, kind).lateAtMs = clock.monotonicMs();
+          if (isLate && hasFailed) record();
         }
       },
-      stop: () => this.#noteDuration(peer, kind, waitedMs / units, isLate),
+      stop: record,
     };
   }
 
-  /** The median time of the comparable peers for one unit. Undefined if there are no such peers. */
-  #expected(peer: NodeId, kind: CallKind): { readonly unitMs: number; readonly isMeasured: boolean } | undefined {
+  /**
+   * The medians of the comparable peers. Undefined if there are no such peers, and without `lateShare` if none has made
+   * such a call lately.
+   */
+  #expected(
+    peer: NodeId,
+    kind: CallKind,
+  ): { readonly unitMs: number; readonly lateShare: number | undefined } | undefined {
     const { clock, comparablePeers } = this.#options;
     const others = comparablePeers(peer).map((other) => this.#measured(other, kind));
     if (others.length === 0) return undefined;
-    const times = others
-      .filter(({ measuredAtMs }) => clock.monotonicMs() - measuredAtMs < comparableForMs)
-      .map(({ unitMs }) => unitMs)
-      .sort((one, other) => one - other);
-    return { unitMs: Math.max(minUnitMs, times[(times.length - 1) >> 1] ?? 0), isMeasured: times.length > 0 };
+    const recent = others.filter(({ measuredAtMs }) => clock.monotonicMs() - measuredAtMs < comparableForMs);
+    const medianOf = (field: "unitMs" | "lateShare") =>
+      recent.map((other) => other[field]).sort((a, b) => a - b)[(recent.length - 1) >> 1];
+    return { unitMs: Math.max(minUnitMs, medianOf("unitMs") ?? 0), lateShare: medianOf("lateShare") };
   }
 
-  /** Without a measurement of other peers, the whole network may be slow. Avoiding the peer briefly provides one. */
-  #noteLate(peer: NodeId, kind: CallKind, isCompared: boolean): void {
+  /** Without `othersShare`, the whole network may be slow. Avoiding the peer briefly gets the others measured. */
+  #noteLate(peer: NodeId, kind: CallKind, othersShare: number | undefined): void {
     const measured = this.#measured(peer, kind);
     const nowMs = this.#options.clock.monotonicMs();
-    if (nowMs - measured.lateAtMs < scoreEveryMs) return;
-    const { score } = measured;
-    measured.score = isCompared
-      ? Math.min(score + scores.perLateCall, scores.max)
-      : Math.max(score, scores.perLateCall);
-    measured.lateAtMs = measured.scoredAtMs = nowMs;
+    const { score, lateShare, raisedAtMs } = measured;
+    const isRepeated = othersShare !== undefined && lateShare >= Math.max(repeatedShare, 2 * othersShare);
+    const raised = isRepeated && nowMs - raisedAtMs >= scoreEveryMs ? score + scores.perLateCall : score;
+    measured.score = Math.min(Math.max(raised, scores.perLateCall), scores.max);
+    if (measured.score > score) measured.raisedAtMs = nowMs;
+    measured.lateAtMs = nowMs;
     if (measured.isSlow || measured.score < scores.slowFrom) return;
     measured.isSlow = true;
     this.#options.onSlow(peer, kind);
@@ -181,10 +214,12 @@ export class PeerDelays {
     // The average rises faster than it falls, so that a sudden load does not make other peers look late for long.
     const weight = nowMs - measured.measuredAtMs >= comparableForMs ? 1 : unitMs > measured.unitMs ? 1 / 2 : 1 / 4;
     measured.unitMs += weight * (unitMs - measured.unitMs);
+    measured.lateShare += repeatedShare * (Number(isLate) - measured.lateShare);
     measured.measuredAtMs = nowMs;
-    if (isLate || measured.score === 0 || nowMs - measured.scoredAtMs < scoreEveryMs) return;
+    if (isLate || measured.score === 0) return;
+    if (nowMs - Math.max(measured.raisedAtMs, measured.loweredAtMs) < scoreEveryMs) return;
     measured.score -= 1;
-    measured.scoredAtMs = nowMs;
+    measured.loweredAtMs = nowMs;
     measured.isSlow &&= measured.score >= scores.slowUntil;
   }
 
@@ -198,5 +233,14 @@ export class PeerDelays {
 
 function unmeasured(): Measured {
   const never = Number.NEGATIVE_INFINITY;
-  return { unitMs: 0, measuredAtMs: never, score: 0, scoredAtMs: never, lateAtMs: never, isSlow: false };
+  return {
+    unitMs: 0,
+    lateShare: 0,
+    measuredAtMs: never,
+    score: 0,
+    raisedAtMs: never,
+    loweredAtMs: never,
+    lateAtMs: never,
+    isSlow: false,
+  };
 }

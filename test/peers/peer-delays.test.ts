@@ -71,6 +71,54 @@ test("Delays: load that slows all peers alike makes none slow, and soon none lat
   assert.deepEqual([delays.slowPeers(), delays.lateness(n2) > 0, delays.lateness(n3) > 0], [[], false, false]);
 });
 
+test("Delays: a few late calls among many timely ones make no peer slow", async () => {
+  const { delays, call, round } = setUp();
+  for (let count = 0; count < 10; count += 1) {
+    await round(2, 70);
+    for (let timely = 0; timely < 5; timely += 1) await call(n3, 2);
+  }
+  assert.deepEqual(delays.slowPeers(), []);
+});
+
+test("Delays: peers that are late equally often are not slow", async () => {
+  const { delays, call, round } = setUp();
+  for (let count = 0; count < 20; count += 1) {
+    await Promise.all([n2, n3].map((peer) => call(peer, 55)));
+    await round(2, 2);
+    assert.deepEqual(delays.slowPeers(), []);
+  }
+});
+
+test("Delays: one long upload over a thin link makes the peer slow, and it is avoided afterwards", async () => {
+  const { clock, delays, call } = setUp();
+  await call(n2, 100, "upload", 10 << 20);
+  const stopwatch = delays.start(n3, "upload");
+  for (let mib = 0; mib < 256; mib += 1) {
+    const accepted = Promise.withResolvers<void>();
+    const timed = stopwatch.time(accepted.promise, 1 << 20);
+    clock.advance(800);
+    await turn();
+    accepted.resolve();
+    await timed;
+  }
+  stopwatch.stop();
+  assert.deepEqual([delays.slowPeers(), delays.lateness(n3) > 0], [[{ node: n3, kind: "upload" }], true]);
+});
+
+test("Delays: late calls count although they fail in the end, as with a disk that hangs", async () => {
+  const { clock, delays, call } = setUp();
+  for (let count = 0; count < 3; count += 1) {
+    await call(n2, 2);
+    const response = Promise.withResolvers<void>();
+    const timed = delays.time(n3, "store", response.promise);
+    clock.advance(10_000);
+    await turn();
+    response.reject(new Error("timed out"));
+    await assert.rejects(timed);
+  }
+  assert.equal(delays.slowPeers().length, 1);
+});
+
 test("Delays: a peer is not slow while no other peer has made such a call, and never late without other peers", async () => {
   const { clock, delays, call } = setUp();
   for (let count = 0; count < 5; count += 1) {

@@ -1,10 +1,10 @@
 /** Shows operators the background jobs: those of all nodes on request, and this node's as metrics. */
 
-import { asExpectedError } from "../../base/errors.ts";
 import type { JobStatus, Jobs } from "../../base/flow/job.ts";
 import type { NodeId } from "../../base/ids.ts";
 import { type Metrics, meterOf } from "../../base/telemetry/metrics.ts";
 import type { ServiceOptions } from "../options.ts";
+import { askPeer } from "./ask-peer.ts";
 
 export interface NodeJobs {
   readonly node: NodeId;
@@ -18,13 +18,8 @@ export function clusterJobs(options: ServiceOptions): Promise<readonly NodeJobs[
   return Promise.all(members.map(async ({ id: node }) => ({ node, jobs: await jobsOfNode(options, node) })));
 }
 
-export async function jobsOfNode(
-  { self, gossip, peers, jobs }: ServiceOptions,
-  node: NodeId,
-): Promise<NodeJobs["jobs"]> {
-  if (node === self) return jobs.list();
-  if (gossip.isSilent(node)) return undefined;
-  return await peers.jobs(node).catch((error: unknown) => void asExpectedError(error));
+export async function jobsOfNode(options: ServiceOptions, node: NodeId): Promise<NodeJobs["jobs"]> {
+  return node === options.self ? options.jobs.list() : await askPeer(options, node, () => options.peers.jobs(node));
 }
 
 /** No label has an error's message, because metrics may be readable without a token. Prometheus reserves `job`. */

@@ -140,7 +140,9 @@ export async function copyReplicas(
   const isTooLargeToPull = blob.sizeBytes > maxPulledBytes;
   if (isTooLargeToPull && sourceHolders.length < plan.count) return undefined;
   const localCopies = await tryEach(sourceHolders, (node) =>
-    node === self ? holder.copy(source.blob.blobId, blob) : peers.requestCopy(node, source.blob.blobId, blob),
+    node === self
+      ? holder.copy(source.blob.blobId, blob)
+      : options.delays.time(node, "copy", peers.requestCopy(node, source.blob.blobId, blob), blob.sizeBytes),
   );
   for (const { target, error } of localCopies.failed)
     logger.debug({ holder: target, blob: source.blob.blobId, err: error }, "a holder failed to copy its own replica");

@@ -51,19 +51,16 @@ export class CopyFanOut {
     const { candidates, count } = this.#plan;
     const call = (node: NodeId, onLate?: () => void) =>
       node === self ? openSink(node) : delays.time(node, "open", openSink(node), 0, onLate);
-    const tried = new Set<NodeId>();
     for (;;) {
       const holding = this.#targets.map(({ sink }) => sink.node);
-      const untried = candidates.filter((node) => !tried.has(node));
+      const failed = this.failed.map(({ node }) => node);
+      const untried = candidates.filter((node) => !holding.includes(node) && !failed.includes(node));
       const ranked = holding.length === 0 ? untried : rankAdditional(replication.members(), untried, holding);
       const next = ranked.slice(0, count - holding.length);
       if (next.length === 0) return;
-      for (const node of next) tried.add(node);
       const findSpare = (late: NodeId) => {
-        const spare = spareFor(this.#options, this.#plan, late, { holding: [...holding, ...next], failed: [...tried] });
-        if (spare === undefined) return undefined;
-        next.push(spare);
-        tried.add(spare);
+        const spare = spareFor(this.#options, this.#plan, late, { holding: [...holding, ...next], failed });
+        if (spare !== undefined) next.push(spare);
         return spare;
       };
       const opened = await tryEach([...next], (node) =>
@@ -122,9 +119,8 @@ export class CopyFanOut {
     );
     this.#targets = succeeded.map(({ target }) => target);
     for (const { target, error } of failed) {
-      const { sink, stopwatch } = target;
-      if (this.replaced?.late === sink.node) stopwatch?.stop();
-      else this.failed.push({ node: sink.node, error });
+      const { sink } = target;
+      if (this.replaced?.late !== sink.node) this.failed.push({ node: sink.node, error });
       this.#abortSink(sink);
     }
     return succeeded;

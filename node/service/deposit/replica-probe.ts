@@ -5,12 +5,13 @@
 
 import { DepositoError } from "../../base/errors.ts";
 import { sleep } from "../../base/flow/abort.ts";
-import type { BlobId, NodeId } from "../../base/ids.ts";
+import type { BlobId } from "../../base/ids.ts";
 import type { FileRecord } from "../../catalog/model/types.ts";
 import { intactLocation } from "../../catalog/placement/remote-replica.ts";
 import { presentSources } from "../../maintenance/read-sources.ts";
 import { checkReplica } from "../../maintenance/replica-check.ts";
 import type { ServiceOptions } from "../options.ts";
+import { type NodeRead, readFromPeer } from "../read/read-from-peer.ts";
 
 export type ProbeOptions = Pick<
   ServiceOptions,
@@ -36,8 +37,9 @@ export async function isReadableOnNode(options: ProbeOptions, record: FileRecord
   const timeoutError = new DepositoError("peer-unreachable", `no holder responded within ${timeoutMs} ms`);
   void sleep(options.clock, timeoutMs, probe.signal).then(() => probe.abort(timeoutError));
   try {
-    for (const node of presentSources(options, record)) {
-      if (await probeReplica(options, node, record, probe.signal)) return true;
+    const nodes = presentSources(options, record);
+    for (const [index, node] of nodes.entries()) {
+      if (await probeReplica(options, { node, record, signal: probe.signal, next: nodes[index + 1] })) return true;
       if (probe.signal.aborted) return false;
     }
     return false;
@@ -46,14 +48,12 @@ export async function isReadableOnNode(options: ProbeOptions, record: FileRecord
   }
 }
 
-async function probeReplica(
-  { self, holder, peers, logger }: ProbeOptions,
-  node: NodeId,
-  { blob }: FileRecord,
-  signal: AbortSignal,
-): Promise<boolean> {
-  const read = (blobId: BlobId, range: { readonly start: number; readonly end: number }) =>
-    node === self ? holder.read(blobId, range) : peers.readBlob(node, blobId, range, signal);
+async function probeReplica(options: ProbeOptions, probe: Omit<NodeRead, "range">): Promise<boolean> {
+  const { self, holder, logger } = options;
+  const { node } = probe;
+  const { blob } = probe.record;
+  const read = async (blobId: BlobId, range: NodeRead["range"]) =>
+    node === self ? await holder.read(blobId, range) : readFromPeer(options, { ...probe, range });
   try {
     if (blob.sizeBytes <= smallBytes) return (await checkReplica({ read }, blob, async () => true)) === "sound";
     for await (const _ of await read(blob.blobId, { start: 0, end: 1 })) return true;

@@ -9,10 +9,7 @@ import type { RemoteBlob } from "../../maintenance/remote-replicas.ts";
 import { blockBytes } from "../../storage/blobs/blob-format.ts";
 import type { ServiceOptions } from "../options.ts";
 
-/** A download is timed in sections of this size, so that a quick start does not excuse a later stall. */
-const sectionBytes = 16 * 1024 * 1024;
-
-interface NodeRead {
+export interface NodeRead {
   readonly node: NodeId;
   readonly record: FileRecord;
   readonly range: { readonly start: number; readonly end: number };
@@ -47,14 +44,10 @@ export async function* readFromPeer(
     yield* await peers.readBlob(node, record.blob.blobId, range, AbortSignal.any([signal, late.signal]));
   })();
   const kind = range.end - range.start > blockBytes ? "download" : "read";
-  let stopwatch = delays.start(node, kind);
+  const stopwatch = delays.start(node, kind);
   try {
     // A chunk's size is known only when it has arrived, so it counts towards the next wait.
-    for (let at = range.start, timedBytes = 0, lastBytes = 0; ; timedBytes += lastBytes) {
-      if (timedBytes >= sectionBytes) {
-        stopwatch.stop();
-        [stopwatch, timedBytes] = [delays.start(node, kind), 0];
-      }
+    for (let at = range.start, lastBytes = 0; ;) {
       const { value } = await stopwatch.time(unlessAborted(late.signal, chunks.next()), lastBytes, onLate);
       if (value === undefined) return;
       lastBytes = value.length;
@@ -64,7 +57,6 @@ export async function* readFromPeer(
       yield value;
     }
   } finally {
-    if (late.signal.aborted) stopwatch.stop();
     // Not awaited, because a late peer may still be in its handshake.
     chunks.return().catch((error: unknown) => logger.debug({ holder: node, err: error }, "could not close a read"));
   }

@@ -5,6 +5,7 @@ import type { NodeId } from "../../../node/base/ids.ts";
 import type { FileRecord } from "../../../node/catalog/model/types.ts";
 import { InProcessCluster, type InProcessClusterOptions, someBytes } from "../../support/in-process-cluster.ts";
 import type { HolderCall } from "../../support/in-process-peers.ts";
+import { until } from "../../support/until.ts";
 
 const [small, large] = [someBytes(1000), someBytes(3_000_000)];
 const holdersOf = ({ holders }: FileRecord) => holders.map(({ node, state }) => `${node} ${state}`).sort();
@@ -91,6 +92,35 @@ for (const [stage, bytes, isHeld] of stages) {
     assert.deepEqual(holdersOf(record), ["n1 present", `${held.late} present`]);
   });
 }
+
+test("Late nodes: a node that was late to open a file is used after all if another node refuses it", async () => {
+  const setUp = await withLatePeer(({ type }) => type === "open", { nodes: 4, defaultReplicas: 3 });
+  const { cluster, whileLate, release } = setUp;
+  const hold = cluster.onCall;
+  let full: NodeId | undefined;
+  cluster.onCall = (call) => {
+    if (call.from === call.to || (full ??= call.to) !== call.to) return hold(call);
+    throw new DepositoError("not-enough-space", "the disk is full");
+  };
+  const deposit = cluster.deposit(0, "file", large);
+  await whileLate(Promise.resolve());
+  await until("the late node is asked again", () => cluster.calls.filter(({ type }) => type === "open").length > 4);
+  release();
+  const others = cluster.ids.filter((id) => id !== full);
+  assert.deepEqual(
+    holdersOf((await deposit).record),
+    others.map((id) => `${id} present`),
+  );
+});
+
+test("Late nodes: a deposit of the bytes that a file has already asks the other holder for them", async () => {
+  const { cluster, whileLate, release } = await withLatePeer(({ type }) => type === "read");
+  cluster.freeBytes.set(cluster.node(0).id, 0);
+  await cluster.deposit(1, "file", small);
+  assert.equal((await whileLate(cluster.deposit(0, "file", small))).outcome, "unchanged");
+  release();
+  await cluster.settle();
+});
 
 async function leavePingUnanswered(cluster: InProcessCluster, at: number) {
   void cluster.node(0).delays.time(cluster.node(at).id, "ping", new Promise(() => undefined));
