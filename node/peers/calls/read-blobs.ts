@@ -42,6 +42,8 @@ const maxStreams = 16;
 const maxBlobsPerCall = 128;
 /** How many of them the peer reads from its disk at a time. */
 const readConcurrency = 8;
+/** The peer starts no further blob after this time, because the whole call has the deadline of a single read. */
+const maxReadingMs = 1000;
 const maxCallBytes = 2 * 1024 * 1024;
 const maxBufferedReadBytes = 8 * 1024 * 1024;
 const pieceBytes = 256 * 1024;
@@ -153,7 +155,7 @@ function blobsOfCall(blobs: readonly BlobInfo[], start: number): readonly BlobIn
 
 /**
  * Returns the result for the first blob, and the bytes of as many following ones as the peer has sent. It stops before
- * a blob that it cannot read, and a peer of 0.10.0 stops after the first.
+ * a blob that it cannot read or has no time for, and a peer of 0.10.0 stops after the first.
  */
 async function readLeading(pool: ConnectionPool, blobs: readonly BlobInfo[]): Promise<readonly BlobRead[]> {
   const [first, ...following] = blobs as readonly [BlobInfo, ...BlobInfo[]];
@@ -190,7 +192,8 @@ async function readBuffered(
  * verified and sent piece by piece. After a buffered range follow the blobs that `extra` lists as `[blob id, size]`, and
  * the response says how many of them it holds.
  */
-export const serveRead: CallHandler = async ({ args, extra, exchange, services }) => {
+export const serveRead: CallHandler = async ({ args, extra, exchange, clock, services }) => {
+  const stopAtMs = clock.monotonicMs() + maxReadingMs;
   const [id, start, end, wantsBuffered] = Array.isArray(args) ? (args as readonly unknown[]) : [];
   if (
     !isNonNegativeInteger(start) ||
@@ -226,7 +229,8 @@ export const serveRead: CallHandler = async ({ args, extra, exchange, services }
   }
   invariant(readBytes === end - start, () => `the holder read ${readBytes} of ${end - start} bytes`);
   if (following.length === 0) return { bytes: buffered };
-  const contents = await readUntilFailure(services.holder, following);
+  const mayContinue = () => !exchange.signal.aborted && clock.monotonicMs() < stopAtMs;
+  const contents = await readWhile(services.holder, following, mayContinue);
   return { args: contents.length, bytes: [...buffered, ...contents.flat()] };
 };
 
@@ -245,17 +249,25 @@ function decodeFollowing(extra: unknown): readonly WholeBlob[] {
   return blobs;
 }
 
-/** Returns the chunks of each blob before the first that fails. The caller's next call starts with that one, and gets its error. */
-async function readUntilFailure(holder: LocalHolder, blobs: readonly WholeBlob[]): Promise<readonly Uint8Array[][]> {
-  let hasFailed = false;
+/**
+ * Returns the chunks of each blob before the first that fails or was not started. The caller's next call starts with
+ * that one, and gets its error if it has one.
+ */
+async function readWhile(
+  holder: LocalHolder,
+  blobs: readonly WholeBlob[],
+  mayContinue: () => boolean,
+): Promise<readonly Uint8Array[][]> {
+  let hasStopped = false;
   const contents = await inParallel(blobs, readConcurrency, async ({ blobId, sizeBytes }) => {
+    hasStopped ||= !mayContinue();
     try {
-      return hasFailed ? undefined : await Array.fromAsync(await holder.read(blobId, { start: 0, end: sizeBytes }));
+      return hasStopped ? undefined : await Array.fromAsync(await holder.read(blobId, { start: 0, end: sizeBytes }));
     } catch (error) {
       if (!(error instanceof DepositoError) || isFatalError(error)) throw error;
-      hasFailed = true;
+      hasStopped = true;
       return undefined;
     }
   });
-  return contents.slice(0, hasFailed ? contents.indexOf(undefined) : undefined) as Uint8Array[][];
+  return contents.slice(0, hasStopped ? contents.indexOf(undefined) : undefined) as Uint8Array[][];
 }

@@ -53,6 +53,7 @@ export interface CallRequest {
   readonly extra?: unknown;
   readonly bytes: Buffer;
   readonly exchange: Exchange;
+  readonly clock: Clock;
 }
 
 export interface CallResponse {
@@ -101,7 +102,7 @@ export function serveCalls(
     exchanges.set(number, exchange);
     const stopKeepAlive = exchange.startKeepAlive();
     try {
-      const response = await handle(name, { caller, args, extra, bytes: message.bytes, exchange });
+      const response = await handle(name, { caller, args, extra, bytes: message.bytes, exchange, clock });
       hasBytes = response.bytes !== undefined;
       // Responses without bytes overtake bulk data, because the caller needs them to continue.
       exchange.end(response.args, response.bytes, response.bytes === undefined ? "urgent" : "bulk");

@@ -7,6 +7,7 @@ import { newBlobId } from "../../../node/base/ids.ts";
 import { encodeMessage } from "../../../node/peers/rpc/exchange.ts";
 import { encodeFrame, frameTypes } from "../../../node/peers/transport/frames.ts";
 import type { BlobRead } from "../../../node/peers/types.ts";
+import { ManualClock } from "../../support/manual-clock.ts";
 import { until } from "../../support/until.ts";
 import { blobInfoOf } from "../support/nodes.ts";
 import { bytesOf, failsWith, KeepAliveClock, neverAborted, pair, readAll, startFakePeer } from "../support/pair.ts";
@@ -223,6 +224,49 @@ test("readBlobs: one call reads many blobs, but only a few MiB ahead of the cons
   const countsAtArrival = new Set<number>();
   for await (const _ of coordinator.client().readBlobs(holder.id, wanted, neverAborted)) countsAtArrival.add(readCount);
   assert.deepEqual([...countsAtArrival], [20, 30]);
+});
+
+test("readBlobs: a peer with a slow disk answers with what it has read in a second", async () => {
+  const clock = new ManualClock();
+  const { coordinator, holder } = await pair({ clock });
+  const contents = Array.from({ length: 25 }, (_, at) => `blob ${at}`);
+  const wanted = contents.map((content) => blobInfoOf(bytesOf(content)));
+  for (const [at, info] of wanted.entries()) holder.holder.put(info, bytesOf(`blob ${at}`));
+  const read = holder.holder.read.bind(holder.holder);
+  let readCount = 0;
+  holder.holder.read = (blobId, range) => {
+    readCount += 1;
+    clock.advance(100);
+    return read(blobId, range);
+  };
+  const countsAtArrival = new Set<number>();
+  const arrived: string[] = [];
+  for await (const each of coordinator.client().readBlobs(holder.id, wanted, neverAborted)) {
+    countsAtArrival.add(readCount);
+    if ("bytes" in each) arrived.push(Buffer.from(each.bytes).toString());
+  }
+  assert.deepEqual([...countsAtArrival], [10, 20, 25]);
+  assert.deepEqual(arrived, contents);
+});
+
+test("readBlobs: a peer reads no further blob once the caller is gone", async () => {
+  const { coordinator, holder } = await pair({ clock: new ManualClock() });
+  const wanted = Array.from({ length: 30 }, (_, at) => blobInfoOf(bytesOf(`blob ${at}`)));
+  for (const [at, info] of wanted.entries()) holder.holder.put(info, bytesOf(`blob ${at}`));
+  const disconnected = Promise.withResolvers<void>();
+  holder.server.on("connection", (socket) => socket.on("close", () => setImmediate(disconnected.resolve)));
+  const client = coordinator.client();
+  const read = holder.holder.read.bind(holder.holder);
+  let readCount = 0;
+  holder.holder.read = async (blobId, range) => {
+    if (++readCount === 2) client.abortCalls(holder.id);
+    if (readCount >= 2) await disconnected.promise;
+    return await read(blobId, range);
+  };
+  await assert.rejects(readEach(client.readBlobs(holder.id, wanted, neverAborted)), failsWith("peer-unreachable"));
+  await disconnected.promise;
+  await new Promise(setImmediate);
+  assert.equal(readCount, 9, "the first blob, and the eight that were being read");
 });
 
 test("readBlobs: a peer of 0.10.0, which sends only the first blob of a call, is asked for each", async () => {
