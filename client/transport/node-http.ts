@@ -20,13 +20,19 @@ export interface NodeHttp {
 
 interface NodeRequest {
   on(event: "error", listener: (error: Error) => void): this;
+  on(event: "socket", listener: (socket: NodeSocket) => void): this;
   on(event: "drain", listener: () => void): this;
   once(event: "response", listener: (response: NodeMessage) => void): this;
   once(event: "continue" | "close", listener: () => void): this;
   flushHeaders(): void;
   write(bytes: Uint8Array, onTaken?: () => void): boolean;
   end(): void;
-  destroy(): void;
+  destroy(error?: Error): void;
+}
+
+interface NodeSocket {
+  readonly connecting: boolean;
+  once(event: "connect" | "secureConnect" | "close", listener: () => void): this;
 }
 
 /** Only for a runtime that has `node:http`. */
@@ -43,6 +49,40 @@ function fieldsOf(headers: OutgoingRequest["headers"]): Record<string, string> {
   return { "user-agent": "node", "cache-control": "no-cache", "accept-encoding": coding, ...headers };
 }
 
+/** The limit of `fetch` for the lookup, the connection and the TLS handshake together. */
+const connectMs = 10_000;
+
+/**
+ * Resolves with the response. A connection that cannot be made fails with the same code as in `fetch`, which tells the
+ * retry logic that nothing was sent.
+ */
+function responseOf(request: NodeRequest, url: string): Promise<NodeMessage> {
+  let isConnecting = false;
+  request.on("socket", (socket) => {
+    if (!socket.connecting) return; // kept open from an earlier request
+    isConnecting = true;
+    const timer = setTimeout(
+      () => request.destroy(Object.assign(new Error("the connection timed out"), { code: "UND_ERR_CONNECT_TIMEOUT" })),
+      connectMs,
+    );
+    socket.once("close", () => clearTimeout(timer));
+    socket.once(url.startsWith("https:") ? "secureConnect" : "connect", () => {
+      isConnecting = false;
+      clearTimeout(timer);
+    });
+  });
+  return new Promise((resolve, reject) => {
+    request.once("response", resolve).on("error", (error) => reject(isConnecting ? withTlsCode(error) : error));
+  });
+}
+
+/** If a write is waiting for the handshake, Node reports `EPROTO`, and has OpenSSL's reason only in the message. */
+function withTlsCode(error: Error): Error {
+  const reason = /EPROTO .*:SSL routines:[^:]*:([^:]+)/.exec(error.message)?.[1];
+  if (reason === undefined) return error;
+  return Object.assign(error, { code: `ERR_SSL_${reason.toUpperCase().replaceAll(" ", "_")}` });
+}
+
 /** Kept small, so that activity is reported often enough on a slow connection. */
 const chunkBytes = 64 * 1024;
 
@@ -54,9 +94,7 @@ export async function sendBytes(
 ): Promise<IncomingResponse> {
   const length = bytes && { "content-length": String(bytes.length) };
   const request = http.request(url, { method, headers: { ...fieldsOf(headers), ...length }, signal });
-  const response = new Promise<NodeMessage>((resolve, reject) => {
-    request.once("response", resolve).on("error", reject);
-  });
+  const response = responseOf(request, url);
   let isDone = false;
   let isSent = false;
   const send = async (all: Uint8Array) => {
@@ -101,9 +139,7 @@ export class NodeUpload {
       this.#isDone = true;
       this.#wake();
     };
-    this.#response = new Promise((resolve, reject) => {
-      this.#request.once("response", resolve).on("error", reject);
-    });
+    this.#response = responseOf(this.#request, url);
     this.#response.catch(() => undefined); // `run` awaits it later
     this.#request
       .once("response", end)
