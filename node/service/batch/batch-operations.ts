@@ -97,7 +97,7 @@ export function batchOperations(options: BatchOptions, service: FileOperations):
 }
 
 /**
- * Splits the changes into consecutive runs in which no file occurs twice. Only such changes may be decided
+ * Splits the changes into consecutive runs in which none conflicts with another. Only such changes may be decided
  * concurrently.
  */
 function* splitIndependent(
@@ -106,19 +106,18 @@ function* splitIndependent(
 ): Generator<readonly FileChange[]> {
   let chunk: FileChange[] = [];
   let [copies, copiedBytes] = [0, 0];
-  const names = new Set<string>();
+  let used = new UsedNames();
   for (const change of changes) {
-    const changeNames = namesOf(change);
-    if (copies >= maxCopies || copiedBytes >= maxCopiedBytes || changeNames.some((name) => names.has(name))) {
+    if (copies >= maxCopies || copiedBytes >= maxCopiedBytes || used.conflictsWith(change)) {
       yield chunk;
       chunk = [];
       [copies, copiedBytes] = [0, 0];
-      names.clear();
+      used = new UsedNames();
     }
     const file = copied(change);
     if (file !== undefined) [copies, copiedBytes] = [copies + shareOf(change, file), copiedBytes + file.blob.sizeBytes];
     chunk.push(change);
-    for (const name of changeNames) names.add(name);
+    used.add(change);
   }
   if (chunk.length > 0) yield chunk;
 }
@@ -183,15 +182,29 @@ function requireUnchanged(
   );
 }
 
-/** The names of the files that the change reads or writes. */
-export function namesOf(change: FileChange): readonly FileName[] {
-  if (change.type === "copy") return [change.name, change.from];
+function writtenNames(change: FileChange): readonly FileName[] {
   return change.type === "edit" && change.newName !== undefined ? [change.name, change.newName] : [change.name];
 }
 
+/** The files that some changes write, and those that they copy. Two changes conflict if one writes a file of the other. */
+class UsedNames {
+  readonly #written = new Set<FileName>();
+  readonly #read = new Set<FileName>();
+
+  add(change: FileChange): void {
+    for (const name of writtenNames(change)) this.#written.add(name);
+    if (change.type === "copy") this.#read.add(change.from);
+  }
+
+  conflictsWith(change: FileChange): boolean {
+    if (change.type === "copy" && this.#written.has(change.from)) return true;
+    return writtenNames(change).some((name) => this.#written.has(name) || this.#read.has(name));
+  }
+}
+
 /**
- * Matches the per-file effects of an earlier attempt to the request's changes. The changes to one file run in order, so
- * a change without an effect was refused if a later change to that file took effect. Otherwise it is still to be done.
+ * Matches the per-file effects of an earlier attempt to the request's changes. Conflicting changes run in order, so one
+ * without an effect was refused if it conflicts with a later one that took effect. Otherwise it is still to be done.
  */
 function storedEffects(
   changes: readonly FileChange[],
@@ -209,13 +222,12 @@ function storedEffects(
     if (at >= 0) remaining.set(name, all.slice(at + 1));
     if (effect !== undefined) known.set(change, effect);
     if (effect === "done") removed.add(name);
-    else for (const each of namesOf(change)) removed.delete(each);
+    else for (const each of writtenNames(change)) removed.delete(each);
   }
-  const changed = new Set<FileName>();
+  const applied = new UsedNames();
   for (const change of known.size === 0 ? [] : changes.toReversed()) {
-    const names = namesOf(change);
-    if (known.has(change)) for (const name of names) changed.add(name);
-    else if (names.some((name) => changed.has(name))) known.set(change, "refused");
+    if (known.has(change)) applied.add(change);
+    else if (applied.conflictsWith(change)) known.set(change, "refused");
   }
   return known;
 }

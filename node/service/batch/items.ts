@@ -1,7 +1,6 @@
 /** Runs the items of a batch request through the single-file operations. */
 
 import { DepositoError } from "../../base/errors.ts";
-import { maxBufferedBodyBytes } from "../deposit/body-reader.ts";
 import type { Body, FileOperations } from "../request/file-requests.ts";
 import type { DepositResult, RequestContext } from "../types.ts";
 import type { BatchContext, ChangeResult, FileChange, ItemResult, SmallDeposit } from "./types.ts";
@@ -60,8 +59,8 @@ export async function changeOne(
       return await depositWithoutBytes(service, context, change);
     case "copy": {
       const { name, preconditions } = change;
+      context.onCopy?.();
       const request = { ...context, ...(await change.describe()), name, preconditions };
-      if ((request.declaredBytes ?? 0) > maxBufferedBodyBytes) context.onCopy?.();
       return { type: "deposited", ...(await service.deposit(request)) };
     }
     case "edit":

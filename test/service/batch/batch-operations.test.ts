@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DepositoError } from "../../../node/base/errors.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
+import type { FileChange } from "../../../node/service/batch/types.ts";
 import { BatchIdempotency } from "../../../node/service/request/batch-idempotency.ts";
 import { InProcessCluster, noPreconditions } from "../../support/in-process-cluster.ts";
 
@@ -70,6 +71,62 @@ test("Batch operations: several changes to one file are applied in order", async
   ]);
   assert.ok(results.every((result) => "value" in result));
   await assert.rejects(cluster.record(0, "a"), { code: "file-not-found" });
+});
+
+/** A copy of a file that `file` has made. */
+function copyOf(from: string, name: string): Extract<FileChange, { type: "copy" }> {
+  const bytes = Buffer.from(from);
+  const describe = async () => ({
+    metadata: {},
+    declaredBytes: bytes.length,
+    declaredSha256: undefined,
+    body: ReadableStream.from([bytes]),
+    expectsContinue: false,
+    sendContinue: () => undefined,
+  });
+  return {
+    type: "copy",
+    name: parseFileName(name),
+    from: parseFileName(from),
+    preconditions: noPreconditions,
+    describe,
+  };
+}
+
+test("Batch operations: the copy of a small file starts the keep-alive too", async (t) => {
+  const cluster = await InProcessCluster.start({ nodes: 1 });
+  const { service } = cluster.node(0);
+  const { grant } = cluster;
+  await service.depositBatch({ grant }, [file("a")]);
+  const onCopy = t.mock.fn();
+  await service.changeBatch({ grant, onCopy }, [copyOf("a", "b")]);
+  assert.equal(onCopy.mock.callCount(), 1);
+});
+
+test("Batch operations: copies of one file share a log entry, but not with a change to that file", async () => {
+  const cluster = await InProcessCluster.start({ nodes: 3 });
+  const { service } = cluster.node(0);
+  const { grant } = cluster;
+  await service.depositBatch({ grant }, [file("a"), file("z")]);
+  const entries = (changes: readonly FileChange[]) => entriesOf(cluster, () => service.changeBatch({ grant }, changes));
+  assert.equal(await entries(["b", "c", "d"].map((name) => copyOf("a", name))), 1);
+  assert.equal(await entries([copyOf("a", "e"), copyOf("z", "a"), copyOf("a", "f")]), 3);
+});
+
+test("Batch operations: a retry makes a missing copy, unless a later change has written its source", async () => {
+  const cluster = await InProcessCluster.start({ nodes: 1 });
+  const { service } = cluster.node(0);
+  const { grant } = cluster;
+  await service.depositBatch({ grant }, [file("a"), file("z")]);
+  const retry = async (key: string, missed: ReturnType<typeof copyOf>, later: FileChange) => {
+    const context = () => ({ grant, idempotency: new BatchIdempotency({ grant, key }) });
+    const describe = () => Promise.reject(new DepositoError("peer-unreachable", "no holder answers"));
+    await service.changeBatch(context(), [{ ...missed, describe }, later]);
+    const results = await service.changeBatch(context(), [missed, later]);
+    return results.map((result) => ("value" in result ? result.value.type : result.refusal.code));
+  };
+  assert.deepEqual(await retry("read", copyOf("a", "b"), copyOf("a", "c")), ["deposited", "deposited"]);
+  assert.deepEqual(await retry("written", copyOf("a", "d"), copyOf("z", "a")), ["precondition-failed", "deposited"]);
 });
 
 test("Batch operations: a quorum timeout delays a batch but fails no file, whether or not the entry was committed", async (t) => {
