@@ -285,7 +285,7 @@ export class BodyReader {
     return this.#bufferedBytes >= (count === 1 ? wantedBytes * minPieceShare : wantedBytes);
   }
 
-  /** A large piece is merged into one buffer, which the local disk can write without another copy. */
+  /** A large piece is merged into one buffer, so that each holder handles one chunk instead of many. */
   #takePiece(): readonly Uint8Array[] {
     const isLarge = this.#bufferedBytes >= pieceBytes.medium;
     const chunks = this.#takeBuffered();

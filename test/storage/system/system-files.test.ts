@@ -90,7 +90,7 @@ test("System files: uncached writes take one of four threads, and count against 
 });
 
 test("System files: FUSE and network shares get no uncached access, although they may accept it", async (t) => {
-  for (const type of [0x65735546, 0x6969, 0xfe534d42]) {
+  for (const type of [0x65735546, 0x6969, 0xfe534d42, 0x00c36400, 0x01021997, 0x0bd00bd0]) {
     const statfs = t.mock.method(fs, "statfs", (_path: string, done: (error: null, disk: object) => void) =>
       done(null, { type }),
     );
