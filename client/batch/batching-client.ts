@@ -133,7 +133,7 @@ export class BatchingClient implements SingleFileClient {
     try {
       return (await this.#copies.submit(change, signal)) as DepositAnswerJson;
     } catch (error) {
-      // The whole request was refused: for another call's options, or by a node of 0.10.0, which copies no batches.
+      // One call's invalid options get the whole request refused, and must not fail the other calls.
       if (!(error instanceof DepositoProblem) || error.slug !== "invalid-body") throw error;
       return await this.#fallback.copy(from, name, { ...options, signal: signal ?? this.#signal });
     }
