@@ -57,7 +57,8 @@ interface StreamSession {
   /** The fingerprint of the last full status queued on this connection. */
   statusFingerprint: string | undefined;
   /** Set while a ping is being timed. */
-  pong: PromiseWithResolvers<void> | undefined;
+  pong?: PromiseWithResolvers<void> | undefined;
+  cancelExtraPing?: () => void;
 }
 
 /**
@@ -142,7 +143,6 @@ export class OutgoingStream {
       connection,
       sinceMs: clock.monotonicMs(),
       statusFingerprint: undefined,
-      pong: undefined,
     };
     this.#session = session;
     this.#lastAddress = address;
@@ -169,11 +169,9 @@ export class OutgoingStream {
 
   /** Pings the peer periodically, and reconnects if it stops responding. */
   #startPinging(): void {
-    const { clock, timing, logger, events, onPing, delays } = this.#context;
+    const { clock, timing, logger, events } = this.#context;
     this.#cancelTimer = repeatEvery(clock, timing.pingMs, () => {
       if (this.#session === undefined) return;
-      // Frequent pings show sooner whether a late peer is slow, or has recovered.
-      if (delays.isSuspect(this.#peer, "ping")) this.#pings.noteTraffic();
       const action = this.#pings.tick();
       if (action === "skip") return;
       if (action === "give-up") {
@@ -183,17 +181,23 @@ export class OutgoingStream {
         this.#onDisconnected();
         return;
       }
-      this.#session.connection.queue.ping();
-      this.#timePing(this.#session);
-      onPing(this.#peer);
+      this.#ping(this.#session);
     });
   }
 
-  #timePing(session: StreamSession): void {
+  #ping(session: StreamSession): void {
+    const { clock, delays, onPing } = this.#context;
+    session.connection.queue.ping();
+    onPing(this.#peer);
     if (session.pong !== undefined) return;
     session.pong = Promise.withResolvers();
-    // It fails when the connection ends, which has its own event.
-    this.#context.delays.time(this.#peer, "ping", session.pong.promise).catch(() => undefined);
+    session.cancelExtraPing?.();
+    const pingAgainIfSuspect = (): void => {
+      if (!delays.isSuspect(this.#peer, "ping")) return;
+      session.cancelExtraPing = clock.after(suspectPingMs, () => this.#session === session && this.#ping(session));
+    };
+    // The pong fails when the connection ends, which has its own event.
+    delays.time(this.#peer, "ping", session.pong.promise).then(pingAgainIfSuspect, () => undefined);
   }
 
   #onDisconnected(): void {
@@ -265,6 +269,8 @@ function offerStatus(session: StreamSession, status: NodeStatus): boolean {
 }
 
 const movedHint = "start it; if every machine has a new address, run deposito invite DIR --moved on one of them";
+/** Frequent pings show sooner whether a late peer is slow, or has recovered. */
+const suspectPingMs = 150;
 const minBackoffMs = 20;
 const maxBackoffMs = 500;
 const warnAfterRefusals = 10;
