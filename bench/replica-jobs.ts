@@ -93,7 +93,7 @@ async function nodeJobs(cluster: Cluster, source: string): Promise<JobResult[]> 
 async function startCluster(checkout: string, processes: Processes, nodeCount: number) {
   const shape = { nodeCount, replicas, throughS3: false };
   const { api, adminToken, clientId, secret } = await startNodes(checkout, processes, shape);
-  const operator = new OperatorClient({ endpoints: api.slice(0, 1), adminToken });
+  const operator = new OperatorClient({ endpoints: api.slice(0, 1), adminToken, confirm: () => "all" });
   const pids = new Map(processes.pids.map((pid, at) => [`n${at + 1}`, pid]));
   const env = {
     ...process.env,

@@ -173,7 +173,8 @@ export class OperatorClient extends ClusterView {
 
   /**
    * Removes a node once other nodes have its replicas. For a node that will never return, `acceptDataLoss` gives up the
-   * replicas that only this node has.
+   * replicas that only this node has. It needs the option `confirm` if files would stay short of replicas, or if writes
+   * would then depend on a single machine.
    */
   removeNode(id: string, options: Abortable & { readonly acceptDataLoss?: boolean } = {}): Promise<NodeMembershipJson> {
     const { acceptDataLoss = false, signal } = options;

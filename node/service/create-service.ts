@@ -184,7 +184,7 @@ export function createService(node: NotifierOptions): RunningService {
   const moves = new FolderMoves({ ...folders, ...batches, rules, folderLinks });
   return {
     ...fileOperations,
-    ...clusterOperations(options, localReplicas),
+    ...clusterOperations({ ...options, riskCounter }, localReplicas),
     ...healthOperations({ ...options, throttle: urgentThrottle }, localReplicas, riskCounter),
     ...batches,
     registerClient: (label, context) => registerClient({ ...options, signers }, label, context),

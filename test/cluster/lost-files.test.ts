@@ -81,7 +81,7 @@ describe("A lost file", () => {
     const member = cluster.node("n3");
     await rm(member.dataDir, { recursive: true });
     cluster.untrack(member);
-    const removal = await run(["node", "remove", "n3", "--accept-data-loss"], operator());
+    const removal = await run(["node", "remove", "n3", "--accept-data-loss", "--force"], operator());
     assert.equal(removal.code, 0, removal.stderr);
     assert.deepEqual(await findings(), [8, "lost"]);
     const check = await run(["check", ...names]);

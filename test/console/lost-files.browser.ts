@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { rm } from "node:fs/promises";
 import { test } from "node:test";
 import { startCluster } from "../support/cluster.ts";
+import { removeNode } from "../support/membership.ts";
 import { ConsoleUser, openBrowser } from "./support/console-user.ts";
 
 test("Console: drain blockers and lost files are shown with their remedy, and an upload restores a lost file", async (t) => {
@@ -43,7 +44,7 @@ test("Console: drain blockers and lost files are shown with their remedy, and an
       await member.kill();
       await rm(member.dataDir, { recursive: true });
       cluster.untrack(member);
-      const removal = await cluster.adminRequest("n1", "DELETE", "/v1/cluster/nodes/n3?accept-data-loss");
+      const removal = await removeNode(cluster, "n1", "n3", "?accept-data-loss");
       assert.equal(removal.status, 202, JSON.stringify(removal.body));
       const portuguese = await ConsoleUser.open(browser, origin, { locale: "pt-BR" });
       await portuguese.page.getByLabel("Usuário").fill(client.credentials.clientId);

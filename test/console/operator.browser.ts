@@ -88,6 +88,7 @@ test("Console: an operator manages nodes and clients; the dark theme, phone layo
 
   await t.test("a permanently lost node is removed, accepting data loss", async () => {
     await page.keyboard.press("1");
+    await client.deposit("n1", "three.txt", "three", { replicas: 3 });
     await cluster.node("n3").kill();
     await page.locator("[data-node=n3].down").waitFor();
     await page.getByRole("button", { name: "Actions for n3" }).click();
@@ -95,6 +96,8 @@ test("Console: an operator manages nodes and clients; the dark theme, phone layo
     await page.getByLabel("n3 is permanently lost").check();
     await visitor.assertAccessible();
     await page.getByRole("dialog").getByRole("button", { name: "Remove" }).click();
+    await page.getByText("Without n3, 1 file will stay short of replicas").waitFor();
+    await page.getByRole("button", { name: "Go ahead" }).click();
     await page.locator("[data-node=n3]").waitFor({ state: "detached" });
     await page.getByRole("log").getByText("n3 left the cluster").waitFor();
   });

@@ -167,7 +167,7 @@ test(
       await step("remove the member as advised", async () => {
         const [advice] =
           /(?<=exec deposito-0 -- )deposito node remove .*/.exec(kubelet.logs()) ?? assert.fail("no advice");
-        const { code, output } = await kubelet.pod("deposito-0").exec(...advice.split(" "));
+        const { code, output } = await kubelet.pod("deposito-0").exec(...advice.split(" "), "--force");
         assert.equal(code, 0, output);
       });
       await step("roll back to one pod", async () => {

@@ -399,7 +399,8 @@ export const pages: Readonly<Record<string, Page>> = {
       "deposito export": "grep -q miaow rescued/photos/cat.jpg",
       "deposito backup /mnt/copy":
         "deposito server /mnt/copy; DEPOSITO_SERVER_DIR=/mnt/copy holds photos/cat.jpg miaow; stop 0; deposito server /data",
-      "mkdir /mnt/b": `${threeVoters}; holds photos/cat.jpg miaow`,
+      "mkdir /mnt/b": "eventually status_is '.nodes | length == 4'",
+      "deposito node remove": `${threeVoters}; holds photos/cat.jpg miaow`,
       "deposito backup /mnt/b": "holds photos/cat.jpg miaow",
       "deposito restore": "deposito server /data; holds photos/cat.jpg miaow",
       "rclone copy --metadata --ignore": "holds pets/dog.jpg woof",

@@ -109,6 +109,16 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
     ],
   },
   {
+    reason: "A removal, which cannot be cancelled, left files short of replicas without a word.",
+    changelog: "`node remove` needs `--force`",
+    matches: [],
+  },
+  {
+    reason: "Removing a dead machine removed its healthy replacement too.",
+    changelog: "refuses a machine's name",
+    matches: [],
+  },
+  {
     reason: "A policy for the local network admitted every visitor.",
     changelog: "a proxy that is not trusted",
     matches: [],

@@ -157,12 +157,14 @@ export class Cluster {
     method: "POST" | "DELETE",
     path: string,
     json?: unknown,
+    headers: Readonly<Record<string, string>> = {},
   ): Promise<{ readonly status: number; readonly body: unknown }> {
     const response = await request(`${this.node(via).api}${path}`, {
       method,
       headers: {
         authorization: bearer(this.secrets.DEPOSITO_ADMIN_TOKEN),
         ...(json === undefined ? {} : { "content-type": "application/json" }),
+        ...headers,
       },
       body: json === undefined ? null : JSON.stringify(json),
       dispatcher: this.#dispatcher,

@@ -38,6 +38,7 @@ export function addNode(cluster: Cluster, via: string, { id, node }: ClusterMemb
   return cluster.adminRequest(via, "POST", "/v1/cluster/nodes", { id, peer: node.peer });
 }
 
-export function removeNode(cluster: Cluster, via: string, id: string) {
-  return cluster.adminRequest(via, "DELETE", `/v1/cluster/nodes/${id}`);
+/** Accepts any consequences. */
+export function removeNode(cluster: Cluster, via: string, id: string, query = "") {
+  return cluster.adminRequest(via, "DELETE", `/v1/cluster/nodes/${id}${query}`, undefined, { "deposito-consent": "*" });
 }

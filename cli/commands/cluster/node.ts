@@ -78,14 +78,17 @@ export function addNode(program: Command): void {
         .summary("remove a node or a machine permanently")
         .description(
           "Removes a node permanently. Its replicas move to other nodes first; then it leaves the cluster and exits.\n" +
-            "A machine's name stands for all its nodes; write machine:NAME if a node has the same name.",
+            "A machine's name stands for all its nodes; write machine:NAME if a node has the same name.\n" +
+            "Asks first if files would stay short of replicas, or if writes would then depend on a single machine.",
         ),
       "wait until the node or machine has been removed",
-    ).option(
-      "--accept-data-loss",
-      "the node or machine will never return: give up the files that only it holds (`status --files` lists them)",
-    ),
-    { "--accept-data-loss": "always" },
+    )
+      .option(
+        "--accept-data-loss",
+        "the node or machine will never return: give up the files that only it holds (`status --files` lists them)",
+      )
+      .option("-f, --force", "skip the confirmation"),
+    { "--accept-data-loss": "always", "--force": "always" },
   ).run(remove);
   addNodePrune(node);
   addRaiseLevel(node);

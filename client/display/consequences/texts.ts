@@ -5,6 +5,7 @@ import type { TextLanguage } from "../problems/types.ts";
 import { accessConsequences } from "./access.ts";
 import { fileConsequences } from "./files.ts";
 import { moveConsequences } from "./moves.ts";
+import { nodeConsequences } from "./nodes.ts";
 import { remoteConsequences } from "./remotes.ts";
 
 /** For each code, a function from the consequence's subject, count and values to whole sentences. */
@@ -14,6 +15,7 @@ export const consequenceTexts: readonly Readonly<Record<TextLanguage, TextsByCod
   accessConsequences,
   fileConsequences,
   moveConsequences,
+  nodeConsequences,
   remoteConsequences,
 ];
 

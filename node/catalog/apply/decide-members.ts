@@ -76,6 +76,19 @@ export function decideRemoveMember(
   if (named.length === 0) return refuse("node-not-found", `there is no node ${node} in the cluster`);
   const stateOf = ({ state }: MemberRecord) => (acceptLoss || state === "lost" ? "lost" : "leaving");
   if (named.every((member) => member.state === stateOf(member))) return { type: "done" };
+  const refusal = refuseRemoval({ members, level }, configuration, [node, ...others]);
+  if (refusal !== undefined) return refusal;
+  draft.putMembers(members.map((member) => (named.includes(member) ? { ...member, state: stateOf(member) } : member)));
+  return { type: "done" };
+}
+
+/** Refuses a removal that the cluster cannot begin now. At least one of `requested` is a member. */
+export function refuseRemoval(
+  { members, level }: Pick<ClusterState, "members" | "level">,
+  configuration: Configuration,
+  requested: readonly NodeId[],
+): Outcome | undefined {
+  const named = members.filter(({ id }) => requested.includes(id));
   const nodes = named.map(({ id }) => id);
   if (!hasOtherPossibleVoter(members, nodes)) return refuseLastVoter(nodes);
   if (!hasOtherStoringMember(members, nodes)) return refuseLastStoring(nodes);
@@ -84,11 +97,8 @@ export function decideRemoveMember(
   const isAbandonedJoin =
     hasFeature(level, "addDuringRemoval") &&
     named.every((member) => isStaying(member) && inTransition.includes(member.id));
-  const blocking = isAbandonedJoin ? [] : inTransition.filter((other) => other !== node && !others.includes(other));
-  const busy = refuseWhileBusy({ members, level }, blocking);
-  if (busy !== undefined) return busy;
-  draft.putMembers(members.map((member) => (named.includes(member) ? { ...member, state: stateOf(member) } : member)));
-  return { type: "done" };
+  const blocking = isAbandonedJoin ? [] : inTransition.filter((other) => !requested.includes(other));
+  return refuseWhileBusy({ members, level }, blocking);
 }
 
 /** Changes a member's role, zone or machine. The leader changes the Raft configuration once that is safe. */

@@ -18,6 +18,7 @@ export { refuseUncheckedRemote } from "./decide-backups.ts";
 export { refuseByNewName, refuseMove } from "./decide-edit.ts";
 export { copiesToEncrypt, refuseLeavingRemote, refuseWeakerCopies } from "./decide-encrypt.ts";
 export { refuseInvitation } from "./decide-invitations.ts";
+export { refuseRemoval } from "./decide-members.ts";
 export { wantedReplicaCount } from "./decide-raise-counts.ts";
 export { isEvictable } from "./destruction-guards.ts";
 export {

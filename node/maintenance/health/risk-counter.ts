@@ -7,7 +7,10 @@ import type { Clock } from "../../base/clock.ts";
 import { DepositoError } from "../../base/errors.ts";
 import { sleep } from "../../base/flow/abort.ts";
 import type { Job, Jobs } from "../../base/flow/job.ts";
-import { countFilesToRaise } from "../../catalog/placement/replica-count.ts";
+import type { NodeId } from "../../base/ids.ts";
+import { stayingMembers, storingMembers } from "../../catalog/placement/members.ts";
+import { hasRemoteReplica } from "../../catalog/placement/remote-replica.ts";
+import { countFilesToRaise, dueReplicaCount } from "../../catalog/placement/replica-count.ts";
 import type { Gossip, Replication } from "../../consensus/types.ts";
 import {
   type FileCondition,
@@ -162,6 +165,31 @@ export class RiskCounter {
 
   /** The counts if `holders` were also unreachable. Waits for the initial count. @throws {DepositoError} `no-quorum` */
   async assumingDown(holders: ReadonlySet<HolderId>, { withUploads = false } = {}): Promise<FilesAtRisk> {
+    return countAtRisk(this.#judge(await this.#counted(), holders), withUploads);
+  }
+
+  /**
+   * How many files lose a place for a replica if `nodes` are removed, and then want more replicas than the other
+   * members can hold. Waits for the initial count. @throws {DepositoError} `no-quorum`
+   */
+  async shortWithout(nodes: readonly NodeId[]): Promise<number> {
+    const placements = await this.#counted();
+    const before = stayingMembers(this.#options.cluster.members());
+    const after = before.filter(({ id }) => !nodes.includes(id));
+    const storing = new Set(storingMembers(before).map(({ id }) => id));
+    let files = 0;
+    for (const placement of placements) {
+      const holders = presentHolders(placement);
+      if (placement.kind === "upload" || holders.length === 0) continue;
+      // A draining node keeps a replica that no other node can take.
+      const isPlace = (node: NodeId) => storing.has(node) || holders.includes(node);
+      const places = after.filter(({ id }) => isPlace(id)).length + Number(hasRemoteReplica(placement));
+      if (nodes.some(isPlace) && dueReplicaCount(placement, after) > places) files += placement.files;
+    }
+    return files;
+  }
+
+  async #counted(): Promise<readonly Placement[]> {
     this.#startCounting();
     await this.#job.stepEnded;
     const placements = this.#placements.all;
@@ -170,7 +198,7 @@ export class RiskCounter {
         "no-quorum",
         "cannot count the files while this node is stopping or its catalog is unavailable; retry the request",
       );
-    return countAtRisk(this.#judge(placements, holders), withUploads);
+    return placements;
   }
 
   /** Resolves once the initial count has finished, or after `firstCountTimeoutMs`. */

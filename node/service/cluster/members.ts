@@ -8,6 +8,7 @@ import { formatAddress, isWildcardAddress } from "../../base/addresses.ts";
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import type { NodeId } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
+import { refuseRemoval } from "../../catalog/apply/prechecks.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import { folderPages } from "../../catalog/folders/read-folders.ts";
 import { currentLevel, firstLevel } from "../../catalog/model/level.ts";
@@ -30,6 +31,7 @@ import type { Hello } from "../../peers/calls/hello.ts";
 import { membershipOf } from "../health/gather-facts.ts";
 import type { ServiceOptions } from "../options.ts";
 import { requireNoFolderRemote } from "../remotes/second-machine.ts";
+import { type Consent, requireConsent } from "../request/consent.ts";
 import {
   type MemberCommand,
   type MembershipContext,
@@ -37,6 +39,7 @@ import {
   proposeOnce,
 } from "../request/propose-once.ts";
 import type { NodeMembership } from "../types.ts";
+import { type RemovalOptions, removalConsequences } from "./removal-consequences.ts";
 
 const clientsPerRead = 256;
 
@@ -98,24 +101,25 @@ async function buildAddCommand(
  * Removes a node. It stays a member until its replicas are copied to other nodes. With `acceptLoss`, data that only
  * this node holds is given up.
  * @throws {DepositoError} `node-not-found`, `last-voter`; `node-busy`, also if locked files could be lost although the
- * node is up, or if it has blobs set aside; `node-unreachable` if too few reachable voters would remain; `no-quorum`
+ * node is up, or if it has blobs set aside; `node-unreachable` if too few reachable voters would remain;
+ * `consent-required`, `no-quorum`
  */
 export function removeMember(
-  options: ServiceOptions,
+  options: RemovalOptions,
   id: NodeId,
   { acceptLoss, ...context }: MembershipContext & { readonly acceptLoss: boolean },
 ): Promise<NodeMembership> {
   return changeMembership(options, id, { ...context, fingerprint: ["remove", acceptLoss] }, () =>
-    buildRemoveCommand(options, [id], acceptLoss),
+    buildRemoveCommand(options, [id], acceptLoss, context.consent),
   );
 }
 
 /**
  * Like `removeMember`, for all nodes of a machine in one step. Returns those that are still members.
- * @throws {DepositoError} as `removeMember`
+ * @throws {DepositoError} as `removeMember`; `node-mismatch` if only some of its nodes are down
  */
 export async function removeMachine(
-  options: ServiceOptions,
+  options: RemovalOptions,
   machine: string,
   { acceptLoss, ...context }: MembershipContext & { readonly acceptLoss: boolean },
 ): Promise<readonly NodeId[]> {
@@ -125,15 +129,33 @@ export async function removeMachine(
     await replication.barrier();
     const [first, ...others] = onMachine().map(({ id }) => id);
     if (first === undefined) throw new DepositoError("node-not-found", `there is no machine ${machine} in the cluster`);
-    return await buildRemoveCommand(options, [first, ...others], acceptLoss);
+    refusePartlyDown(options, machine, onMachine());
+    return await buildRemoveCommand(options, [first, ...others], acceptLoss, context.consent);
   });
   return onMachine().flatMap((member) => (isStaying(member) ? [] : [member.id]));
 }
 
+/**
+ * A dead machine's replacement often has the same name, and then looks like one more disk of that machine. This is no
+ * consequence, because a script that accepts all of those would remove the replacement.
+ */
+function refusePartlyDown(options: ServiceOptions, machine: string, members: readonly MemberRecord[]): void {
+  const down = members.filter(({ id }) => !isReachable(options, id)).map(({ id }) => id);
+  const running = stayingMembers(members).flatMap(({ id }) => (down.includes(id) ? [] : id));
+  if (down.length === 0 || running.length === 0) return;
+  const command = down.map((id) => `deposito node remove ${id} --wait`).join(" && ");
+  throw new DepositoError(
+    "node-mismatch",
+    `the machine ${machine} has nodes that are down (${down.join(", ")}) and nodes that run (${running.join(", ")}), which may ` +
+      `be their replacement: first remove those that are down, with ${command}`,
+  );
+}
+
 async function buildRemoveCommand(
-  options: ServiceOptions,
+  options: RemovalOptions,
   nodes: readonly [NodeId, ...NodeId[]],
   acceptLoss: boolean,
+  consent: Consent | undefined,
 ): Promise<MemberCommand> {
   const remaining = options.replication.members().filter(({ id }) => !nodes.includes(id));
   requireReachableVoters(options, remaining, `without ${nodes.join(", ")}`);
@@ -144,8 +166,26 @@ async function buildRemoveCommand(
       `node ${up} is up and may hold the only replicas of locked files: remove it without --accept-data-loss, or stop it permanently first`,
     );
   if (!acceptLoss) refuseSetAside(options, nodes);
+  // Counting the files can take minutes, or fail.
+  if (consent !== "all") await requireRemovalConsent(options, nodes, consent);
   const [node, ...others] = nodes;
   return { type: "remove-member", node, acceptLoss, ...(others.length > 0 && { others }) };
+}
+
+/** Asks neither about a removal that has already begun, nor about one that the catalog would refuse. */
+async function requireRemovalConsent(
+  options: RemovalOptions,
+  nodes: readonly NodeId[],
+  consent: Consent | undefined,
+): Promise<void> {
+  const { replication } = options;
+  await replication.barrier();
+  const members = replication.members();
+  const staying = stayingMembers(members).flatMap(({ id }) => (nodes.includes(id) ? id : []));
+  if (staying.length === 0) return;
+  const outcome = refuseRemoval({ members, level: readLevel(replication.catalog) }, replication.configuration(), nodes);
+  if (outcome?.type === "refused") throw refusalError(outcome);
+  requireConsent(consent, await removalConsequences(options, staying));
 }
 
 /** No other node takes over what is set aside, so the removal would wait for ever for the disk to become empty. */

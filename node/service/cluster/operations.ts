@@ -7,7 +7,6 @@ import { readMeta } from "../../catalog/tables/meta.ts";
 import type { StoreSettingsChange } from "../../catalog/tables/store-settings.ts";
 import type { ReplicaMaintenance } from "../../maintenance/replica-maintenance.ts";
 import { countPlainFiles, requestEncryption } from "../encryption/plain-files.ts";
-import type { ServiceOptions } from "../options.ts";
 import type { Consent } from "../request/consent.ts";
 import type { MembershipContext } from "../request/propose-once.ts";
 import type { FileCursor } from "../types.ts";
@@ -16,13 +15,14 @@ import { encryptionKeyOperations } from "./encryption-keys.ts";
 import { moveLeadership } from "./leadership.ts";
 import { addMember, drainMember, raiseLevel, removeMachine, removeMember, setMember } from "./members.ts";
 import { pruneNode } from "./prune-node.ts";
+import type { RemovalOptions } from "./removal-consequences.ts";
 import { setStoreSettings } from "./store-settings.ts";
 
 type Removal = MembershipContext & { readonly acceptLoss: boolean };
 
 export type ClusterOperations = ReturnType<typeof clusterOperations>;
 
-export function clusterOperations(options: ServiceOptions, localReplicas: ReplicaMaintenance) {
+export function clusterOperations(options: RemovalOptions, localReplicas: ReplicaMaintenance) {
   return {
     clusterName: () => readMeta(options.replication.catalog).clusterName,
     clusterJobs: () => clusterJobs(options),

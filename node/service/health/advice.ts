@@ -90,16 +90,21 @@ export function removeNodes({ quorums }: Pick<Facts, "quorums">, member: MemberR
   const down = quorums.members.filter((each) => machineOf(each) === machineOf(member) && !up.includes(each.id));
   const machine = machineArgument(quorums.members, down);
   const nodes = machine === undefined ? [member.id] : down.map(({ id }) => id);
-  const members = quorums.members.filter(({ id }) => !nodes.includes(id));
+  const after = withoutNodes(quorums, nodes);
+  const { members } = after;
   const changing = nodesInTransition(quorums.members, configuration);
   const isBusy = members.some((each) => changing.includes(each.id) && !(each.isAutomatic && isStaying(each)));
   if (isBusy || storingMembers(members).length === 0 || !forecast({ quorums }).hasMajority) return undefined;
-  const voters = votersAfterChange(members, configuration.voters, (node) => up.includes(node));
   const command = `deposito node remove ${machine ?? member.id}`;
-  return {
-    step: { code: "remove-nodes", values: { nodes }, command, reversible: false },
-    quorums: { ...quorums, members, configuration: { ...configuration, voters, outgoing: [] } },
-  };
+  return { step: { code: "remove-nodes", values: { nodes }, command, reversible: false }, quorums: after };
+}
+
+/** The facts once these nodes have left, and the leader has chosen the voters. */
+export function withoutNodes(quorums: Quorums, nodes: readonly NodeId[]): Quorums {
+  const members = quorums.members.filter(({ id }) => !nodes.includes(id));
+  const up = quorums.up.filter((node) => !nodes.includes(node));
+  const voters = votersAfterChange(members, quorums.configuration.voters, (node) => up.includes(node));
+  return { ...quorums, members, up, configuration: { ...quorums.configuration, voters, outgoing: [] } };
 }
 
 /** Adds a node first, so that the cluster does not shrink. */

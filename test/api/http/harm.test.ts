@@ -21,7 +21,7 @@ const sourcesOf = (pattern: string) =>
 /** These can destroy, open or give up more than they name. */
 const asking = words(`
   moveFolder revertFile editRecord changeFiles createFolderLink publishFolder setBucketPolicy editUser removeUser
-  addRemote editRemote removeRemote promoteMirror addMirror editMirror setEncryptionJob`);
+  addRemote editRemote removeRemote promoteMirror addMirror editMirror setEncryptionJob removeNode removeMachine`);
 
 /** These destroy or open only what the request names, or what a period or limit in it selects. */
 const naming = words(`
@@ -30,7 +30,7 @@ const naming = words(`
   setBucketVersioning setBucketLifecycle setBucketSubscriptions
   changeRules moveRules editBucket deleteBucket confirmOptOut editSettings
   createLink makeKey addUser addGroup editGroup removeGroup setPolicy removePolicy removeBucketPolicy
-  removeClient editClient giveNewSecret createInvitation addNode removeNode removeMachine pruneNode
+  removeClient editClient giveNewSecret createInvitation addNode pruneNode
   forgetRemoteBackups pruneRemote removeMirror startEncryptionOver raiseLevel
   setWebhook removeWebhook addNotifyTarget`);
 
@@ -66,7 +66,7 @@ test("Harm: these commands can need consent, and so take --force", async () => {
     ...command.commands.flatMap((each) => forced(each, `${path} ${each.name()}`)),
   ];
   const expected = `get, rm, sync, mv, cp, undelete, revert, purge, rule set, rule remove, share, publish, profile remove,
-    user remove, node prune, remote add, remote set, remote forget, remote promote, remote prune, remote remove,
+    user remove, node prune, node remove, remote add, remote set, remote forget, remote promote, remote prune, remote remove,
     encryption existing, client remove, reset, take-over, import`;
   assert.deepEqual(forced(await createProgram(), "").toSorted(), expected.split(/,\s+/).sort());
 });

@@ -22,6 +22,7 @@ import { levelKey } from "../../../node/catalog/tables/keys.ts";
 import { BackupMemory } from "../../../node/maintenance/remote-backup/backup-memory.ts";
 import type { RegisterClientContext } from "../../../node/service/access/authentication.ts";
 import * as members from "../../../node/service/cluster/members.ts";
+import type { RemovalOptions } from "../../../node/service/cluster/removal-consequences.ts";
 import { setStoreSettings } from "../../../node/service/cluster/store-settings.ts";
 import { policyChange } from "../../../node/service/folders/bucket-policies.ts";
 import { limitVersions } from "../../../node/service/folders/versioning-steps.ts";
@@ -135,8 +136,8 @@ const service = {
   addMember: members.addMember.bind(undefined, real),
   setMember: members.setMember.bind(undefined, real),
   drainMember: members.drainMember.bind(undefined, real),
-  removeMember: members.removeMember.bind(undefined, real),
-  removeMachine: members.removeMachine.bind(undefined, real),
+  removeMember: members.removeMember.bind(undefined, real as RemovalOptions),
+  removeMachine: members.removeMachine.bind(undefined, real as RemovalOptions),
 };
 
 const options = {

@@ -211,7 +211,7 @@ describe("a leaving node", () => {
     const sources = () => sourcesOf({ self: n4, gossip, delays: cluster.node(0).delays, replication }, record);
     const first = sources()[0];
     assert.ok(first !== undefined && first !== n3);
-    await service.removeMember(first, { acceptLoss: false });
+    await service.removeMember(first, { acceptLoss: false, consent: "all" });
     assert.deepEqual(sources(), [first === n1 ? n2 : n1, first, n3]);
   });
 });

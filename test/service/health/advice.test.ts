@@ -19,7 +19,7 @@ async function take(cluster: InProcessCluster, { code, values }: Step): Promise<
     if (code.startsWith("start-")) cluster.bringUp(cluster.ids.indexOf(node));
     if (code === "drain-node") await service.drainMember(node, { cancel: false });
     if (code === "cancel-drain") await service.drainMember(node, { cancel: true });
-    if (code === "remove-nodes") await service.removeMember(node, { acceptLoss: false });
+    if (code === "remove-nodes") await service.removeMember(node, { acceptLoss: false, consent: "all" });
   }
 }
 

@@ -23,7 +23,7 @@ for (const sizeBytes of [1000, 400_000])
     cluster.takeDown(holder);
     assert.deepEqual(await health(), ["unreachable", "return-node"]);
     await assert.rejects(cluster.retrieve(coordinator, "only"), { code: "not-enough-nodes" });
-    await service.removeMember(cluster.node(holder).id, { acceptLoss: true });
+    await service.removeMember(cluster.node(holder).id, { acceptLoss: true, consent: "all" });
     assert.deepEqual(await health(), ["lost", "deposit"]);
     await assert.rejects(cluster.retrieve(coordinator, "only"), { code: "file-lost" });
     while (!(await service.clusterStatus()).risk.isExact);

@@ -102,7 +102,7 @@ async function addSpare(run: ClaimRun, advice: Advice): Promise<void> {
 }
 
 async function removeNodes(run: ClaimRun, advice: Advice): Promise<void> {
-  const options = { acceptLoss: false };
+  const options = { acceptLoss: false, consent: "all" } as const;
   const target = advice.step.command?.split(" ").at(-1) ?? "";
   const [, machine] = target.split("machine:");
   await operate(run, advice, (service) =>

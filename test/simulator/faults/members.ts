@@ -114,7 +114,7 @@ async function remove(
   if (chosen === undefined || world.spareMembers === 0) return;
   world.spareMembers -= 1;
   const outcome = await retryChange(world, coordinator, (service) =>
-    service.removeMember(chosen, { acceptLoss: false }),
+    service.removeMember(chosen, { acceptLoss: false, consent: "all" }),
   );
   if (outcome === "refused") world.spareMembers += 1;
   if (outcome === "done") world.coverage.count("nodes removed");
@@ -122,9 +122,8 @@ async function remove(
 
 /** Removes a node that will never return, accepting the loss of its data. Returns whether the removal succeeded. */
 export async function removeLostNode(world: World, coordinator: NodeId, lost: NodeId): Promise<boolean> {
-  return (
-    (await callNode(world, coordinator, (service) => service.removeMember(lost, { acceptLoss: true }))).type === "done"
-  );
+  const removal = { acceptLoss: true, consent: "all" } as const;
+  return (await callNode(world, coordinator, (service) => service.removeMember(lost, removal))).type === "done";
 }
 
 /** Changes a node's role, often the leader's, or its zone or machine. */

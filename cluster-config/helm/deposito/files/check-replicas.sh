@@ -55,4 +55,5 @@ echo "If their pods have already stopped, raise replicas again. Remove the membe
 for machine in "${!surplus[@]}"; do
   echo "  kubectl --namespace $namespace exec $name-0 -- deposito node remove $machine --wait"
 done
+echo "A removal that leaves too few pods lists its consequences instead. To accept them, add --force."
 refuse

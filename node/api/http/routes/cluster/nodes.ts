@@ -129,12 +129,13 @@ export function removeNodeRoute({ service }: ApiOptions): Route {
     )
     .problems("node-not-found", "node-busy", "last-voter", "node-unreachable", "invalid-header")
     .headers(randomIdempotencyHeader)
+    .consent()
     .query(removalQuery)
     .read(({ exchange }) => ({ context: membershipContextOf(exchange) }))
     .parameter(nodeParameter)
-    .json(202, committed, nodeMembership, async ({ query, context, id }) => {
+    .json(202, committed, nodeMembership, async ({ query, context, consent, id }) => {
       const acceptLoss = query["accept-data-loss"] !== undefined;
-      return nodeMembershipJson(await service.removeMember(id, { ...context, acceptLoss }));
+      return nodeMembershipJson(await service.removeMember(id, { ...context, acceptLoss, consent }));
     });
 }
 
@@ -145,13 +146,19 @@ export function removeMachineRoute({ service }: ApiOptions): Route {
     .describe("Remove all nodes of a machine. They leave the cluster once other machines hold their replicas")
     .problems("node-not-found", "node-busy", "last-voter", "node-unreachable", "node-mismatch", "invalid-header")
     .headers(randomIdempotencyHeader)
+    .consent()
     .query(removalQuery)
     .parameter(machineParameter)
-    .json(202, committed, machineRemoval, async ({ exchange, query, machine }): Promise<MachineRemovalJson> => {
-      const acceptLoss = query["accept-data-loss"] !== undefined;
-      const nodes = await service.removeMachine(machine, { ...membershipContextOf(exchange), acceptLoss });
-      return { machine, membership: nodes.length > 0 ? "leaving" : "removed", nodes: [...nodes] };
-    });
+    .json(
+      202,
+      committed,
+      machineRemoval,
+      async ({ exchange, query, consent, machine }): Promise<MachineRemovalJson> => {
+        const acceptLoss = query["accept-data-loss"] !== undefined;
+        const nodes = await service.removeMachine(machine, { ...membershipContextOf(exchange), acceptLoss, consent });
+        return { machine, membership: nodes.length > 0 ? "leaving" : "removed", nodes: [...nodes] };
+      },
+    );
 }
 
 export function moveLeadershipRoute({ service, config }: ApiOptions): Route {

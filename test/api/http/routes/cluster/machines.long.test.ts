@@ -194,6 +194,6 @@ test("Machines: status says that a loss would stop writes, and then that they fa
   assert.deepEqual((await status()).writes, { blockedBy: "nodes", neededNodes: 2, usableNodes: 1 });
   assert.equal((await status()).problems?.[0]?.code, "writes-fail");
   cluster.freeBytes.clear();
-  await service.removeMember(cluster.node(1).id, { acceptLoss: false });
+  await service.removeMember(cluster.node(1).id, { acceptLoss: false, consent: "all" });
   assert.equal((await status()).writes?.blockedBy, null);
 });

@@ -16,6 +16,6 @@ test("S3: HEAD and GET return the same status for a lost object", async () => {
   ];
   assert.deepEqual(await statuses(), [200, 200]);
   cluster.takeDown(holder);
-  await cluster.node(at).service.removeMember(cluster.node(holder).id, { acceptLoss: true });
+  await cluster.node(at).service.removeMember(cluster.node(holder).id, { acceptLoss: true, consent: "all" });
   assert.deepEqual(await statuses(), [403, 403]);
 });
