@@ -142,6 +142,7 @@ export const english = {
     state: "state",
   },
   whatIf: {
+    hostedRemote: (name: string) => `the remote ${name} is on the same disk or machine, and would be gone too`,
     noMajority: "the cluster would lose its quorum: no file could be deposited or retrieved until a voter returns",
     noKey: "reads and writes would stop: no remaining node has the encryption key",
     noVoterWithKey: "events and remotes would stop: no remaining voter has the encryption key",

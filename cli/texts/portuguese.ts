@@ -144,6 +144,7 @@ export const portuguese: Texts = {
     state: "estado",
   },
   whatIf: {
+    hostedRemote: (name) => `o remoto ${name} está no mesmo disco ou na mesma máquina, e também ficaria indisponível`,
     noMajority:
       "o cluster perderia o quórum: nenhum arquivo poderia ser depositado ou recuperado até que um votante voltasse",
     noKey: "as leituras e gravações parariam: nenhum nó restante tem a chave de criptografia",

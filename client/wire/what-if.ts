@@ -31,6 +31,10 @@ export const whatIf = z
   .object({
     nodes: z.array(z.string()).meta({ description: "The given nodes, and all nodes of the given machines" }),
     remotes: z.array(z.string()).optional().meta({ description: "The given remotes. Omitted if there are none" }),
+    hostedRemotes: z.array(z.string()).optional().meta({
+      description:
+        "The remotes that lie on the given disks or machines, and count as switched off too. For an operator, also such mirrors. Omitted if there are none",
+    }),
     safe: z.boolean().meta({
       description:
         "Whether they may be switched off: nothing would stop, and no file would be unreachable. For a client, only its own files count",

@@ -66,6 +66,9 @@ function WhatIfResult({ result }: { readonly result: WhatIfJson }) {
   const endangered = folders.filter(({ unreachable, atRisk }) => unreachable + atRisk > 0);
   return (
     <>
+      {result.hostedRemotes?.map((name) => (
+        <p key={name}>{strings.hostedRemote(name)}</p>
+      ))}
       {!majority && <p class="grave">{strings.noMajority}</p>}
       {!keys && <p class="grave">{strings.noKey}</p>}
       {majority && keys && !writes && <p class="grave">{strings.noWrites}</p>}

@@ -17,6 +17,7 @@ export const accessEn = {
   whatIf: {
     title: "What if nodes go offline?",
     choose: "Select nodes to see which files would become unreachable.",
+    hostedRemote: (name: string) => `The remote ${name} is on the same disk or machine, and would be gone too.`,
     noMajority: "The cluster would lose its majority. Uploads and downloads would fail until enough voters are back.",
     noKey: "Uploads and downloads would fail. No remaining node has the encryption key.",
     noVoterWithKey: "Events and remotes would stop. No remaining voter has the encryption key.",

@@ -18,6 +18,7 @@ export const accessPt: AccessText = {
   whatIf: {
     title: "E se alguns nós ficarem fora do ar?",
     choose: "Selecione nós para ver quais arquivos ficariam inacessíveis.",
+    hostedRemote: (name) => `O remoto ${name} está no mesmo disco ou na mesma máquina, e também ficaria inacessível.`,
     noMajority: "O cluster perderia a maioria. Uploads e downloads falhariam até que votantes suficientes voltassem.",
     noKey: "Os uploads e downloads falhariam. Nenhum nó restante tem a chave de criptografia.",
     noVoterWithKey: "Os eventos e os remotos parariam. Nenhum votante restante tem a chave de criptografia.",

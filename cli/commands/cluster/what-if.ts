@@ -17,12 +17,14 @@ export function addWhatIf(program: Command): void {
         "Shows whether the cluster would keep its quorum and its encryption key and accept writes without these nodes, and which files would be unavailable or have " +
           "one replica left. Clients see their own files; operators see counts for all files. Exits with 8 if writes, events or remotes would stop, or any file would be " +
           "unreadable. A machine's name stands for all its nodes; write machine:NAME if a node has the same name. A remote's name " +
-          "works too, or remote:NAME. So " +
+          "works too, or remote:NAME. A remote on one of the machines goes with it. So " +
           "`deposito what-if machine:db2 && ssh db2 poweroff` is safe.",
       ),
   ).run(async (session, nodes: string[]) => {
     const impact = await session.clusterView().whatIf(nodes, { signal: session.signal });
-    session.output.result(impact, await describeImpact(impact, session.output));
+    const { output } = session;
+    const hosted = impact.hostedRemotes?.map(output.texts.whatIf.hostedRemote) ?? [];
+    output.result(impact, [...hosted, ...(await describeImpact(impact, output))]);
     if (!impact.safe) session.setExitReason("unsafe");
   });
 }

@@ -7,8 +7,8 @@ import type { HolderId } from "../../maintenance/health/file-state.ts";
 import { machineLayoutOf } from "../../maintenance/health/machine-layout.ts";
 import type { RemoteView } from "../../maintenance/health/remote-state.ts";
 import type { FilesAtStake, RiskCounter } from "../../maintenance/health/risk-counter.ts";
-import { isFolder } from "../../remote/types.ts";
 import { forecast, harmOfStop, type Quorums } from "./forecast.ts";
+import { machineOfStore, type PeerAddressOf } from "./store-machine.ts";
 
 /** The cost of losing one machine, one remote, or the disk of one node. */
 export interface DomainCost extends FilesAtStake {
@@ -36,24 +36,25 @@ export interface FailureCost {
 
 type DomainOf = (holder: HolderId) => string;
 
-/** A bucket is a failure domain of its own. The NUL keeps it apart from every machine's name. */
+/** A remote on no machine of the cluster is a failure domain of its own. The NUL keeps it apart from every machine's name. */
 const remoteDomain: DomainOf = (id) => `\0${id}`;
 
 export function failureCostOf(
   quorums: Quorums,
   remotes: readonly RemoteView[],
   riskCounter: Pick<RiskCounter, "filesAtStake">,
+  peerAddressOf?: PeerAddressOf,
 ): FailureCost {
   const { machineByNode } = machineLayoutOf(quorums.members);
-  // A folder is lost with the cluster's one machine, and with the disk that it shares.
-  const folders = new Map(remotes.filter(({ record }) => isFolder(record)).map((each) => [each.record.id, each]));
-  const [onlyMachine = ""] = machineByNode.values();
-  const toMachine: DomainOf = (id) => {
-    if (typeof id !== "number") return machineByNode.get(id) ?? "";
-    return folders.has(id) ? onlyMachine : remoteDomain(id);
-  };
-  const toDisk: DomainOf = (id) =>
-    typeof id === "number" ? (folders.get(id)?.sharesDiskWith ?? remoteDomain(id)) : id;
+  const places = new Map(
+    remotes.map(({ record, sharesDiskWith }) => [
+      record.id,
+      { machine: machineOfStore(record, quorums.members, peerAddressOf), disk: sharesDiskWith },
+    ]),
+  );
+  const toMachine: DomainOf = (id) =>
+    typeof id === "number" ? (places.get(id)?.machine ?? remoteDomain(id)) : (machineByNode.get(id) ?? "");
+  const toDisk: DomainOf = (id) => (typeof id === "number" ? (places.get(id)?.disk ?? remoteDomain(id)) : id);
   const onDisks = riskCounter.filesAtStake(toDisk);
   const onMachines = riskCounter.filesAtStake(toMachine);
   return {

@@ -45,7 +45,7 @@ export function gatherFacts(
   );
   const risk = riskCounter.read();
   const uploads = riskCounter.uploads();
-  const failureCost = failureCostOf(quorums, remotes, riskCounter);
+  const failureCost = failureCostOf(quorums, remotes, riskCounter, peerAddressOf);
   const refusals = recentRefusals(options);
   const wasShort = listed.some(({ code }) => code === "uploads-refused");
   return {

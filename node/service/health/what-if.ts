@@ -20,6 +20,7 @@ import {
   reachabilityOfHolder,
 } from "../../maintenance/health/file-state.ts";
 import { currentKeys, keysWithout } from "../../maintenance/health/key-state.ts";
+import { currentRemotes } from "../../maintenance/health/remote-state.ts";
 import {
   addRisk,
   type FilesAtRisk,
@@ -35,6 +36,7 @@ import { scanScope } from "../request/scan-scope.ts";
 import { currentNodes } from "./file-health.ts";
 import { type Forecast, forecast, type Harm, harmOfStop } from "./forecast.ts";
 import { currentQuorums } from "./gather-facts.ts";
+import { isLostWith } from "./store-machine.ts";
 
 export interface WhatIfRequest {
   /** Undefined for an operator's request, which covers all files. */
@@ -48,6 +50,8 @@ export interface WhatIfRequest {
 export interface WhatIf extends Forecast {
   /** Undefined if they may stop. */
   readonly harm: Harm | undefined;
+  /** The names of the remotes that lie on the nodes' disks or machines. An operator also learns of such mirrors. */
+  readonly hostedRemotes: readonly string[];
   readonly files: FilesAtRisk;
   /** The affected files of a client by top-level folder (the name up to the first `/`). Empty for operators. */
   readonly folders: ReadonlyMap<string, FilesAtRisk>;
@@ -55,7 +59,8 @@ export interface WhatIf extends Forecast {
   readonly names: readonly FileName[];
 }
 
-type Options = NodeChoiceOptions & Pick<ServiceOptions, "defaultReplicas"> & { readonly throttle: Throttle };
+type Options = NodeChoiceOptions &
+  Pick<ServiceOptions, "defaultReplicas" | "peerAddressOf"> & { readonly throttle: Throttle };
 
 const maxNames = 100;
 
@@ -66,10 +71,15 @@ export async function whatIf(
   { grant, nodes, remotes = [], isAborted }: WhatIfRequest,
 ): Promise<WhatIf> {
   const { replication } = options;
-  const off = new Set<HolderId>([...nodes, ...remotes]);
   const unknownNode = nodes.find((node) => !replication.members().some(({ id }) => id === node));
   if (unknownNode !== undefined)
     throw new DepositoError("node-not-found", `there is no node ${unknownNode} in the cluster`);
+  const quorums = currentQuorums(options);
+  const hosted = currentRemotes(replication, options.gossip)
+    .flatMap((remote) => [remote, ...((grant === undefined && remote.mirrors) || [])])
+    .filter((store) => isLostWith(nodes, store, quorums, options.peerAddressOf))
+    .map(({ record }) => record);
+  const off = new Set<HolderId>([...nodes, ...remotes, ...hosted.map(({ id }) => id)]);
   const affected =
     grant === undefined
       ? { files: await riskCounter.assumingDown(off), folders: new Map(), names: [] }
@@ -77,7 +87,12 @@ export async function whatIf(
   // Counting can take minutes, in which another node may fail.
   const facts = { quorums: currentQuorums(options) };
   const areReadable = affected.files.unreadable === affected.files.lost;
-  return { ...forecast(facts, nodes), ...affected, harm: harmOfStop(facts, nodes, { areReadable }) };
+  return {
+    ...forecast(facts, nodes),
+    ...affected,
+    hostedRemotes: hosted.map(({ name }) => name),
+    harm: harmOfStop(facts, nodes, { areReadable }),
+  };
 }
 
 async function clientFiles(

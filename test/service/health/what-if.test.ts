@@ -32,6 +32,7 @@ test("What if: files with no holder left are unreadable, files with one left are
   assert.deepEqual(two.files, { short: 2, colocated: 0, atRisk: 2, unreadable: 0, lost: 0 });
   assert.deepEqual(await whatIf(others), {
     harm: "majority",
+    hostedRemotes: [],
     hasMajority: false,
     hasKey: true,
     hasVoterWithKey: true,

@@ -14,8 +14,8 @@ import { startCliUser } from "../../support/cli-user.ts";
 const host = "store.example";
 
 /** Three nodes and the remote `attic`, which is up. It has `cold` (1 replica) and `warm` (2), and awaits `new` (2). */
-async function startWithRemote() {
-  const user = await startCliUser();
+async function startWithRemote(options?: Parameters<typeof startCliUser>[0]) {
+  const user = await startCliUser(options);
   const { api, client } = user;
   const { replication } = api.cluster.node(0);
   const propose = async (command: Command) => assert.notEqual((await replication.propose(command)).type, "refused");
@@ -171,4 +171,17 @@ test("Remote status: a cold file whose object is damaged is lost", async () => {
   assert.equal((await states())[0], "cold lost damaged");
   const { files, remotes } = await operator.cluster();
   assert.deepEqual([files.lost, remotes?.[0]?.damaged], [1, 1]);
+});
+
+test("Remote status: what-if and the status count a remote as lost with the machine that it lies on", async () => {
+  const { api, client, run } = await startWithRemote({ cluster: { nodes: 3, hosts: ["a", "b", host] } });
+  const operator = new OperatorClient({ endpoints: [`http://127.0.0.1:${api.port}`], adminToken });
+  const burnt = await operator.whatIf([host]);
+  assert.deepEqual([burnt.hostedRemotes, burnt.safe], [["attic"], false]);
+  assert.deepEqual(burnt.files, (await operator.whatIf([host, "remote:attic"])).files);
+  assert.ok((await client.whatIf(["n3"])).names.includes("cold"));
+  const { failureCost } = await operator.cluster();
+  assert.equal(failureCost?.machines.find(({ name }) => name === host)?.files, burnt.files.unreachable);
+  assert.match((await run(["what-if", "n3"])).stdout, /^the remote attic is on the same disk or machine/);
+  assert.equal((await operator.whatIf(["a"])).hostedRemotes, undefined);
 });

@@ -49,6 +49,7 @@ export function whatIfRoute({ service, endpoints }: ApiOptions): Route {
         return {
           nodes,
           ...(remotes.length > 0 && { remotes: remotes.map(({ name }) => name) }),
+          ...(forecast.hostedRemotes.length > 0 && { hostedRemotes: [...forecast.hostedRemotes] }),
           safe: forecast.harm === undefined,
           majority: forecast.hasMajority,
           ...(status.quorums.keyHolders !== undefined && { keys: forecast.hasKey }),
