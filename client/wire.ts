@@ -843,6 +843,10 @@ export const clusterStatus = z
       description: "The URL of this node's S3 endpoint; null if it has none",
       example: "http://n1:4201",
     }),
+    consoleUrl: z.url().optional().meta({
+      description: "The public URL of this API and the console, if the node has that setting",
+      example: "https://files.example.org",
+    }),
     shareUrl: z.url().optional().meta({
       description: "The URL for which share links are signed, if that is not `s3`",
       example: "http://n1:9001",

@@ -25,7 +25,10 @@ export interface SharedFile {
   readonly now: Date;
 }
 
-export interface LinkOptions extends Abortable, Pick<SharedFile, "seconds" | "contentType"> {}
+export interface LinkOptions extends Abortable, Pick<SharedFile, "seconds" | "contentType"> {
+  /** The link is for somebody else, so prefer the cluster's `consoleUrl` to the address that this client uses. */
+  readonly atPublicAddress?: boolean;
+}
 
 const bytesOf = (text: string) => new TextEncoder().encode(text);
 const sign = (key: Uint8Array, text: string) => hmac(sha256, key, bytesOf(text));
@@ -63,20 +66,29 @@ export function shareLink(file: SharedFile): string {
  */
 export async function createLink(connection: Connection, name: string, options: LinkOptions): Promise<string> {
   const { seconds, contentType, signal } = options;
-  const status = await connection.requestJson({ method: "GET", path: "/v1/cluster", signal }, clusterStatus);
+  const { status, endpoint } = await connection.request(
+    { method: "GET", path: "/v1/cluster", signal },
+    async (open) => ({
+      status: await readJson(open, clusterStatus),
+      endpoint: open.endpoint,
+    }),
+  );
   const apiUrl = status.shareUrl ?? status.proxyShareUrl;
   if (apiUrl === undefined && !status.s3)
     throw new TypeError("the node does not serve S3: its configuration has no S3 address");
+  // At that address the link is public anyway, and the proxy may choose a node of 0.10, which refuses the field.
+  const isPublic = options.atPublicAddress && status.consoleUrl !== undefined && status.consoleUrl !== endpoint;
   const json = {
     expiresInSeconds: seconds,
     contentType,
     ...(status.proxyShareUrl !== undefined && { throughProxy: true }),
+    ...(isPublic && { atPublicAddress: true }),
   };
   return await connection.request(
     { method: "POST", path: `/v1/links/${encodeName(name)}`, json, signal },
     async (open) => {
       const { url } = await readJson<LinkJson>(open, { url: "string" });
-      return apiUrl === undefined ? url : atEndpoint(url, name, open.endpoint);
+      return apiUrl === undefined || isPublic ? url : atEndpoint(url, name, open.endpoint);
     },
   );
 }

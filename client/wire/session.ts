@@ -38,6 +38,9 @@ export const linkRequest = z
     throughProxy: z.boolean().default(false).meta({
       description: "Sign for the `proxyShareUrl` of `GET /v1/cluster`, if the node reports one",
     }),
+    atPublicAddress: z.boolean().default(false).meta({
+      description: "If the node has a `consoleUrl` but no `s3.url`, start the link with `consoleUrl`",
+    }),
   })
   .meta({ id: "LinkRequest" });
 

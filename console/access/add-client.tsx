@@ -6,6 +6,7 @@ import { Button } from "../components/button.tsx";
 import { Confirm } from "../components/dialog.tsx";
 import { Field, fieldValue } from "../components/form-fields.tsx";
 import { baseUrl } from "../state/base-url.ts";
+import { cluster } from "../state/cluster.ts";
 import { text } from "../text/text.ts";
 import { ShownOnce } from "./shown-once.tsx";
 
@@ -37,7 +38,7 @@ export function AddClient({ operator, onAdded }: { readonly operator: OperatorCl
           onClose={() => setAdded(undefined)}
           detail={access.clientAdded}
           values={[
-            [access.consoleAddress, `${baseUrl}/console`],
+            [access.consoleAddress, `${cluster.value?.consoleUrl ?? baseUrl}/console`],
             [signIn.clientId, added.clientId],
             [signIn.secret, added.secret],
           ]}

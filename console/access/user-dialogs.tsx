@@ -12,6 +12,7 @@ import { generatePassword } from "../state/access/generate-password.ts";
 import { foldersOf, rowsOfFolders, withNewRow } from "../state/access/rights-draft.ts";
 import { denialPolicyOf, saveUser } from "../state/access/save-policy.ts";
 import { baseUrl } from "../state/base-url.ts";
+import { cluster } from "../state/cluster.ts";
 import { text } from "../text/text.ts";
 import { chosenNames, PolicyChoices } from "./name-choices.tsx";
 import { policyMessageOf } from "./policy-fields.tsx";
@@ -166,7 +167,7 @@ export function UserCredentialsDialog({ name, password, onClose }: UserCredentia
       onClose={onClose}
       detail={access.users.handOverDetail}
       values={[
-        [access.consoleAddress, `${baseUrl}/console`],
+        [access.consoleAddress, `${cluster.value?.consoleUrl ?? baseUrl}/console`],
         [signIn.user, name],
         [signIn.password, password],
       ]}

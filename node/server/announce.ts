@@ -30,7 +30,9 @@ export function readyLines(
   if (settings.output === "quiet") return [];
   const s3 = urlsOf(self.s3, config.tls !== undefined);
   const direct = urlsOf(self.api, config.tls !== undefined);
-  const outside = config.consoleUrl === undefined || direct.includes(config.consoleUrl) ? [] : [config.consoleUrl];
+  const publicFirst = (url: string | undefined, own: readonly string[]) => [...new Set([url ?? [], own].flat())];
+  const s3ForPeople = publicFirst(config.s3.url, s3);
+  const consoleForPeople = publicFirst(config.consoleUrl, direct);
   const { root } = directory.layout;
   if (settings.output === "json")
     return [
@@ -39,7 +41,7 @@ export function readyLines(
         version,
         s3,
         // Programs connect to the first address.
-        console: [...direct, ...outside],
+        console: [...new Set([...direct, ...consoleForPeople])],
         directory: root,
         directories: roots,
         node: self.id,
@@ -49,15 +51,15 @@ export function readyLines(
   return [
     `deposito ${version} is ready, with its data in ${roots.join(", ")}`,
     "",
-    `  S3       ${s3.join("  ")}`,
-    `  ${config.console === false ? "API    " : "Console"}  ${[...outside, ...direct].join("  ")}`,
+    `  S3       ${s3ForPeople.join("  ")}`,
+    `  ${config.console === false ? "API    " : "Console"}  ${consoleForPeople.join("  ")}`,
     "",
     "Next steps:",
     ...(config.console === false
       ? []
       : ["  Open the console, and sign in: User is the root user, and Password the root password."]),
-    `  Use S3:         AWS_ACCESS_KEY_ID=${user} AWS_SECRET_ACCESS_KEY=ROOT_PASSWORD aws --endpoint-url ${s3[0]} s3 ls`,
-    `  Use the CLI:    deposito login ${direct[0]} --user ${user}`,
+    `  Use S3:         AWS_ACCESS_KEY_ID=${user} AWS_SECRET_ACCESS_KEY=ROOT_PASSWORD aws --endpoint-url ${s3ForPeople[0]} s3 ls`,
+    `  Use the CLI:    deposito login ${consoleForPeople[0]} --user ${user}`,
     ...(lacksTrash ? ["  Then turn on a trash for all folders:  deposito rule set / --versions 30d"] : []),
     settings.peerList === undefined
       ? `  Add a machine:  deposito invite ${shellQuote(root)}`

@@ -28,9 +28,10 @@ test("Server output: each start prints a command that turns on the trash everywh
 test("Server output: the console's public URL comes first for people, and last for programs", async (t) => {
   const server = await InProcessServer.create(t);
   const url = "https://files.example.org";
-  const variables = { ...rootVariables(), MINIO_BROWSER_REDIRECT_URL: url };
+  const variables = { ...rootVariables(), MINIO_BROWSER_REDIRECT_URL: url, MINIO_SERVER_URL: "https://s3.example.org" };
   await server.start(variables);
   assert.ok(server.printed.includes(`  Console  ${url}  ${server.apiUrl}`), server.printed.join("\n"));
+  assert.match(server.printed.join("\n"), /--endpoint-url https:\/\/s3\.example\.org .*\n.* login https:\/\/files\./);
   await server.start(variables, { json: true });
   assert.deepEqual(JSON.parse(server.printed[0] ?? "").console, [server.apiUrl, url]);
 });

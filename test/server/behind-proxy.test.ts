@@ -6,6 +6,7 @@ import { isS3Guessed } from "../../client/connection/s3-address.ts";
 import { signRequest } from "../api/s3/support/sign-request.ts";
 import { useCheapKeyDerivation } from "../support/cheap-key-derivation.ts";
 import { lacksNginx, type Site, startNginx } from "../support/nginx.ts";
+import { environmentOf, runCommand } from "../support/run-deposito.ts";
 import { InProcessServer, root, rootVariables } from "./in-process-server.ts";
 
 useCheapKeyDerivation();
@@ -108,6 +109,25 @@ test("Proxies: redirects and links use the configured console URL, and no forwar
   assert.equal(await locationOf(server.apiUrl, forged), "./console");
   assert.equal(await linkFor({ host: "files.test" }), "https://files.test/store/all-files/docs/a");
   assert.equal(await linkFor(forged), `${server.apiUrl}/all-files/docs/a`);
+});
+
+test("Proxies: a command that asks the server directly prints links and sign-in hints with the console URL", async (t) => {
+  const server = await InProcessServer.create(t);
+  await server.start({ ...rootVariables(), DEPOSITO_CONSOLE_URL: "https://files.test" });
+  await server.client().put("docs/a", "a");
+  const environment = environmentOf([server.apiUrl], { clientId: root.id, secret: root.secret });
+  const printed = async (line: string) => {
+    const { code, stdout, stderr } = await runCommand(line.split(" "), environment);
+    assert.equal(code, 0, stderr);
+    return stdout + stderr;
+  };
+
+  const link = new URL((await printed("share docs/a")).trim());
+  assert.equal(link.origin, "https://files.test");
+  assert.equal((await send(server.apiUrl + link.pathname + link.search, { headers: { host: link.host } })).text, "a");
+  assert.match(await printed("user add ana --read docs"), /deposito login https:\/\/files\.test --user ana/);
+  const [, id] = /login https:\/\/files\.test --client-id (\S+)/.exec(await printed("client add")) ?? assert.fail();
+  assert.match(await printed(`client new-secret ${id}`), /login https:\/\/files\.test --client-id/);
 });
 
 test("Proxies: an untrusted one is a problem once a policy has tested its address", async (t) => {

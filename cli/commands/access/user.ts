@@ -26,6 +26,7 @@ import {
 } from "../../options/secret-input.ts";
 import { requireConsent } from "../../output/confirm.ts";
 import type { Cells, Output } from "../../output/output.ts";
+import { publicEndpoints } from "../../profile/public-endpoints.ts";
 import type { CommonOptions, Session } from "../../session.ts";
 import { describeExceptions } from "./policy.ts";
 import { addUserCan } from "./user-can.ts";
@@ -143,7 +144,8 @@ async function add(session: Session, name: string, options: AddOptions): Promise
   const chosen = await readNewPassword(session, options, { mayGenerate: true });
   await printUser(output, await client.addUser({ name, password: chosen.password, rights, admin }, { signal }), chosen);
   if (rights.length === 0 && !admin) output.note(users.noRights(shellQuote(name)));
-  output.note(users.signIn(`deposito login ${shellQuote(session.endpoints[0] ?? "")} --user ${shellQuote(name)}`));
+  const [address = ""] = await publicEndpoints(session, client);
+  output.note(users.signIn(`deposito login ${shellQuote(address)} --user ${shellQuote(name)}`));
 }
 
 async function list(session: Session, { search }: SearchOptions): Promise<void> {

@@ -9,6 +9,7 @@ import { CommandError } from "../../errors/command-error.ts";
 import { parseByteSize } from "../../options/common-options.ts";
 import { requireConsent } from "../../output/confirm.ts";
 import type { Output } from "../../output/output.ts";
+import { publicEndpoints } from "../../profile/public-endpoints.ts";
 import { recoveryCommand } from "../../profile/recovery-command.ts";
 import type { CommonOptions, Session } from "../../session.ts";
 
@@ -60,8 +61,9 @@ export function addClient(program: Command): void {
         "Creates a new secret for a client and prints the command to log in with it. The old secret stops working at once.",
       ),
   ).run(async (session, id: string) => {
-    const { clientId, secret } = await session.operator().replaceSecret(id, { signal: session.signal });
-    const line = recoveryCommand({ endpoints: session.endpoints, clientId, secret });
+    const operator = session.operator();
+    const { clientId, secret } = await operator.replaceSecret(id, { signal: session.signal });
+    const line = recoveryCommand({ endpoints: await publicEndpoints(session, operator), clientId, secret });
     session.output.result({ clientId, secret, line }, line);
   });
   clusterCommand(
@@ -102,7 +104,7 @@ async function add(session: Session, label: string | undefined, { quota }: AddOp
       output.warning({ warning: "quotaNotSet", clientId }, output.texts.quotaNotSet(clientId));
       throw error;
     });
-  const line = recoveryCommand({ endpoints: session.endpoints, clientId, secret });
+  const line = recoveryCommand({ endpoints: await publicEndpoints(session, operator), clientId, secret });
   output.note(output.texts.clientAdded(clientId));
   output.result({ ...client, line }, line);
 }

@@ -110,7 +110,10 @@ async function shareFile(session: Session, name: string, { expires: seconds }: S
   await session.attempt(name, async () => {
     const share = async (resolvedName: string) => ({
       name: resolvedName,
-      url: await session.client().share(resolvedName, { seconds, signal: session.signal }).catch(rethrowMissingS3),
+      url: await session
+        .client()
+        .share(resolvedName, { seconds, atPublicAddress: true, signal: session.signal })
+        .catch(rethrowMissingS3),
     });
     const link = await withResolvedName(session, name, share, (folder) => texts.isFolderHint(shellQuote(folder)));
     session.refusePlaintextLink(link.url);

@@ -24,7 +24,7 @@ export function ShareDialog({ name, onClose }: { readonly name: string; readonly
   const [duration, setDuration] = useState<Duration>("week");
   const [isEnding, setEnding] = useState(false);
   const { data, error } = useQuery(duration, async (signal) => {
-    const url = await client.peek()?.share(name, { seconds: durations[duration], signal });
+    const url = await client.peek()?.share(name, { seconds: durations[duration], atPublicAddress: true, signal });
     return url === undefined ? undefined : { url, expiresAt: linkExpiryMs(url) };
   });
   const { share: strings, close } = text.value;

@@ -69,6 +69,13 @@ export function addressOnApiPort(
   return { url, signedUrl: signed.href.replace(/\/$/, ""), isConfigured };
 }
 
+/** Undefined without a `consoleUrl`, or if S3 has a public address of its own. */
+export function addressOnConsoleUrl(options: S3UrlOptions): LinkAddress | undefined {
+  const { consoleUrl, s3 } = options.config ?? {};
+  if (consoleUrl === undefined || s3?.url !== undefined) return undefined;
+  return addressOnApiPort(options, { host: new URL(consoleUrl).host }, true);
+}
+
 /** Behind an untrusted proxy, only its host is right. Undefined if the host is not valid. */
 export function requestedOrigin({ protocol, host = "" }: Requested): string | undefined {
   return URL.parse(`${protocol === "https" ? "https" : "http"}://${host}/`)?.origin;

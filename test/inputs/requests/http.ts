@@ -622,7 +622,10 @@ const clients = [
   route("DELETE /v1/links"),
   route("POST /v1/sessions", () => withJson({ expiresInSeconds: 60 })),
   route("POST /v1/links/{name}", (account) =>
-    withJson({ expiresInSeconds: 60, contentType: "application/pdf", throughProxy: true }, fileParams(account)),
+    withJson(
+      { expiresInSeconds: 60, contentType: "application/pdf", throughProxy: true, atPublicAddress: true },
+      fileParams(account),
+    ),
   ),
   route("POST /v1/folder-links", ({ bucket }) =>
     withJson({ folder: `${bucket}-inbox/`, kind: "upload", expiresInSeconds: 60, limitBytes: 5000 }),

@@ -63,6 +63,7 @@ export function clusterStatusRoute(options: ApiOptions): Route {
         ...(webhooks.length > 0 && { webhooks: webhooks.map(webhookJson) }),
         ...backupField(service.backupStatus(grant)),
         s3: s3Url(options, exchange.request.headers.host),
+        consoleUrl: options.config.consoleUrl,
         ...(links?.isConfigured ? { shareUrl: links.signedUrl } : { proxyShareUrl: links?.signedUrl }),
       };
       return grant === undefined ? status : roundForClients(status);

@@ -18,7 +18,7 @@ import { clientRoute } from "../../declare-route.ts";
 import { idempotencyHeader } from "../../openapi/common-schemas.ts";
 import { fileParameter } from "../../path-parameters.ts";
 import type { Route, RouteOptions } from "../../route.ts";
-import { addressOnApiPort, linkAddress, s3Url } from "../../s3-url.ts";
+import { addressOnApiPort, addressOnConsoleUrl, linkAddress, s3Url } from "../../s3-url.ts";
 
 type Signer = Pick<SharedFile, "clientId" | "secret" | "token">;
 
@@ -37,11 +37,12 @@ export function linkRoute(options: RouteOptions): Route {
     .body(linkRequest, config.limits)
     .json(201, "The link", link, async ({ exchange, grant, name, body }) => {
       const { request } = exchange;
-      const { expiresInSeconds, contentType, throughProxy } = body;
+      const { expiresInSeconds, contentType, throughProxy, atPublicAddress } = body;
       const file = await service.record(grant, name);
       // A guest may be able to reach only the console's port.
       const offered = grant.isGuest ? addressOnApiPort(options, request, true) : linkAddress(options, request);
-      const address = offered?.isConfigured || throughProxy ? offered : undefined;
+      const asReached = offered?.isConfigured || throughProxy ? offered : undefined;
+      const address = (atPublicAddress ? addressOnConsoleUrl(options) : undefined) ?? asReached;
       const s3 = address?.signedUrl ?? (grant.isGuest ? null : s3Url(options, request.headers.host));
       if (s3 === null) throw new GuestRefusal("links need S3, which this node does not serve: give it an S3 address");
       if (!URL.canParse(s3)) throw new DepositoError("invalid-request", "the Host header is not a valid host");
