@@ -24,6 +24,7 @@ const helpGroups: Readonly<Record<string, Readonly<Record<string, LoadCommand>>>
   },
   "Files:": {
     cat: async () => (await import("./commands/files/cat.ts")).addCat,
+    find: async () => (await import("./commands/files/find.ts")).addFind,
     du: async () => (await import("./commands/files/du.ts")).addDu,
     watch: async () => (await import("./commands/files/watch.ts")).addWatch,
     stat: async () => (await import("./commands/files/stat.ts")).addStat,

@@ -32,6 +32,7 @@ import { BucketConfig } from "./operations/bucket-config.ts";
 import { type FollowOptions, followCluster, type WatchEvent } from "./operations/cluster-events.ts";
 import { type CopyOptions, copyFile } from "./operations/copy.ts";
 import { changePassword, endSessions } from "./operations/credentials.ts";
+import { type FileFilter, filterQuery } from "./operations/file-filter.ts";
 import { FolderLinks } from "./operations/folder-links.ts";
 import { Folders } from "./operations/folder-moves.ts";
 import { type CommonPrefix, sortedEntries } from "./operations/listing.ts";
@@ -86,7 +87,8 @@ export interface RegisterOptions extends ConnectionOptions {
   readonly adminToken?: string | undefined;
 }
 
-export interface PageOptions {
+/** With a filter, a page may be short or empty and still have a `next`, and a listing takes no delimiter. */
+export interface PageOptions extends FileFilter {
   /** List only names that start with this prefix. */
   readonly prefix?: string | undefined;
   /** Groups the names that contain this string after the prefix. Use `/` to list a folder. */
@@ -529,15 +531,17 @@ export class DepositoClient extends ClusterView {
   /** One page of records, in name order. */
   async page(options: PageOptions & Abortable = {}): Promise<RecordPage> {
     const { signal, ...query } = options;
-    const request = { method: "GET", path: `/v1/records${queryOf(query)}`, signal };
+    const request = { method: "GET", path: `/v1/records${queryOf(filterQuery(query))}`, signal };
     return await this.connection.requestJson(request, checks.recordPage);
   }
 
-  /** The number and total size of the files under a prefix. With a delimiter, also the totals of each folder. */
+  /** The number and total size of the files under a prefix that pass the filter. With a delimiter, also the totals of each folder. */
   async usage(options: Omit<PageOptions, "after" | "limit" | "search" | "words"> & Abortable = {}): Promise<Usage> {
     const { signal, ...query } = options;
     const request = { method: "GET", path: "/v1/usage", signal };
-    return await sumUsagePages(this.connection.pages(request, { ...query, limit: 1000 }, checks.usagePage));
+    return await sumUsagePages(
+      this.connection.pages(request, { ...filterQuery(query), limit: 1000 }, checks.usagePage),
+    );
   }
 
   /** Like `events`, and also yields each change of a file under `prefix` that this key may list. */
@@ -548,9 +552,9 @@ export class DepositoClient extends ClusterView {
     return followCluster(this.connection, options, prefix);
   }
 
-  /** Yields every record in name order. With a delimiter, yields each folder once, as `{ prefix }`. */
+  /** Yields every record that passes the filter, in name order. With a delimiter, yields each folder once, as `{ prefix }`. */
   list(
-    options?: { readonly prefix?: string | undefined } & PartialListener & Abortable,
+    options?: { readonly prefix?: string | undefined } & FileFilter & PartialListener & Abortable,
   ): AsyncGenerator<FileRecordJson>;
   list(
     options: Omit<PageOptions, "limit"> & PartialListener & Abortable,

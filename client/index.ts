@@ -36,6 +36,7 @@ export type { ByteRange, GetOptions, Retrieval } from "./download/retrieval.ts";
 export { ConsentRequired, DepositoProblem, DigestMismatch, type FailedAttempt, NodesUnreachable } from "./errors.ts";
 export type { ClusterEvent, WatchEvent } from "./operations/cluster-events.ts";
 export type { CopyOptions } from "./operations/copy.ts";
+export type { FileFilter } from "./operations/file-filter.ts";
 export type { FolderLinks } from "./operations/folder-links.ts";
 export type { FolderMove, FolderMoveOptions, Folders } from "./operations/folder-moves.ts";
 export type { CommonPrefix } from "./operations/listing.ts";

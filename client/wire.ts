@@ -322,6 +322,12 @@ export const editPlan = z
     freeOn: z
       .array(plannedFreeSpace)
       .meta({ description: "Nodes that would delete their replica once enough other replicas are present" }),
+    waitsFor: z.array(nodeId).optional().meta({
+      description: "The nodes of `copyTo` that do not answer, and so cannot create their replica now. Absent if none",
+    }),
+    lacksSource: z.boolean().optional().meta({
+      description: "True if the new replicas cannot be created now, because no replica of the file is readable",
+    }),
   })
   .meta({ id: "EditPlan" });
 export type EditPlanJson = z.infer<typeof editPlan>;
@@ -495,6 +501,48 @@ export const createdKey = clientKey
   .meta({ id: "MadeKey" });
 export type MadeKey = z.infer<typeof createdKey>;
 
+const wholeNumber = z
+  .string()
+  .regex(/^\d{1,16}$/, "must be a whole number")
+  .transform(Number)
+  .optional();
+const instant = z.iso.datetime({ offset: true }).transform(Date.parse).optional();
+
+/** The conditions of a filter. A file must meet all that are given. */
+const fileFilterQuery = {
+  name: z.string().min(1).max(1024).optional().meta({
+    description:
+      "Only files whose whole name, without its folders, matches this pattern, ignoring case and accents. `*` stands for any text. A pattern with `/` is for the whole name after the prefix",
+    example: "*.pdf",
+  }),
+  minSize: wholeNumber.meta({ description: "Only files of at least so many bytes", example: "1048576" }),
+  maxSize: wholeNumber.meta({ description: "Only files of at most so many bytes", example: "1048576" }),
+  changedSince: instant.meta({
+    description: "Only files that were modified at or after this time",
+    example: "2026-03-01T12:00:00Z",
+  }),
+  changedBefore: instant.meta({
+    description: "Only files that were last modified before this time",
+    example: "2026-03-01T12:00:00Z",
+  }),
+  replicas: wholeNumber.meta({ description: "Only files with this requested number of replicas", example: "1" }),
+  presentReplicas: wholeNumber.meta({
+    description: "Only files with so many readable replicas. The copy on the backup is not counted",
+    example: "1",
+  }),
+  lacksReplicas: z
+    .enum(["true", "false"])
+    .transform((text) => text === "true")
+    .optional()
+    .meta({ description: "Only files that have, or with `false` do not have, fewer readable replicas than requested" }),
+  state: z
+    .string()
+    .transform((text) => text.split(",", fileState.options.length + 1))
+    .pipe(z.array(z.enum(fileState.options)).max(fileState.options.length))
+    .optional()
+    .meta({ description: "Only files in one of these states, separated by commas", example: "at-risk,short" }),
+};
+
 /** The query of `GET /v1/records` and `GET /v1/usage`. */
 export const listQuery = z.strictObject({
   prefix: z.string().default("").meta({ description: "Only names that start with this prefix" }),
@@ -506,6 +554,7 @@ export const listQuery = z.strictObject({
     description: "Only names and prefixes that sort after this value. Pass the `next` value of the previous page",
   }),
   limit: pageLimit,
+  ...fileFilterQuery,
 });
 export type ListQuery = z.infer<typeof listQuery>;
 

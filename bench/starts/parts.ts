@@ -1,14 +1,18 @@
 /** The measurements of `bench/starts.ts`. Each takes a stopped server, yields titled figures, and stops it again. */
 
 import assert from "node:assert/strict";
+import { execFile } from "node:child_process";
 import { randomBytes, randomInt, randomUUID } from "node:crypto";
 import { globSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
+import { promisify } from "node:util";
 import { serverLayout } from "../../node/server/directory/server-directory.ts";
 import { encodeCheckedJson } from "../../node/storage/disk/checked-json-file.ts";
 import { layoutOf } from "../../node/storage/disk/layout.ts";
 import { anonymousMemoryBytes } from "../../test/support/process-stats.ts";
+import { builtCommand } from "../systems/build.ts";
+import { isInstalled } from "../systems/processes.ts";
 import { measureIdleUsage, measureUsage } from "../usage.ts";
 import type { Server } from "./server.ts";
 
@@ -132,6 +136,60 @@ async function* requests(server: Server, { files }: Plan): Figures {
   yield ["these requests: memory", mebibytes(stopMeasuring().peakBytes)];
 }
 
+/** Times searches of the whole store, beside `mc find` if MinIO's client is installed. Both must find as many files. */
+async function* find(server: Server): Figures {
+  setScrub(server, { replicas: false, catalog: false });
+  server.spawn(limited);
+  await server.untilIdle();
+  const mcVariables = { MC_HOST_bench: server.s3Url, MC_CONFIG_DIR: `${server.directory}-mc` };
+  const options = { env: { ...process.env, ...server.commandVariables, ...mcVariables }, maxBuffer: 2 ** 30 };
+  const countLines = async (program: string, ...args: readonly string[]) =>
+    (await promisify(execFile)(program, args, options)).stdout.split("\n").length - 1;
+  const searches = [
+    ["by name", ["--name", "*777"], ["--name", "*777"]],
+    ["by size", ["--min-size", "1MiB"], ["--larger", "1MiB"]],
+    ["of every file", [], []],
+    ["by state", ["--state", "unsafe"], undefined],
+  ] as const;
+  for (const [title, own, mc] of searches) {
+    const columns = "time, the server's processor time and memory, slowest other request";
+    const ours = await measureSearch(server, () =>
+      countLines(process.execPath, builtCommand(), "find", "files/", "--names", ...own),
+    );
+    yield [`\`deposito find\` ${title}: ${columns}`, ours.figures];
+    if (mc === undefined || !isInstalled("mc")) continue;
+    const theirs = await measureSearch(server, () => countLines("mc", "find", "bench/files", ...mc));
+    assert.equal(ours.found, theirs.found, `the files found ${title}`);
+    yield [`\`mc find\` ${title}: ${columns}`, theirs.figures];
+  }
+  await server.stop("SIGTERM");
+}
+
+/** Runs `search` while another client reads one file's record every 10 ms. */
+async function measureSearch(server: Server, search: () => Promise<number>) {
+  const { client } = server;
+  const { name } = (await client.page({ prefix: "files/", limit: 1 })).records[0] ?? assert.fail("no files");
+  await client.stat(name);
+  const ended = new AbortController();
+  let slowestMs = 0;
+  const probe = async () => {
+    while (!ended.signal.aborted) {
+      const sentMs = performance.now();
+      await client.stat(name);
+      slowestMs = Math.max(slowestMs, performance.now() - sentMs);
+      await delay(10);
+    }
+  };
+  const [stopMeasuring, startMs] = [measureUsage([server.pid], "anonymous"), performance.now()];
+  const [found] = await Promise.all([search().finally(() => ended.abort()), probe()]);
+  const time = secondsSince(startMs);
+  const { cpuMs, peakBytes } = stopMeasuring();
+  return {
+    found,
+    figures: [time, seconds(cpuMs / 1000), mebibytes(peakBytes), `${Math.round(slowestMs)} ms`].join(", "),
+  };
+}
+
 async function* scrub(server: Server): Figures {
   setScrub(server, { replicas: true, catalog: false });
   const { work } = await runUntilIdle(server, limited);
@@ -175,6 +233,7 @@ async function* repair(server: Server): Figures {
 
 export const parts: Readonly<Record<string, (server: Server, plan: Plan) => Figures>> = {
   start,
+  find,
   scrub,
   check,
   kill,

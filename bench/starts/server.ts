@@ -35,6 +35,17 @@ export class Server {
     return this.#child?.pid ?? 0;
   }
 
+  /** The S3 port with the credentials, as `MC_HOST_<alias>` takes it. */
+  get s3Url(): string {
+    return `http://${clientId}:${this.#secret}@${this.#addresses[0]}`;
+  }
+
+  /** The variables with which the `deposito` command uses this server. */
+  get commandVariables(): NodeJS.ProcessEnv {
+    const endpoint = `http://${this.#addresses[1]}`;
+    return { DEPOSITO_ENDPOINTS: endpoint, DEPOSITO_CLIENT_ID: clientId, DEPOSITO_CLIENT_SECRET: this.#secret };
+  }
+
   get cpuSeconds(): number {
     return cpuSecondsOf(this.pid);
   }

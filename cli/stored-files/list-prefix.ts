@@ -1,6 +1,7 @@
 /** Lists and counts the remote files under a prefix, for CLI commands that act on a whole folder. */
 
-import type { FileRecordJson } from "../../client/index.ts";
+import { shellQuote } from "../../client/display/shell-quote.ts";
+import type { FileFilter, FileRecordJson } from "../../client/index.ts";
 import { CommandError } from "../errors/command-error.ts";
 import type { Session } from "../session.ts";
 
@@ -10,11 +11,18 @@ export interface PrefixSummary {
   readonly bytes: number;
 }
 
-/** Yields all files whose names start with `prefix`, in name order, one page at a time. Reports a partial listing. */
-export function listPrefix(session: Session, prefix: string, { deletes = false } = {}): AsyncIterable<FileRecordJson> {
-  return session
-    .client()
-    .list({ prefix, signal: session.signal, onPartial: (mark) => session.reportPartial(prefix, mark, { deletes }) });
+/** Yields the files under `prefix` that pass the filter, in name order, one page at a time. Reports a partial listing. */
+export function listPrefix(
+  session: Session,
+  prefix: string,
+  { deletes = false, ...filter }: FileFilter & { readonly deletes?: boolean } = {},
+): AsyncIterable<FileRecordJson> {
+  return session.client().list({
+    ...filter,
+    prefix,
+    signal: session.signal,
+    onPartial: (mark) => session.reportPartial(prefix, mark, { deletes }),
+  });
 }
 
 /**
@@ -39,7 +47,15 @@ export async function scanPrefix(
 export function emptyPrefixError({ output }: Session, prefix: string): CommandError {
   const { texts } = output;
   if (prefix === "") return new CommandError("notFound", texts.noFilesAtAll);
-  return new CommandError("notFound", texts.noFilesUnder(prefix), texts.noFilesUnderHint);
+  const hint = prefix.includes("*") ? texts.find.patternHint(findCommand(prefix)) : texts.noFilesUnderHint;
+  return new CommandError("notFound", texts.noFilesUnder(prefix), hint);
+}
+
+/** The `find` for a path with a `*`: `photos/*.jpg` searches `photos/` for `*.jpg`. */
+function findCommand(path: string): string {
+  const folder = path.slice(0, path.lastIndexOf("/", path.indexOf("*")) + 1);
+  const pattern = path.slice(folder.length).replace(/\/$/, "/*");
+  return `deposito find ${shellQuote(folder || "/")} --name ${shellQuote(pattern)}`;
 }
 
 /** Whether there is at least one item. Reads only the first. */

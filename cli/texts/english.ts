@@ -8,6 +8,7 @@ import type { TextLanguage } from "../../client/display/problems/types.ts";
 import { stateLabels } from "../../client/display/state-labels.ts";
 import { englishBuckets } from "./buckets.ts";
 import { englishEncryptionKeys } from "./encryption-keys.ts";
+import { englishFind } from "./find.ts";
 import { englishFolderLinks } from "./folder-links.ts";
 import { englishFromBackup } from "./from-backup.ts";
 import { englishGroups } from "./groups.ts";
@@ -51,6 +52,14 @@ export const english = {
     "the operation continues in the background; deposito status shows what is missing, and running the command again resumes the wait",
   wouldCopy: (size: string, nodes: string) => `would copy ${size} to ${nodes}`,
   wouldFree: (size: string, nodes: string) => `would free ${size} on ${nodes}`,
+  wouldWaitFor: (nodes: string) =>
+    `no replica can be made on ${nodes} now: no answer from there, and no other node fits`,
+  wouldLackSource: (files: number) =>
+    `no replica of ${files === 1 ? "1 file" : `${files} files`} can be made now, because none is readable`,
+  wouldNotFit: (node: string, wanted: string, free: string) =>
+    `${node} would get ${wanted}, but has space for about ${free}: a file whose replica fits on no node keeps its count`,
+  filesLackReplicas: (folder: string, files: number) =>
+    `${folder} (${files === 1 ? "1 file lacks" : `${files} files lack`} replicas)`,
   wouldChangeNothing: "would change nothing",
   watching: (folder: string, endpoint: string) =>
     `watching the folder ${folder} through ${endpoint}; press Ctrl-C to stop`,
@@ -128,6 +137,7 @@ export const english = {
     remaining: (time: string) => `${time} left`,
     reading: "reading the local file",
     syncing: "replicating",
+    changingCounts: "changing the counts",
     replicating: (present: number, wanted: number) => `replicating ${present}/${wanted}`,
     replicasLeft: (count: number) => `${count === 1 ? "1 replica" : `${count} replicas`} left to move`,
   },
@@ -230,6 +240,7 @@ export const english = {
     `would change the replica count of ${files === 1 ? "1 file" : `${files} files`}: ${copied} to copy, ${freed} to free`,
   replicaChangeSummary: (files: number, copied: string, freed: string) =>
     `changing the replica count of ${files === 1 ? "1 file" : `${files} files`}: ${copied} to copy, ${freed} to free`,
+  find: englishFind,
   plainFiles: englishPlainFiles,
   wouldKeepCount: (files: number) =>
     `${counted(files, "file would keep its", "files would keep their")} replica count, because it was set explicitly or predates rules`,

@@ -5,6 +5,7 @@ import { stateLabels } from "../../client/display/state-labels.ts";
 import { portugueseBuckets } from "./buckets.ts";
 import { portugueseEncryptionKeys } from "./encryption-keys.ts";
 import type { Texts } from "./english.ts";
+import { portugueseFind } from "./find.ts";
 import { portugueseFolderLinks } from "./folder-links.ts";
 import { portugueseFromBackup } from "./from-backup.ts";
 import { portugueseGroups } from "./groups.ts";
@@ -48,6 +49,14 @@ export const portuguese: Texts = {
     "a operação continua em segundo plano; deposito status mostra o que falta, e basta repetir o comando para voltar a aguardar",
   wouldCopy: (size, nodes) => `copiaria ${size} para ${nodes}`,
   wouldFree: (size, nodes) => `liberaria ${size} em ${nodes}`,
+  wouldWaitFor: (nodes) =>
+    `nenhuma réplica pode ser criada em ${nodes} agora: não há resposta, e nenhum outro nó serve`,
+  wouldLackSource: (files) =>
+    `nenhuma réplica de ${files === 1 ? "1 arquivo" : `${files} arquivos`} pode ser criada agora, porque nenhuma está legível`,
+  wouldNotFit: (node, wanted, free) =>
+    `${node} receberia ${wanted}, mas tem espaço para cerca de ${free}: um arquivo cuja réplica não cabe em nenhum nó mantém o seu número`,
+  filesLackReplicas: (folder, files) =>
+    `${folder} (faltam réplicas de ${files === 1 ? "1 arquivo" : `${files} arquivos`})`,
   wouldChangeNothing: "não mudaria nada",
   watching: (folder, endpoint) => `acompanhando a pasta ${folder} por ${endpoint}; pressione Ctrl-C para parar`,
   changesMissed: (endpoint) => `a conexão com ${endpoint} terminou: as alterações não aparecem até que ela volte`,
@@ -130,6 +139,7 @@ export const portuguese: Texts = {
     remaining: (time) => `faltam ${time}`,
     reading: "lendo o arquivo local",
     syncing: "replicando",
+    changingCounts: "alterando os números",
     replicating: (present, wanted) => `replicando ${present}/${wanted}`,
     replicasLeft: (count) => (count === 1 ? "falta 1 réplica" : `faltam ${count} réplicas`),
   },
@@ -233,6 +243,7 @@ export const portuguese: Texts = {
     `alteraria o número de réplicas de ${files === 1 ? "1 arquivo" : `${files} arquivos`}: ${copied} a copiar, ${freed} a liberar`,
   replicaChangeSummary: (files, copied, freed) =>
     `alterando o número de réplicas de ${files === 1 ? "1 arquivo" : `${files} arquivos`}: ${copied} a copiar, ${freed} a liberar`,
+  find: portugueseFind,
   plainFiles: portuguesePlainFiles,
   wouldKeepCount: (files) =>
     `${counted(files, "arquivo manteria", "arquivos manteriam")} o número de réplicas, que foi definido explicitamente ou é anterior às regras`,

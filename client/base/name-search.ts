@@ -13,6 +13,17 @@ export function nameMatcher(texts: readonly string[]): (name: string) => boolean
   };
 }
 
+/**
+ * Returns a test of whether a whole file name under `prefix` matches the pattern, ignoring case and accents. The folders
+ * in a name are left out, unless the pattern has a `/`. Then only `prefix` is.
+ */
+export function fileNameMatcher(pattern: string, prefix: string): (name: string) => boolean {
+  const wanted = normalize(pattern);
+  const matches = wanted.includes("*") ? patternMatcher(wanted) : (name: string) => name === wanted;
+  const isPath = wanted.includes("/");
+  return (name) => matches(normalize(name.slice(isPath ? prefix.length : name.lastIndexOf("/") + 1)));
+}
+
 function textMatcher(text: string): (name: string) => boolean {
   if (!text.includes("*")) return (name) => name.includes(text);
   const isPath = text.includes("/");

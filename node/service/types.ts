@@ -118,6 +118,10 @@ export interface EditPlan {
   readonly bytesToFree: number;
   readonly copyTo: readonly PlannedSpace[];
   readonly freeOn: readonly PlannedSpace[];
+  /** The nodes of `copyTo` that do not answer, and so cannot create their replica now. */
+  readonly waitsFor: readonly NodeId[];
+  /** Whether there are copies to make, but no readable replica to make them from. */
+  readonly lacksSource: boolean;
 }
 /** A node's free space after the edit; undefined if its free space is unknown. */
 export interface PlannedSpace {

@@ -1,15 +1,14 @@
 /** `deposito ls`: lists stored files with their modification time, size and replica count. */
 
 import type { Command } from "commander";
-import { timeText } from "../../../client/display/format.ts";
 import { sizeText } from "../../../client/display/sizes.ts";
 import type { Bucket } from "../../../client/index.ts";
 import type { PartialMark } from "../../../client/wire.ts";
 import { clusterCommand } from "../../cluster-command.ts";
 import { toPrefix } from "../../options/common-options.ts";
 import type { CommonOptions, Session } from "../../session.ts";
+import { countWidthOf, fileLine, sizeWidth, timeWidth } from "../../stored-files/file-line.ts";
 import { emptyPrefixError } from "../../stored-files/list-prefix.ts";
-import { presentReplicas } from "../../stored-files/replica-status.ts";
 import { bucketsByFolder, isBucket, isMissingFromS3, suggestRenames } from "../../stored-files/top-level.ts";
 
 interface LsOptions extends CommonOptions {
@@ -35,9 +34,7 @@ export function addLs(program: Command): void {
 
 async function ls(session: Session, prefix: string, { recursive, names }: LsOptions): Promise<void> {
   const { output, signal } = session;
-  const { locale, fileStates } = output.texts;
-  const countWidth = Math.max("2/3".length, fileStates.lost.length);
-  const indent = timeWidth + sizeWidth + countWidth + 6;
+  const indent = timeWidth + sizeWidth + countWidthOf(output.texts) + 6;
   const delimiter = recursive === true ? undefined : "/";
   const isForPerson = names !== true && !output.isJson;
   const isOverview = isForPerson && prefix === "" && recursive !== true;
@@ -67,17 +64,7 @@ async function ls(session: Session, prefix: string, { recursive, names }: LsOpti
       output.result(entry, names === true ? name : folderLine(name));
       continue;
     }
-    const present = presentReplicas(entry);
-    const isShort = present < entry.replicas;
-    const isLost = entry.state === "lost";
-    const count = isLost ? fileStates.lost : isShort ? `${present}/${entry.replicas}` : String(present);
-    const size = sizeText(entry.size, locale).padStart(sizeWidth);
-    const padding = " ".repeat(Math.max(0, countWidth - count.length));
-    const styledCount = isShort ? output.styled(isLost ? "red" : "yellow", count) : count;
-    output.result(
-      entry,
-      `${timeText(entry.modifiedAt ?? entry.updatedAt)}  ${size}  ${padding}${styledCount}  ${name}`,
-    );
+    output.result(entry, fileLine(session, entry));
   }
   suggestRenames(session, topFolders);
   if (isEmpty && prefix !== "" && !(isForPerson && (await isBucket(session, prefix))))
@@ -92,7 +79,3 @@ function totalsText(
   const count = texts.buckets.fileCount(files - folderMarkers);
   return `${count.padStart(timeWidth)}  ${sizeText(bytes, texts.locale).padStart(sizeWidth)}  `;
 }
-
-const timeWidth = "2026-03-01 12:00".length;
-/** Fixed at the widest possible size, so that rows can be printed as they arrive. */
-const sizeWidth = "1,023.9 GiB".length;

@@ -3,15 +3,22 @@
 import type { Command } from "commander";
 import { shellQuote } from "../../../client/display/shell-quote.ts";
 import { sizeText } from "../../../client/display/sizes.ts";
-import type { EditPlanJson, FileRecordJson } from "../../../client/index.ts";
+import type { FileRecordJson } from "../../../client/index.ts";
 import { clusterCommand } from "../../cluster-command.ts";
 import { integerParser, type WaitOptions, waitMsOf, withWait } from "../../options/common-options.ts";
 import { silentProgress } from "../../output/progress.ts";
 import type { CommonOptions, Session } from "../../session.ts";
 import { warnIfCold } from "../../stored-files/cold-warning.ts";
 import { listPrefix, scanPrefix } from "../../stored-files/list-prefix.ts";
-import { replicasText, requireAllReplicas, waitForReplicas } from "../../stored-files/replica-status.ts";
+import { PlanTotal } from "../../stored-files/plan-total.ts";
+import {
+  replicasText,
+  requireAllReplicas,
+  waitForReplicas,
+  waitTimeoutError,
+} from "../../stored-files/replica-status.ts";
 import { withResolvedName } from "../../stored-files/resolve-name.ts";
+import { waitForFolder } from "../../stored-files/wait-for-folder.ts";
 import { AdaptiveConcurrency, batchConcurrency } from "../../transfer/adaptive-concurrency.ts";
 import { inParallel } from "../../transfer/in-parallel.ts";
 
@@ -35,6 +42,7 @@ export function addReplicas(program: Command): void {
     ).option("--dry-run", "only show what would be copied and freed, and where"),
     { "--dry-run": "always" },
   ).run(async (session, name: string, count: number, options: ReplicasOptions) => {
+    session.useHints({ "invalid-query": session.output.texts.find.needsNewServer });
     const isFolder = name.endsWith("/");
     await warnIfCold(session, count, [name]);
     if (options.dryRun === true) return (isFolder ? planFolder : plan)(session, name, count);
@@ -46,56 +54,60 @@ const folderHint = (folder: string): string => {
   return `deposito replicas ${shellQuote(folder)} COUNT changes the replica count of every file in the folder`;
 };
 
-/** Prints how much data will be copied and freed, then changes the replica count of every file in the folder. */
+/**
+ * Prints how much data will be copied and freed, then changes the replica count of every file in the folder. The wait
+ * starts after the last change, so that its limit leaves no file with the old count.
+ */
 async function changeFolder(session: Session, folder: string, count: number, options: ReplicasOptions): Promise<void> {
+  const deadlineMs = performance.now() + waitMsOf(options);
   const client = session.batch();
   const { output } = session;
   const size = (byteCount: number) => sizeText(byteCount, output.texts.locale);
   const changed = { files: 0, bytesToCopy: 0, bytesToFree: 0 };
-  const { files, bytes } = await scanPrefix(session, folder, (record) => {
+  const { files } = await scanPrefix(session, folder, (record) => {
     changed.files += record.replicas === count ? 0 : 1;
     changed.bytesToCopy += record.size * Math.max(0, count - record.replicas);
     changed.bytesToFree += record.size * Math.max(0, record.replicas - count);
   });
   if (changed.files > 0)
     output.note(output.texts.replicaChangeSummary(changed.files, size(changed.bytesToCopy), size(changed.bytesToFree)));
-  const progress = await session.output.openProgress(files, bytes);
+  const progress = await output.openProgress(files, undefined);
+  const failed = new Set<string>();
   await inParallel(listPrefix(session, folder), batchConcurrency, async ({ name }) => {
     const transfer = progress.start(name);
+    transfer.phase(output.texts.progress.changingCounts);
+    failed.add(name);
     await session.attempt(name, async () => {
       const record = await client.edit(name, { replicas: count });
-      printResult(session, await waitForReplicas(session, record, transfer, waitMsOf(options)), options);
+      failed.delete(name);
+      if (options.wait !== true) printResult(session, record);
     });
     transfer.end();
   });
+  output.closeProgress();
+  if (options.wait !== true || failed.size === files) return;
+  const lacking = await waitForFolder(session, folder, deadlineMs);
+  for await (const record of listPrefix(session, folder)) if (!failed.has(record.name)) printResult(session, record);
+  if (lacking > 0) throw waitTimeoutError(session, output.texts.filesLackReplicas(folder, lacking), options);
 }
 
 /** Prints the total that changing every file in the folder would copy and free. */
 async function planFolder(session: Session, folder: string, count: number): Promise<void> {
   const { output, signal } = session;
-  const copyTo = new Map<string, EditPlanJson["copyTo"][number]>();
-  const freeOn = new Map<string, EditPlanJson["freeOn"][number]>();
-  let [bytesToCopy, bytesToFree] = [0, 0];
+  const total = new PlanTotal();
   await scanPrefix(session, folder);
   await inParallel(listPrefix(session, folder), new AdaptiveConcurrency(), async ({ name }) => {
     await session.attempt(name, async () => {
-      const planned = await session.client().planEdit(name, { replicas: count }, { signal });
-      for (const target of planned.copyTo) copyTo.set(target.node, target);
-      for (const target of planned.freeOn) freeOn.set(target.node, target);
-      bytesToCopy += planned.bytesToCopy;
-      bytesToFree += planned.bytesToFree;
+      total.add(await session.client().planEdit(name, { replicas: count }, { signal }));
     });
   });
-  const nodes = { copyTo: [...copyTo.values()], freeOn: [...freeOn.values()] };
-  const result = { replicas: count, bytesToCopy, bytesToFree, ...nodes };
-  output.result({ name: folder, ...result }, describePlan(session, result));
+  output.result({ name: folder, replicas: count, ...total.json }, total.describe(output.texts));
 }
 
-function printResult(session: Session, record: FileRecordJson, options: ReplicasOptions): void {
+function printResult(session: Session, record: FileRecordJson): void {
   const { output } = session;
   const nodes = record.placement.map(({ node }) => node).join(", ");
   output.result(record, `${record.name}  ${replicasText(record, output.texts)}  ${nodes}`);
-  requireAllReplicas(session, record, options);
 }
 
 async function change(session: Session, name: string, count: number, options: ReplicasOptions): Promise<void> {
@@ -107,7 +119,9 @@ async function change(session: Session, name: string, count: number, options: Re
     folderHint,
   );
   const progress = options.wait === true ? await output.openProgress(1, record.size) : silentProgress;
-  printResult(session, await waitForReplicas(session, record, progress.start(name), waitMsOf(options)), options);
+  const latest = await waitForReplicas(session, record, progress.start(name), waitMsOf(options));
+  printResult(session, latest);
+  requireAllReplicas(session, latest, options);
 }
 
 async function plan(session: Session, name: string, count: number): Promise<void> {
@@ -118,15 +132,5 @@ async function plan(session: Session, name: string, count: number): Promise<void
     (resolvedName) => session.client().planEdit(resolvedName, { replicas: count }, { signal }),
     folderHint,
   );
-  output.result({ name, ...result }, describePlan(session, result));
-}
-
-function describePlan({ output }: Session, { copyTo, freeOn, bytesToCopy, bytesToFree }: EditPlanJson): string[] {
-  const { texts } = output;
-  const size = (bytes: number) => sizeText(bytes, texts.locale);
-  const ids = (nodes: EditPlanJson["copyTo"]) => nodes.map(({ node }) => node).join(", ");
-  const lines: string[] = [];
-  if (copyTo.length > 0) lines.push(texts.wouldCopy(size(bytesToCopy), ids(copyTo)));
-  if (freeOn.length > 0) lines.push(texts.wouldFree(size(bytesToFree), ids(freeOn)));
-  return lines.length === 0 ? [texts.wouldChangeNothing] : lines;
+  output.result({ name, ...result }, new PlanTotal().add(result).describe(output.texts));
 }

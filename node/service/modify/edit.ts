@@ -15,6 +15,7 @@ import type { FileRecord, Outcome } from "../../catalog/model/types.ts";
 import { readFile, readLevel } from "../../catalog/tables/read-rows.ts";
 import { type CopyPlan, discardCopies } from "../deposit/copies.ts";
 import { withCurrentHolders } from "../deposit/replay-deposit.ts";
+import { currentReplicaState } from "../health/file-health.ts";
 import type { ServiceOptions } from "../options.ts";
 import {
   type CountChange,
@@ -170,12 +171,16 @@ function buildEditPlan(options: ServiceOptions, ledger: SpaceLedger, request: Ed
     const availableBytes = ledger.availableBytes(node);
     return { node, roomAfterBytes: availableBytes === undefined ? undefined : availableBytes + changeBytes };
   };
+  const { self, gossip, replication } = options;
+  const state = currentReplicaState(options, readRecord(replication.catalog, request.grant, request.name, "put"));
   return {
     replicas,
     bytesToCopy: copyTo.length * sizeBytes,
     bytesToFree: freeOn.length * sizeBytes,
     copyTo: copyTo.map(after(-sizeBytes)),
     freeOn: freeOn.map(after(sizeBytes)),
+    waitsFor: copyTo.filter((node) => node !== self && gossip.of(node)?.alive !== true),
+    lacksSource: copyTo.length > 0 && (state === "unreachable" || state === "lost"),
   };
 }
 

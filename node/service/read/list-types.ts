@@ -5,6 +5,9 @@
 import type { ClientTotals, FileRecord, WallMs } from "../../catalog/model/types.ts";
 import type { Grant } from "../request/grant.ts";
 
+/** Whether a file is wanted. It is called for each row, so it must be quick. */
+export type FileFilter = (file: FileRecord) => boolean;
+
 export interface ListRequest {
   readonly grant: Grant;
   readonly prefix: string;
@@ -12,6 +15,8 @@ export interface ListRequest {
   readonly delimiter: string | undefined;
   readonly after: string | undefined;
   readonly limit: number;
+  /** Leaves out the other files. A listing with a filter has no delimiter, because a folder meets no condition. */
+  readonly filter?: FileFilter | undefined;
   /** Includes hidden names. For the API code that created those files. */
   readonly withHidden?: boolean;
   /** Whether the client has disconnected. If omitted, the listing always runs to completion. */

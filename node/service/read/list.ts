@@ -49,11 +49,7 @@ type ListEntry =
  * Passing a group as `after` skips that whole group.
  * @throws {DepositoError} `upload-aborted` if the client disconnects.
  */
-export async function list(
-  catalog: CatalogReader,
-  ticks: TickLimiter,
-  request: ListRequest | SearchRequest,
-): Promise<ListPage> {
+export async function list(catalog: CatalogReader, ticks: TickLimiter, request: SearchRequest): Promise<ListPage> {
   if (isSearch(request)) return await search(catalog, ticks, request);
   const records: FileRecord[] = [];
   const prefixes: string[] = [];

@@ -1,23 +1,25 @@
 /**
- * Searches a client's file names for those that match. There is no index: each request scans a
- * bounded number of catalog rows. `list.ts` delegates here if a request has a search text.
+ * Searches a client's files for those that match. There is no index: each request scans a
+ * bounded number of catalog rows. `list.ts` delegates here if a request has a search text or a filter.
  */
 
 import { DepositoError } from "../../base/errors.ts";
 import type { TickLimiter } from "../../base/flow/tick-limiter.ts";
+import type { FileName } from "../../catalog/model/names.ts";
 import type { CatalogReader, FileRecord } from "../../catalog/model/types.ts";
 import { afterFilePrefix, fileRange, keyAfter, parseFileKeyName } from "../../catalog/tables/keys.ts";
 import { listedFile } from "../../catalog/tables/listed-file.ts";
+import type { Row } from "../../catalog/tables/read-rows.ts";
 import { scanScope } from "../request/scan-scope.ts";
 import type { ListPage, ListRequest } from "./list-types.ts";
 
 export interface SearchRequest extends ListRequest {
   /** Whether the part of a name after the prefix is wanted. It is called for each row, so it must be quick. */
-  readonly search: (name: string) => boolean;
+  readonly search?: ((name: string) => boolean) | undefined;
 }
 
-export function isSearch(request: ListRequest | SearchRequest): request is SearchRequest {
-  return "search" in request;
+export function isSearch(request: SearchRequest): boolean {
+  return request.search !== undefined || request.filter !== undefined;
 }
 
 /** About a millisecond of work. */
@@ -26,8 +28,8 @@ const rowsPerRead = 1024;
 const maxRows = 100_000;
 
 /**
- * Returns a page of the names that match after `prefix`. A matching folder is returned instead of its
- * contents: given `photos/cats/1.jpg`, a search for `cat` finds only `photos/cats/`.
+ * Returns a page of the names that match after `prefix`, and whose files pass the filter. A matching folder is returned
+ * instead of its contents: given `photos/cats/1.jpg`, a search for `cat` finds only `photos/cats/`.
  *
  * A page may be short or empty and still have a `next`.
  * @throws {DepositoError} `upload-aborted` if the client disconnects.
@@ -38,7 +40,7 @@ export async function search(
   request: SearchRequest,
   rowsInPage = maxRows,
 ): Promise<ListPage> {
-  const { grant, prefix, after, limit, search: matches } = request;
+  const { grant, prefix, after, limit } = request;
   const { clientId } = grant;
   const records: FileRecord[] = [];
   const prefixes: string[] = [];
@@ -47,7 +49,7 @@ export async function search(
   if (scope === undefined) return page();
   const range = fileRange(clientId, scope.prefix, after);
   let { from } = range;
-  let group = after === undefined || matchingGroup(after, request, matches) !== after ? undefined : after;
+  let group = after === undefined || matchingGroup(after, request) !== after ? undefined : after;
   let last = after;
   for (let scanned = 0; scanned < rowsInPage; scanned += rowsPerRead) {
     const rows = await scope.catalog.range({ from, before: range.before, limit: rowsPerRead });
@@ -57,10 +59,11 @@ export async function search(
       const name = parseFileKeyName(row.key);
       if (group !== undefined && name.startsWith(group)) continue;
       group = undefined;
-      if (matches(name.slice(prefix.length))) {
+      const file = wantedFile(request, row, name);
+      if (file !== undefined) {
         if (records.length + prefixes.length === limit) return page(last);
-        group = matchingGroup(name, request, matches);
-        if (group === undefined) records.push(listedFile(clientId, row, name));
+        group = matchingGroup(name, request);
+        if (group === undefined) records.push(file);
         else prefixes.push(group);
       }
       last = group ?? name;
@@ -73,13 +76,20 @@ export async function search(
   return page(last);
 }
 
+/** The file of a row, if its name matches and it passes the filter. */
+function wantedFile(
+  { grant, prefix, search: matches, filter }: SearchRequest,
+  row: Row,
+  name: FileName,
+): FileRecord | undefined {
+  if (matches?.(name.slice(prefix.length)) === false) return undefined;
+  const file = listedFile(grant.clientId, row, name);
+  return filter?.(file) === false ? undefined : file;
+}
+
 /** The outermost folder of `name` that matches the search by itself. */
-function matchingGroup(
-  name: string,
-  { prefix, delimiter }: ListRequest,
-  matches: (text: string) => boolean,
-): string | undefined {
-  if (delimiter === undefined) return undefined;
+function matchingGroup(name: string, { prefix, delimiter, search: matches }: SearchRequest): string | undefined {
+  if (delimiter === undefined || matches === undefined) return undefined;
   for (let at = name.indexOf(delimiter, prefix.length); at !== -1; at = name.indexOf(delimiter, at + 1)) {
     const end = at + delimiter.length;
     if (matches(name.slice(prefix.length, end))) return name.slice(0, end);

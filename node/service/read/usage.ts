@@ -46,12 +46,15 @@ export async function usage(
   const range = fileRange(clientId, scope.prefix, request.after);
   const scan = { range, isAborted: request.isAborted, read: (row: Row) => listedFile(clientId, row) };
   let last: string | undefined;
+  let scanned = 0;
   for await (const files of throttledScan({ throttle: options.throttle, replication: scope }, scan)) {
     for (const file of files) {
-      const prefix = groupOf(file.name, request);
+      const isWanted = request.filter?.(file) !== false;
+      const prefix = isWanted ? groupOf(file.name, request) : undefined;
       const exceedsLimit = prefix !== undefined && !folders.has(prefix) && folders.size === request.limit;
-      if (exceedsLimit || sum.files === filesPerPage) return page(last);
-      sum = add(sum, file);
+      if (exceedsLimit || scanned === filesPerPage) return page(last);
+      scanned += 1;
+      if (isWanted) sum = add(sum, file);
       if (prefix !== undefined) folders.set(prefix, withFile(folders.get(prefix), prefix, file));
       last = file.name;
     }

@@ -32,6 +32,18 @@ const clientParams = ({ clientId }: Account) => ({ params: { id: clientId } });
 const nodeParams = () => ({ params: { id: "n1" } });
 const folderParams = ({ bucket }: Account) => ({ params: { name: `${bucket}/` } });
 const page = ({ bucket }: Account) => ({ query: allOptional({ prefix: `${bucket}/`, after: `${bucket}/a` }) });
+const fileConditions = {
+  name: "*.txt",
+  minSize: "0",
+  maxSize: "1000000",
+  changedSince: "2020-01-01T00:00:00Z",
+  changedBefore: "2100-01-01T00:00:00Z",
+  replicas: "2",
+  presentReplicas: "2",
+  lacksReplicas: "false",
+  state: "safe,short",
+};
+const filteredPage = (account: Account) => ({ query: { ...page(account).query, ...allOptional(fileConditions) } });
 const userRights = (bucket: string) => ({
   rights: [{ prefix: `${bucket}/`, actions: ["list", "get"] }],
   policies: ["readonly"],
@@ -89,8 +101,8 @@ const files = [
       { params: { name: newName(account) } },
     ),
   ),
-  route("GET /v1/records", page),
-  route("GET /v1/usage", page),
+  route("GET /v1/records", filteredPage),
+  route("GET /v1/usage", filteredPage),
 ];
 
 function change(name: string, action: (account: Account) => Readonly<Record<string, Json>>): Scenario {

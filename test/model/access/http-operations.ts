@@ -172,6 +172,8 @@ const files = {
   list: listing(({ folder }) => `records?prefix=${folder}`),
   listFolder: listing(({ folder }) => `records?prefix=${folder}&delimiter=/`),
   search: listing(({ folder }) => `records?prefix=${folder}&search=a`),
+  find: listing(({ folder }) => `records?prefix=${folder}&name=*&minSize=0&lacksReplicas=false`),
+  filteredUsage: get(({ folder }) => `usage?prefix=${folder}&lacksReplicas=false`, listsInFolder),
   usage: get(({ folder }) => `usage?prefix=${folder}`, listsInFolder),
   unsafeFiles: { ...listing(() => "cluster/unsafe-files"), rule: enough(listsInFolder) },
 } satisfies Record<string, Operation>;

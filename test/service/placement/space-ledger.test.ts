@@ -127,6 +127,8 @@ test("Dry run: predicts the bytes to copy and to free, the nodes and their remai
       bytesToFree: 0,
       copyTo: [4 * sizeBytes, 4 * sizeBytes],
       freeOn: [],
+      waitsFor: [],
+      lacksSource: false,
     },
   );
   assert.equal(replication.applied, before);

@@ -25,7 +25,9 @@ test("Every answer about a folder above the caller's own is marked, although no 
     for (const path of [
       "records?",
       "records?search=a&",
+      "records?minSize=0&",
       "usage?",
+      "usage?minSize=0&",
       "versions?",
       "versions?deleted=true&",
       `past?at=${to}&`,

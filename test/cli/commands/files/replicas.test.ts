@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
+import { minFreeBytes } from "../../../support/in-process-cluster.ts";
 import { temporaryFolder } from "../../../support/serve.ts";
 import { startCliUser } from "../../support/cli-user.ts";
 
@@ -48,4 +49,35 @@ test("Command line: a media type or a description that no file can have is repor
     const { stderr } = await run(["put", ".", ...option, "--json"], { folder });
     assert.equal(stderr.trimEnd().split("\n").length, 1, stderr);
   }
+});
+
+test("Command line: the wait for a folder polls no file, and names what is left at its limit", async (t) => {
+  const { api, client, run } = await startCliUser();
+  for (const name of ["a", "b", "c"]) await client.put(`photos/${name}`, name, { replicas: 2 });
+  api.cluster.takeDown(2);
+  const reads = t.mock.method(api.service, "record");
+  const { code, stdout, stderr } = await run(["replicas", "photos/", "3", "--wait-limit", "1"]);
+  assert.deepEqual([code, reads.mock.callCount(), stdout.match(/ of 3 replicas so far/g)?.length], [6, 0, 3]);
+  assert.deepEqual(stderr.match(/^error: .*/gm), ["error: photos/ (3 files lack replicas): not done after 1 s"]);
+  api.cluster.bringUp(2);
+  assert.equal((await run(["replicas", "photos/", "1", "--wait"])).code, 0);
+});
+
+test("Command line: a preview says when a replica cannot be made", async () => {
+  const { api, client, run } = await startCliUser();
+  const { cluster } = api;
+  const preview = async (name: string) => (await run(["replicas", name, "3", "--dry-run"])).stdout;
+  cluster.takeDown(2);
+  for (const name of ["a", "b", "c"]) await client.put(`photos/${name}`, name.repeat(1_000_000), { replicas: 2 });
+  for (const name of ["photos/a", "photos/"]) assert.match(await preview(name), /no replica can be made on n3 now/);
+  cluster.bringUp(2);
+  assert.match(await preview("photos/"), /^would copy 2\.9 MiB to n3\n$/);
+  cluster.freeBytes.set(cluster.node(2).id, minFreeBytes + 2_000_000);
+  assert.match(await preview("photos/"), /n3 would get 2\.9 MiB, but has space for about 1\.9 MiB/);
+  cluster.freeBytes.set(cluster.node(0).id, 0);
+  cluster.freeBytes.set(cluster.node(2).id, 0);
+  await client.put("alone", "only on n2", { replicas: 1 });
+  cluster.freeBytes.clear();
+  cluster.takeDown(1);
+  assert.match(await preview("alone"), /no replica of 1 file can be made now, because none is readable/);
 });

@@ -22,7 +22,6 @@ import { parseFileName } from "../../../../catalog/model/names.ts";
 import { recordTag } from "../../../../catalog/model/preconditions.ts";
 import { modifiedAtOf } from "../../../../catalog/model/record-updates.ts";
 import type { FileRecord } from "../../../../catalog/model/types.ts";
-import type { ListRequest } from "../../../../service/read/list-types.ts";
 import type { SearchRequest } from "../../../../service/read/search.ts";
 import { covers, requireConsent } from "../../../../service/request/consent.ts";
 import type { EditPlan, PlannedSpace } from "../../../../service/types.ts";
@@ -38,6 +37,7 @@ import { jsonHeaders, sendCompressed, sendJson } from "../../../response.ts";
 import { delayForRemote, sendJsonWithKeepAlive } from "../../../transfer/slow-response.ts";
 import { consequencesJson } from "../../consent.ts";
 import { clientRoute, optimisticRoute } from "../../declare-route.ts";
+import { fileFilterOf } from "../../file-filter.ts";
 import { authorFieldJson } from "../../json/author-json.ts";
 import { partialMark } from "../../json/partial-mark.ts";
 import { guestRecordJson, recordJson } from "../../json/record-json.ts";
@@ -191,7 +191,8 @@ export function editRoute({ service, config }: ApiOptions): Route {
     );
 }
 
-function editPlanJson({ replicas, bytesToCopy, bytesToFree, copyTo, freeOn }: EditPlan): EditPlanJson {
+function editPlanJson(plan: EditPlan): EditPlanJson {
+  const { replicas, bytesToCopy, bytesToFree, copyTo, freeOn, waitsFor, lacksSource } = plan;
   const plannedSpaceJson = ({ node, roomAfterBytes }: PlannedSpace) => ({
     node,
     roomAfter: roomAfterBytes === undefined ? null : approximateBytes(roomAfterBytes),
@@ -202,12 +203,14 @@ function editPlanJson({ replicas, bytesToCopy, bytesToFree, copyTo, freeOn }: Ed
     bytesToFree,
     copyTo: copyTo.map(plannedSpaceJson),
     freeOn: freeOn.map(plannedSpaceJson),
+    ...(waitsFor.length > 0 && { waitsFor: [...waitsFor] }),
+    ...(lacksSource && { lacksSource }),
   };
 }
 
 export function listRoute({ service, largeRequests }: RouteOptions): Route {
   return clientRoute("listRecords", "get", "/v1/records", ["s3:ListBucket", "s3:GetObject"])
-    .describe("List file records, ordered by name")
+    .describe("List or find file records, ordered by name")
     .problems("invalid-query")
     .query(recordsQuery)
     .respond({ 200: jsonResponse("One page of records", recordPage) }, async ({ exchange, grant, query }) => {
@@ -216,10 +219,12 @@ export function listRoute({ service, largeRequests }: RouteOptions): Route {
       await largeRequests.acquire(grant.share, response, largeResponseBytes);
       await exchange.throttle.next();
       const isAborted = () => response.destroyed;
-      const names = { grant, prefix, delimiter, after, limit, isAborted };
+      const filter = fileFilterOf(query, () => service.healthView());
+      if (filter !== undefined && delimiter !== undefined)
+        throw new DepositoError("invalid-query", "a filter finds files in all subfolders; leave out the delimiter");
+      const names = { grant, prefix, delimiter, after, limit, filter, isAborted };
       const texts = search === undefined ? words : [search, ...words];
-      const listRequest: ListRequest | SearchRequest =
-        texts.length === 0 ? names : { ...names, search: nameMatcher(texts) };
+      const listRequest: SearchRequest = texts.length === 0 ? names : { ...names, search: nameMatcher(texts) };
       const page = await service.list(listRequest);
       const rest: Omit<RecordPage, "records"> = {
         prefixes: [...page.prefixes],

@@ -7,6 +7,7 @@ import { RequestQueue } from "../../../admission/request-queue.ts";
 import { isoTime } from "../../../iso-time.ts";
 import type { ApiOptions } from "../../../options.ts";
 import { clientRoute } from "../../declare-route.ts";
+import { fileFilterOf } from "../../file-filter.ts";
 import { partialMark } from "../../json/partial-mark.ts";
 import type { Route } from "../../route.ts";
 
@@ -17,7 +18,7 @@ export function usageRoute({ service }: ApiOptions): Route {
   const queue = new RequestQueue(queueLimits);
   return clientRoute("readUsage", "get", "/v1/usage", ["s3:ListBucket"])
     .describe(
-      "Get the number and total size of the files under a prefix. With a delimiter, also get the totals per folder",
+      "Get the number and total size of the files under a prefix, or of those that pass a filter. With a delimiter, also get the totals per folder",
     )
     .problems("invalid-query")
     .query(listQuery)
@@ -25,7 +26,9 @@ export function usageRoute({ service }: ApiOptions): Route {
       const { prefix, delimiter, after, limit } = query;
       const isAborted = () => exchange.response.destroyed;
       await queue.acquire(grant.share, exchange.response);
-      const { folders, next, ...sums } = await service.usage({ grant, prefix, delimiter, after, limit, isAborted });
+      const filter = fileFilterOf(query, () => service.healthView());
+      const request = { grant, prefix, delimiter, after, limit, filter, isAborted };
+      const { folders, next, ...sums } = await service.usage(request);
       return {
         ...sums,
         folders: folders.map((folder) => ({ ...folder, modifiedAt: isoTime(folder.modifiedAt) })),
