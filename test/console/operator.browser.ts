@@ -100,6 +100,7 @@ test("Console: an operator manages nodes and clients; the dark theme, phone layo
     await page.getByRole("button", { name: "Go ahead" }).click();
     await page.locator("[data-node=n3]").waitFor({ state: "detached" });
     await page.getByRole("log").getByText("n3 left the cluster").waitFor();
+    for (const error of visitor.errors.splice(0)) assert.match(error, /status of 409/);
   });
 
   await t.test("the browser logged no errors, and sent requests to the node only", () => visitor.assertNoErrors());
