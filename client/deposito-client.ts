@@ -457,7 +457,10 @@ export class DepositoClient extends ClusterView {
     });
   }
 
-  /** Changes a file's metadata, such as its replica count or content type. The content stays the same. */
+  /**
+   * Changes a file's metadata, such as its replica count or content type. The content stays the same. With
+   * `replicas: "auto"`, the file follows its folder's rule again.
+   */
   async edit(name: string, change: EditRequest, options: EditOptions = {}): Promise<FileRecordJson> {
     const { ifMatch, ...others } = options;
     const headers = { "if-match": ifMatch };

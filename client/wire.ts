@@ -218,6 +218,10 @@ const recordFields = {
   sha256: z.string().regex(/^[0-9a-f]{64}$/),
   contentType: z.string(),
   replicas: z.int().min(1).meta({ description: "The requested number of replicas" }),
+  explicitReplicas: z.boolean().optional().meta({
+    description:
+      "True if `replicas` was chosen for this file, so that no rule changes it. Omitted if it comes from a rule or the default",
+  }),
   ...z.object(optionalMetadata).partial().shape,
   encryption: z.enum(["sse-s3", "sse-kms", "sse-c"]).optional().meta({
     description:
@@ -267,6 +271,13 @@ export type FileMetadataJson = z.infer<typeof partialMetadata>;
 /** The body of `PATCH /v1/records/{name}`. Omitted fields are unchanged. */
 export const editRequest = partialMetadata
   .extend({
+    replicas: z
+      .union([z.int(), z.literal("auto")], 'must be an integer or "auto"')
+      .optional()
+      .meta({
+        description:
+          "How many replicas to keep: from 1 to the number of nodes that store replicas. `auto` drops an explicit count, so that the file follows its folder's rule, or else gets the default",
+      }),
     name: z.string().optional().meta({ description: "The file's new name", example: "photos/2026/cat.jpg" }),
     overwrite: z.boolean().optional().meta({
       description:
@@ -654,6 +665,7 @@ const unsafeFile = z.object({
     .optional()
     .meta({ description: "Omitted for operators, because file names are private to each client" }),
   blob: z.string().meta({ description: "The blob id, which identifies the file's bytes in the nodes' logs" }),
+  earlier: z.boolean().optional().meta({ description: "True for a version in the trash, or a noncurrent S3 version" }),
   unfinished: z.literal(true).optional().meta({
     type: "boolean",
     description: "True for a part of an S3 multipart upload that was neither completed nor aborted",

@@ -12,9 +12,9 @@ import type { Output } from "./output.ts";
  */
 export function unsafeFileText(file: UnsafeFileJson, output: Output): string {
   const { texts } = output;
-  const { state, size, replicas, client, blob, unfinished } = file;
-  const { name = `${client} ${blob}${unfinished ? ` (${texts.unfinishedUpload})` : ""}` } = file;
+  const { state, size, replicas, client, blob, unfinished, earlier, name = `${client} ${blob}` } = file;
+  const kind = unfinished ? ` (${texts.unfinishedUpload})` : earlier ? ` (${texts.earlierVersion})` : "";
   const text = texts.fileStates[fileLabelKey(file)];
   const styledState = state === "safe" ? text : output.styled(state === "lost" ? "red" : "yellow", text);
-  return `${styledState}  ${presentReplicas(file)}/${replicas}  ${sizeText(size, texts.locale)}  ${name}`;
+  return `${styledState}  ${presentReplicas(file)}/${replicas}  ${sizeText(size, texts.locale)}  ${name}${kind}`;
 }

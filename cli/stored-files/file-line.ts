@@ -24,5 +24,5 @@ export function fileLine({ output }: Session, file: FileRecordJson): string {
   const size = sizeText(file.size, locale).padStart(sizeWidth);
   const padding = " ".repeat(Math.max(0, countWidthOf(output.texts) - count.length));
   const styledCount = isShort ? output.styled(isLost ? "red" : "yellow", count) : count;
-  return `${timeText(file.modifiedAt ?? file.updatedAt)}  ${size}  ${padding}${styledCount}  ${file.name}`;
+  return `${timeText(file.modifiedAt ?? file.updatedAt)}  ${size}  ${padding}${styledCount}${file.explicitReplicas ? "*" : " "} ${file.name}`;
 }

@@ -113,6 +113,7 @@ export const english = {
     `${folder} was not found as a source, so it is the destination; ${option} says that explicitly`,
   appPathSkipped: (path: string) =>
     `skipped ${path}, which holds deposito's own data; name it explicitly to include it`,
+  earlierVersion: "earlier version",
   unfinishedUpload: "part of an unfinished upload",
   remedies: {
     wait: "replication is in progress; check again later",
@@ -363,6 +364,7 @@ export const english = {
     exceptions: "with exceptions",
     write: "anyone may write",
   },
+  explicitCount: (count: number) => `${count} (explicit: no rule changes it)`,
   notVerifiedYet: "at creation",
   roles: { leader: "leader", voter: "voter", storage: "storage", learner: "learner" },
   memberships: {
@@ -528,7 +530,7 @@ export const english = {
     "file-too-large": "limits.maxFileBytes in the cluster's configuration sets the limit",
     "digest-mismatch": "the data was corrupted in transit or changed during the transfer; try again",
     "size-mismatch": "the file changed while it was being read; try again",
-    "replicas-out-of-range": "deposito status shows how many nodes there are",
+    "replicas-out-of-range": "deposito status shows how many nodes there are, and deposito rule ls shows the rules",
     "too-many-requests": "wait a moment, or send fewer concurrent requests",
     "no-quorum":
       "retry shortly; if it persists, deposito status with the admin token shows which nodes are down or behind",

@@ -114,6 +114,7 @@ export const portuguese: Texts = {
     `${folder} não foi encontrado como origem, portanto é o destino; ${option} indica isso explicitamente`,
   appPathSkipped: (path) =>
     `ignorado: ${path} contém dados do próprio deposito; informe esse caminho explicitamente para incluí-lo`,
+  earlierVersion: "versão anterior",
   unfinishedUpload: "parte de um upload incompleto",
   remedies: {
     wait: "a replicação está em andamento; verifique novamente mais tarde",
@@ -363,6 +364,7 @@ export const portuguese: Texts = {
     exceptions: "com exceções",
     write: "qualquer pessoa pode gravar",
   },
+  explicitCount: (count) => `${count} (explícito: nenhuma regra o altera)`,
   notVerifiedYet: "na criação",
   roles: { leader: "líder", voter: "votante", storage: "armazenamento", learner: "aprendiz" },
   memberships: {
@@ -523,7 +525,7 @@ export const portuguese: Texts = {
     "file-too-large": "limits.maxFileBytes na configuração do cluster define o limite",
     "digest-mismatch": "os dados foram corrompidos ou alterados durante a transferência; tente novamente",
     "size-mismatch": "o arquivo mudou durante a leitura; tente novamente",
-    "replicas-out-of-range": "deposito status mostra quantos nós há",
+    "replicas-out-of-range": "deposito status mostra quantos nós há, e deposito rule ls mostra as regras",
     "too-many-requests": "aguarde um pouco ou envie menos requisições simultâneas",
     "no-quorum":
       "tente de novo em instantes; se persistir, deposito status com o token de administração mostra os nós parados ou atrasados",

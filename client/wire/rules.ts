@@ -181,7 +181,7 @@ export const rulesPlan = z
     deleted: filesAndBytes,
     recounted: z
       .object({ files: nonNegativeInt, bytesToCopy: nonNegativeInt, bytesToFree: nonNegativeInt })
-      .meta({ description: "Files whose replica count would change" }),
+      .meta({ description: "Files and earlier versions whose replica count would change" }),
     kept: nonNegativeInt.meta({
       description:
         "Files that would keep a replica count different from the rules, because their count is explicit or they predate folder rules",

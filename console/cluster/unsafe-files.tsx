@@ -120,6 +120,7 @@ function FileTable({ title, files, error }: FileTableProps) {
                 ) : (
                   <a href={filesLink(file.name)}>{escapeUnprintable(file.name)}</a>
                 )}
+                {file.earlier && <small>{strings.earlier}</small>}
               </th>
               <td>{fileStates[fileLabelKey(file)]}</td>
               <td>{bytes(file.size)}</td>

@@ -70,6 +70,8 @@ export const filesEn = {
     verified: (when: string) => `verified ${when}`,
     notVerified: "verified on write",
     wanted: "Replica count",
+    explicit: "This count was chosen for this file, so no rule changes it.",
+    followRule: "Follow the folder's rule",
     fewer: "Fewer replicas",
     more: "More replicas",
     plan: {

@@ -75,6 +75,8 @@ export const filesPt: FilesText = {
     verified: (when) => `verificada ${when}`,
     notVerified: "verificada na gravação",
     wanted: "Número de réplicas",
+    explicit: "Este número foi escolhido para este arquivo, e nenhuma regra o altera.",
+    followRule: "Seguir a regra da pasta",
     fewer: "Menos réplicas",
     more: "Mais réplicas",
     plan: {

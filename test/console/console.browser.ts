@@ -82,6 +82,14 @@ test("Console: files are uploaded, changed, downloaded and deleted, and a node f
       .waitFor();
   });
 
+  await t.test("an explicit count is marked, and can be given back to the rule", async () => {
+    const note = page.getByText("This count was chosen for this file");
+    await note.waitFor();
+    await page.getByRole("button", { name: "Follow the folder's rule" }).click();
+    await page.getByRole("button", { name: "Keep 2 replicas" }).click();
+    await note.waitFor({ state: "detached" });
+  });
+
   await t.test("a download has the bytes that were uploaded", async () => {
     const [download] = await Promise.all([
       page.waitForEvent("download"),

@@ -125,9 +125,9 @@ export class Comparison {
     );
     assertSame(
       "replicas",
-      "of the files",
-      records.map(({ name, replicas }) => [name, replicas]),
-      files.map(({ name, replicas }) => [name, replicas]),
+      "name, count, is explicit",
+      records.map(({ name, replicas, explicitReplicas = false }) => [name, replicas, explicitReplicas]),
+      files.map(({ name, replicas, requestedReplicas }) => [name, replicas, requestedReplicas !== undefined]),
     );
     // A locked file stays on a remote that it should leave if no node can take the replica.
     const isDefined = ({ name, replicas }: { name: string; replicas: number }) =>

@@ -97,10 +97,7 @@ export class Model extends Store {
     this.actor = by;
     try {
       authorize(this, step, by);
-      refuseIf(
-        "replicas" in step && Number(step.replicas) > this.maxReplicas("to" in step ? step.to : step.name),
-        "too many replicas",
-      );
+      this.#checkCount(step);
       this.withinBucketQuotas(() => this.#change(step, by, response));
       this.#noteEdits(before.entries);
       forgetRecreatedBuckets(this);
@@ -313,15 +310,8 @@ export class Model extends Store {
         return this.#move(this.#file(step.name), step.to);
       case "delete":
         return this.remove(this.#file(step.name).name);
-      case "edit": {
-        const file = this.#file(step.name);
-        const html = step.html ?? file.html;
-        refuseIf(
-          this.isLocked(file) && (html !== file.html || (step.replicas ?? file.replicas) < file.replicas),
-          "locked",
-        );
-        return this.#edit(file, { html, requestedReplicas: step.replicas });
-      }
+      case "edit":
+        return this.#editRecord(step);
       case "restore":
         return restore(this, step, by);
       case "revertFile":
@@ -429,6 +419,7 @@ export class Model extends Store {
   /** The folder may have lost its remote since the upload began. */
   #requirePossibleCount({ name, content }: MultipartUpload): void {
     refuseIf(Number(content.requestedReplicas) > this.maxReplicas(name), "too many replicas");
+    refuseIf(this.isBelowFloor(content.requestedReplicas, name), "too few replicas");
   }
 
   /** The bucket must have room for an object of this name that is made of all the parts in the bucket. */
@@ -553,6 +544,22 @@ export class Model extends Store {
   /** An upload's public ACL is dropped where such ACLs are ignored. */
   #uploadConsent(name: Name, by: Actor): true | undefined {
     return this.#consent(name, by, this.isBlocked(name, "IgnorePublicAcls"));
+  }
+
+  #checkCount(step: Step): void {
+    if (!("replicas" in step) || step.replicas === "auto") return;
+    const name = "to" in step ? step.to : step.name;
+    refuseIf(Number(step.replicas) > this.maxReplicas(name), "too many replicas");
+    refuseIf(this.isBelowFloor(step.replicas, name), "too few replicas");
+  }
+
+  #editRecord(step: Step<"edit">): void {
+    const file = this.#file(step.name);
+    const html = step.html ?? file.html;
+    const replicas = step.replicas === "auto" ? this.countAfterReset(file) : step.replicas;
+    refuseIf(this.isLocked(file) && (html !== file.html || (replicas ?? file.replicas) < file.replicas), "locked");
+    this.#edit(file, { html, requestedReplicas: replicas });
+    if (step.replicas === "auto") file.requestedReplicas = undefined;
   }
 
   #edit(file: Version, { requestedReplicas, ...fields }: Partial<Content>): void {

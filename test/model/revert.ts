@@ -84,7 +84,8 @@ function applyChanges(store: Store, changes: readonly Change[], isInside: (name:
     const isPublic = store.staysPublic(source, name);
     const isS3Version = source.s3 !== undefined && store.bucket(source.name).versioned === true;
     const isNeeded = source.endedAt === undefined && changes.every((change) => change.name !== source.name);
-    const moves = isInside(source.name) && !isS3Version && !isNeeded;
+    const moves =
+      isInside(source.name) && !isS3Version && !isNeeded && !store.isBelowFloor(source.requestedReplicas, name);
     const requestedReplicas = moves ? source.requestedReplicas : store.countOfCopy(source, name);
     // What is not moved is copied, and a copy is a new file.
     const encryption = source.encryption ?? (moves ? undefined : store.defaultEncryption(name));

@@ -183,6 +183,22 @@ test("Model: a file that was deleted or replaced by a move does not leave with t
     }
 });
 
+test("Model: a rule's count is a floor for a key, `auto` returns to it, and the trash follows it down", async () => {
+  const outcomes: Outcomes = new Map();
+  const put = { operation: "put", name: "alpha/d/b", size: 1000 } as const;
+  const steps = [
+    { operation: "rule", folder: "alpha/", rules: { keepVersionsDays: 3, replicas: 3 } },
+    { ...put, replicas: 1, by: "folder" },
+    { ...put, replicas: 1 },
+    { operation: "edit", name: put.name, replicas: "auto", by: "folder" },
+    { ...put, size: 2000 },
+    { operation: "rule", folder: "alpha/", rules: { replicas: 1 } },
+    { operation: "restore", name: put.name, version: 0 },
+  ] as const;
+  assert.equal(await run(startNodes, steps, { outcomes }), undefined);
+  assert.deepEqual([outcomes.get("put: too few replicas"), outcomes.get("edit: ok")], [1, 1]);
+});
+
 test("Model: a deleted bucket returns with its settings, unless its name was used again", async () => {
   const [put, remove] = [
     { operation: "put", name: "alpha/a", size: 1000 },

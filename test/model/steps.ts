@@ -156,7 +156,7 @@ interface Operations {
   copy: { name: Name; to: Name };
   move: { name: Name; to: Name };
   delete: { name: Name };
-  edit: { name: Name; replicas?: number; html?: true };
+  edit: { name: Name; replicas?: number | "auto"; html?: true };
   restore: { name: Name; version: number };
   /** Reverts to the state `back` changes ago. */
   revertFile: { name: Name; back: number };
@@ -339,7 +339,7 @@ function kinds(has: (topic: Topic) => boolean, hasRemote = false): Record<Operat
     copy: [2, "files", { name, to: name }],
     move: [6, "files", { name, to: name }],
     delete: [3, "files", { name }],
-    edit: [2, "files", { name, replicas: sometimes(2, replicas), html: flag(2) }],
+    edit: [2, "files", { name, replicas: sometimes(2, fc.oneof(replicas, one("auto" as const))), html: flag(2) }],
     restore: [4, "history", { name, version }],
     revertFile: [2, "history", { name, back }],
     revertFolder: [5, "history", { folder, back }],

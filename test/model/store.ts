@@ -281,7 +281,28 @@ export class Store {
 
   /** The count that a copy of the version requests: its own, as far as the new name allows it. */
   countOfCopy({ requestedReplicas }: Version, to: Name): number | undefined {
-    return requestedReplicas && Math.min(requestedReplicas, this.maxReplicas(to));
+    const count = requestedReplicas && Math.min(requestedReplicas, this.maxReplicas(to));
+    return this.isBelowFloor(count, to) ? undefined : count;
+  }
+
+  /** Only the owner may change rules, and so only the owner may choose a lower count than they give. */
+  isBelowFloor(count: number | undefined, name: Name): boolean {
+    return this.actor !== "owner" && count !== undefined && count < this.#highestCount(name);
+  }
+
+  #highestCount(name: Name): number {
+    return Math.max(this.rule(name, "replicas") ?? 0, this.rule(name, "later")?.replicas ?? 0);
+  }
+
+  /** The count of a current file that has no explicit one. */
+  countAfterReset(file: Version): number {
+    return Math.min(this.#countByRule(file) ?? defaultReplicas, this.maxReplicas(file.name));
+  }
+
+  #countByRule({ name, depositedAt, modifiedAt }: Version): number | undefined {
+    const later = this.rule(name, "later");
+    const isAged = later !== undefined && this.#isOlder(Math.max(depositedAt, modifiedAt), later.afterDays);
+    return isAged ? later.replicas : this.rule(name, "replicas");
   }
 
   keepMs(entry: Aging, newer = 0): number {
@@ -380,6 +401,7 @@ export class Store {
 
   /** A replica count that was not explicitly requested is reset when the rules that set it stop applying. */
   countAfterMove({ name, requestedReplicas, replicas }: Version, to: Name): ReplicaCounts {
+    if (this.isBelowFloor(requestedReplicas, to)) return { requestedReplicas: undefined, replicas: defaultReplicas };
     const isSame = this.rule(name, "replicas") === this.rule(to, "replicas") && this.rule(name, "later") === undefined;
     return { requestedReplicas, replicas: isSame ? replicas : defaultReplicas };
   }
@@ -502,6 +524,7 @@ export class Store {
   maintain(isKept: (version: Version) => boolean): void {
     this.actor = undefined;
     for (const name of names) this.#applyRules(name);
+    for (const version of this.versions()) this.#lowerCount(version);
     for (const upload of this.unfinishedUploads()) {
       const days = this.rule(upload.name, "endUploadsAfterDays") ?? 0;
       if (days > 0 && upload.since + days * dayMs <= this.now) upload.outcome = "aborted";
@@ -545,14 +568,22 @@ export class Store {
     return Math.ceil(since / dayMs + days) * dayMs <= this.now;
   }
 
+  /** An earlier version follows a lowered count, but not a raised one. */
+  #lowerCount(version: Version): void {
+    const { name, endedAt, requestedReplicas } = version;
+    if (endedAt === undefined || requestedReplicas !== undefined || this.isLocked(version)) return;
+    if (this.rule(name, "replicas") !== undefined)
+      version.replicas = Math.min(version.replicas, this.#highestCount(name));
+  }
+
   #applyRules(name: Name): void {
     const file = this.current(name);
     if (file === undefined) return;
     const isOlder = (days: number) => this.#isOlder(Math.max(file.depositedAt, file.modifiedAt), days);
-    const [days = 0, later] = [this.rule(name, "deleteAfterDays"), this.rule(name, "later")];
+    const days = this.rule(name, "deleteAfterDays") ?? 0;
     const isDue = (rule: DatedRule) => (rule.date === undefined ? isOlder(Number(rule.days)) : rule.date <= this.now);
     if ((days > 0 && isOlder(days)) || matching(this.state, "files", file).some(isDue)) return this.remove(name);
-    const wanted = later !== undefined && isOlder(later.afterDays) ? later.replicas : this.rule(name, "replicas");
+    const wanted = this.#countByRule(file);
     if (wanted === undefined || file.requestedReplicas !== undefined) return;
     if (wanted > file.replicas || !this.isLocked(file)) file.replicas = wanted;
   }

@@ -265,6 +265,11 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
     ],
   },
   {
+    reason: "An uploader kept files with fewer replicas than their folder's owner believed.",
+    changelog: "cannot store fewer replicas than",
+    matches: [],
+  },
+  {
     reason: "A wide kind accepted losses that the operator had not seen.",
     changelog: "no longer takes `unsupported`",
     matches: [],

@@ -22,7 +22,7 @@ export function addLs(program: Command): void {
       .command("ls [prefix]")
       .summary("list files")
       .description(
-        "Lists the files whose names start with the prefix: modification time, size, replicas (2/3: one is missing; lost: none is left) and name.\n" +
+        "Lists the files whose names start with the prefix: modification time, size, replicas (2/3: one is missing; lost: none is left; 3*: the count is explicit, so no rule changes it) and name.\n" +
           "Each subfolder is shown as a single entry, such as photos/. The top level " +
           "shows each bucket's file count and size, and marks the folders that S3 does not list.",
       )

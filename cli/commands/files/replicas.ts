@@ -26,13 +26,18 @@ interface ReplicasOptions extends CommonOptions, WaitOptions {
   readonly dryRun?: boolean;
 }
 
+/** `auto` drops a file's explicit count. */
+type Count = number | "auto";
+
 export function addReplicas(program: Command): void {
   clusterCommand(
     withWait(
       program
         .command("replicas")
         .argument("<name>", "a file, or a folder ending with /")
-        .argument("<count>", "the new number of replicas", integerParser(1))
+        .argument("<count>", "the new number of replicas, or auto to follow the folder's rule again", (text) =>
+          text === "auto" ? text : integerParser(1)(text),
+        )
         .summary("change the replica count of a file or a folder")
         .description(
           "Changes the replica count of a file, or of every file in a folder.\n" +
@@ -41,10 +46,10 @@ export function addReplicas(program: Command): void {
       "wait until all replicas are stored",
     ).option("--dry-run", "only show what would be copied and freed, and where"),
     { "--dry-run": "always" },
-  ).run(async (session, name: string, count: number, options: ReplicasOptions) => {
+  ).run(async (session, name: string, count: Count, options: ReplicasOptions) => {
     session.useHints({ "invalid-query": session.output.texts.find.needsNewServer });
     const isFolder = name.endsWith("/");
-    await warnIfCold(session, count, [name]);
+    if (count !== "auto") await warnIfCold(session, count, [name]);
     if (options.dryRun === true) return (isFolder ? planFolder : plan)(session, name, count);
     return (isFolder ? changeFolder : change)(session, name, count, options);
   });
@@ -58,13 +63,14 @@ const folderHint = (folder: string): string => {
  * Prints how much data will be copied and freed, then changes the replica count of every file in the folder. The wait
  * starts after the last change, so that its limit leaves no file with the old count.
  */
-async function changeFolder(session: Session, folder: string, count: number, options: ReplicasOptions): Promise<void> {
+async function changeFolder(session: Session, folder: string, count: Count, options: ReplicasOptions): Promise<void> {
   const deadlineMs = performance.now() + waitMsOf(options);
   const client = session.batch();
   const { output } = session;
   const size = (byteCount: number) => sizeText(byteCount, output.texts.locale);
   const changed = { files: 0, bytesToCopy: 0, bytesToFree: 0 };
   const { files } = await scanPrefix(session, folder, (record) => {
+    if (count === "auto") return;
     changed.files += record.replicas === count ? 0 : 1;
     changed.bytesToCopy += record.size * Math.max(0, count - record.replicas);
     changed.bytesToFree += record.size * Math.max(0, record.replicas - count);
@@ -92,7 +98,7 @@ async function changeFolder(session: Session, folder: string, count: number, opt
 }
 
 /** Prints the total that changing every file in the folder would copy and free. */
-async function planFolder(session: Session, folder: string, count: number): Promise<void> {
+async function planFolder(session: Session, folder: string, count: Count): Promise<void> {
   const { output, signal } = session;
   const total = new PlanTotal();
   await scanPrefix(session, folder);
@@ -110,7 +116,7 @@ function printResult(session: Session, record: FileRecordJson): void {
   output.result(record, `${record.name}  ${replicasText(record, output.texts)}  ${nodes}`);
 }
 
-async function change(session: Session, name: string, count: number, options: ReplicasOptions): Promise<void> {
+async function change(session: Session, name: string, count: Count, options: ReplicasOptions): Promise<void> {
   const { output, signal } = session;
   const record = await withResolvedName(
     session,
@@ -124,7 +130,7 @@ async function change(session: Session, name: string, count: number, options: Re
   requireAllReplicas(session, latest, options);
 }
 
-async function plan(session: Session, name: string, count: number): Promise<void> {
+async function plan(session: Session, name: string, count: Count): Promise<void> {
   const { output, signal } = session;
   const result = await withResolvedName(
     session,

@@ -95,7 +95,10 @@ function RecordDetails({ record }: { readonly record: FileRecordJson }) {
             <strong>{fileStates[fileLabelKey(record)]}:</strong> {strings.remedies[remedyKey(record) ?? record.remedy]}
           </p>
         )}
-        {may("put", record.name) && <ReplicaCountEditor key={record.replicas} record={record} />}
+        {record.explicitReplicas && <p class="dim">{strings.explicit}</p>}
+        {may("put", record.name) && (
+          <ReplicaCountEditor key={`${record.replicas} ${record.explicitReplicas}`} record={record} />
+        )}
         <Placement record={record} />
       </section>
       <VersionHistory name={record.name} version={record.version} />

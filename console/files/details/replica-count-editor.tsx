@@ -1,6 +1,7 @@
 /**
  * The control in the file details panel that changes a file's replica count. Before the user confirms, it shows how
- * many bytes the change would copy or free on which nodes. It asks before it leaves the only copy on a remote.
+ * many bytes the change would copy or free on which nodes. It asks before it leaves the only copy on a remote. An
+ * explicit count can be given back to the folder's rule in the same way.
  */
 
 import { useState } from "preact/hooks";
@@ -18,17 +19,18 @@ import { useReplicaChoices } from "../use-replica-choices.ts";
 
 export function ReplicaCountEditor({ record }: { readonly record: FileRecordJson }) {
   const { name, replicas, version } = record;
-  const [wanted, setWanted] = useState(replicas);
+  const [wanted, setWanted] = useState<number | "auto">(replicas);
   const [isAsking, setAsking] = useState(false);
   const { error, run } = useAction();
   const { max, remotes, isKnown, error: rulesError } = useReplicaChoices([name]);
-  const isCold = wanted === 1 && remotes.length > 0;
   // Ask the node for a dry run each time the user picks a different count.
   const query = useQuery(String(wanted), async (signal) =>
     wanted === replicas ? undefined : await client.peek()?.planEdit(name, { replicas: wanted }, { signal }),
   );
   const { data, error: planError } = query.key === String(wanted) ? query : {};
   const plan = planError === undefined ? data : undefined; // after an error, `data` belongs to a previous count
+  const shown = wanted === "auto" ? (plan?.replicas ?? replicas) : wanted;
+  const isCold = shown === 1 && remotes.length > 0;
   const { file: strings } = text.value;
   const apply = async () => {
     const changed = await client.value?.edit(name, { replicas: wanted }, { ifMatch: `"v${version}"` });
@@ -37,14 +39,17 @@ export function ReplicaCountEditor({ record }: { readonly record: FileRecordJson
   return (
     <div class="count-editor">
       <div class="stepper" role="group" aria-label={strings.wanted}>
-        <Button aria-label={strings.fewer} disabled={wanted <= 1} onClick={() => setWanted(wanted - 1)}>
+        <Button aria-label={strings.fewer} disabled={shown <= 1} onClick={() => setWanted(shown - 1)}>
           <span aria-hidden="true">−</span>
         </Button>
-        <output>{count(wanted)}</output>
-        <Button aria-label={strings.more} disabled={wanted >= max} onClick={() => setWanted(wanted + 1)}>
+        <output>{count(shown)}</output>
+        <Button aria-label={strings.more} disabled={shown >= max} onClick={() => setWanted(shown + 1)}>
           <span aria-hidden="true">+</span>
         </Button>
       </div>
+      {record.explicitReplicas && wanted === replicas && (
+        <Button onClick={() => setWanted("auto")}>{strings.followRule}</Button>
+      )}
       {wanted !== replicas && (
         <>
           {plan !== undefined && <p class="plan">{describePlan(plan, text.value).join(" ")}</p>}
@@ -55,7 +60,7 @@ export function ReplicaCountEditor({ record }: { readonly record: FileRecordJson
             disabled={plan === undefined || !isKnown}
             onClick={() => (isCold ? setAsking(true) : void run(apply))}
           >
-            {strings.apply(wanted)}
+            {strings.apply(shown)}
           </Button>
         </>
       )}

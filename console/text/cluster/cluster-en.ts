@@ -33,6 +33,7 @@ export const clusterEn = {
     title: "Files that need attention",
     drainBlocked: (node: string) => `Files blocking the drain of ${node}`,
     file: "File",
+    earlier: "earlier version",
     state: "Status",
     size: "Size",
     replicas: "Replicas",

@@ -38,6 +38,7 @@ export const clusterPt: typeof clusterEn = {
     title: "Arquivos que precisam de atenção",
     drainBlocked: (node) => `Arquivos que impedem o esvaziamento de ${node}`,
     file: "Arquivo",
+    earlier: "versão anterior",
     state: "Status",
     size: "Tamanho",
     replicas: "Réplicas",

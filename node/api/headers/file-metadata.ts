@@ -7,7 +7,7 @@ import { isUtf8 } from "node:buffer";
 import type { IncomingHttpHeaders } from "node:http";
 import { z } from "zod";
 import { type MetadataField, metadataFields, metadataHeaderNames } from "../../../client/base/file-metadata.ts";
-import { type FileMetadataJson, type FileRecordJson, fileMetadata } from "../../../client/wire.ts";
+import { type EditRequest, type FileMetadataJson, type FileRecordJson, fileMetadata } from "../../../client/wire.ts";
 import { DepositoError } from "../../base/errors.ts";
 import { settingsErrorMap } from "../../base/settings-errors.ts";
 import { recordAttributes } from "../../catalog/model/attributes.ts";
@@ -19,6 +19,15 @@ type RecordAttribute = Exclude<MetadataField, "replicas" | "contentType">;
 export function metadataFromJson({ replicas, contentType, ...rest }: FileMetadataJson): FileMetadata {
   const attributes: Pick<FileAttributes, RecordAttribute> = rest;
   return { replicas, contentType, ...(Object.keys(attributes).length === 0 ? {} : { attributes }) };
+}
+
+/** The metadata of an edit, whose replica count may be `auto`. */
+export function editFromJson({ replicas, ...rest }: Omit<EditRequest, "name" | "overwrite">): {
+  readonly metadata: FileMetadata;
+  readonly resetsCount?: true;
+} {
+  if (replicas === "auto") return { metadata: metadataFromJson(rest), resetsCount: true };
+  return { metadata: metadataFromJson({ ...rest, replicas }) };
 }
 
 export function metadataJson(record: FileRecord): Pick<FileRecordJson, MetadataField> {

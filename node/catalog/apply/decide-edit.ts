@@ -5,8 +5,8 @@
 import type { LogIndex, NodeId, ReplicaCount } from "../../base/ids.ts";
 import type { CommandOf } from "../commands/command-types.ts";
 import { epochForAcl, staysPublic } from "../folders/public-access.ts";
-import { rulesOfClient } from "../folders/read-folders.ts";
-import { dueRuleAction } from "../folders/rule-actions.ts";
+import { rulesOf, rulesOfClient } from "../folders/read-folders.ts";
+import { countAfterReset, dueRuleAction, dueVersionCount } from "../folders/rule-actions.ts";
 import { withAttributes } from "../model/attributes.ts";
 import { type FileMetadata, mergeMetadata, pickReplicaCount, type StoredMetadata } from "../model/file-metadata.ts";
 import { hasFeature } from "../model/level.ts";
@@ -76,18 +76,41 @@ export function decideEdit(draft: Draft, context: FileContext, edit: Edit): Outc
   if (edit.isByRule !== true) return editInPlace(draft, context.index, file, edit);
   // Since the proposer read the rule, the rule may have changed or the client may have set an explicit replica count.
   const maxReplicas = maxReplicaCount(members, remoteByRule(draft, exemptLocked(draft, file, rules)));
+  if (file.ended !== undefined && hasFeature(level, "versionCounts"))
+    return lowerVersion(draft, file, edit, dueVersionCount(rules, file, maxReplicas));
   const now = { nowMs: expiryTime(edit), maxReplicas };
   const action = dueRuleAction(rulesOfClient(draft, client, name), file, now);
   const isDue = action?.type === "recount" && action.replicas === edit.replicas;
   return isDue ? editInPlace(draft, context.index, file, edit) : { type: "edited", record: file };
 }
 
+/** Changes only the count and the holders. Like a repair, it leaves the version's number and times alone. */
+function lowerVersion(draft: Draft, file: FileRecord, edit: Edit, replicas: ReplicaCount | undefined): Outcome {
+  if (replicas === undefined || replicas !== edit.replicas) return { type: "edited", record: file };
+  const { cappedFrom: _, ...kept } = file;
+  const record = { ...kept, replicas, holders: recountHolders(file, replicas, edit.ranking, draft.cluster) };
+  const refusal = refuseWeakening(file, record, edit);
+  if (refusal !== undefined) return refusal;
+  draft.changeFile(file, record);
+  return { type: "edited", record };
+}
+
+/** The file with the count of its folder in place of its own. */
+function withResetCount(draft: Draft, file: FileRecord, edit: Edit): FileRecord {
+  const { cappedFrom: _, ...kept } = file;
+  const now = { nowMs: expiryTime(edit), defaultReplicas: edit.defaultReplicas ?? file.replicas };
+  return { ...kept, ...countAfterReset(rulesOf(draft, file), file, now, draft.cluster.members) };
+}
+
 function editInPlace(draft: Draft, index: LogIndex, file: FileRecord, edit: Edit): Outcome {
-  const metadata = { ...mergeMetadata(file, edit), ...(edit.isByRule && { hasDefaultCount: edit.isByRule }) };
+  const counted = edit.resetsCount === true ? withResetCount(draft, file, edit) : file;
+  const metadata = { ...mergeMetadata(counted, edit), ...(edit.isByRule && { hasDefaultCount: edit.isByRule }) };
   const refusal = refuseWeakening(file, metadata, edit);
   if (refusal !== undefined) return refusal;
   const changeInfo = { index, at: edit.at, level: draft.cluster.level, isNewVersion: edit.isNewVersion ?? false };
-  const updated = withAclEpoch(draft, index, updateRecord(file, metadata, changeInfo), edit.attributes);
+  // A reset to the same number is no new version, and neither is making that number explicit.
+  const before = counted.replicas === file.replicas ? counted : file;
+  const updated = withAclEpoch(draft, index, updateRecord(before, metadata, changeInfo), edit.attributes);
   if (updated === file) return { type: "edited", record: file };
   const holders = recountHolders(file, updated.replicas, edit.ranking, draft.cluster);
   const record = followLock(draft, file, { ...updated, holders });
@@ -138,6 +161,7 @@ export function decideRestore(draft: Draft, context: FileContext, restore: Comma
 interface Relocation extends FileMetadata<ReplicaCount> {
   readonly ranking: readonly NodeId[];
   readonly defaultReplicas?: ReplicaCount | undefined;
+  readonly resetsCount?: true | undefined;
 }
 
 /**
@@ -218,9 +242,10 @@ function timeBeforeMove({ cluster }: Draft, source: FileRecord): string | undefi
   return isKept ? new Date(modifiedAtOf(source)).toISOString() : undefined;
 }
 
-function countAfterMove(draft: Draft, target: WriteTarget, source: FileRecord, { defaultReplicas }: Relocation) {
+function countAfterMove(draft: Draft, target: WriteTarget, source: FileRecord, change: Relocation) {
+  const { defaultReplicas, resetsCount } = change;
   const from = rulesOfClient(draft, target.client, originalName(source.name) ?? source.name);
-  if (keepsCountOnMove(source, from, target.rules)) return pickReplicaCount(source);
+  if (resetsCount !== true && keepsCountOnMove(source, from, target.rules)) return pickReplicaCount(source);
   return initialReplicaCount(target, undefined, defaultReplicas ?? source.replicas, draft.cluster.members);
 }
 

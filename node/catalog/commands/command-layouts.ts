@@ -284,6 +284,7 @@ const layouts: { readonly [T in Command["type"]]: CommandLayout<Extract<Command,
       isLimited: { number: 16, level: featureLevels.bucketOptions, ...flag },
       request: { number: 17, ...request },
       overwritesUpTo: { number: 18, level: featureLevels.folderMoves, ...logIndex },
+      resetsCount: { number: 19, level: featureLevels.countResets, ...flag },
     },
   },
   remove: {

@@ -286,7 +286,7 @@ export type Command =
       readonly countsAs?: "replaced" | undefined;
       /** The requester may shorten a retention in `governance` mode (`locks.ts`). */
       readonly bypassesGovernance?: true | undefined;
-      /** The replica count for a move into a folder that has no rule for it. */
+      /** The replica count for a move or a reset in a folder that has no rule for it. */
       readonly defaultReplicas?: ReplicaCount | undefined;
       /**
        * A new blob with the same bytes, for the new name. Needed to move a version that must stay in the history of its
@@ -295,6 +295,8 @@ export type Command =
       readonly copy?: (BlobInfo & { readonly copies: readonly Copy[] }) | undefined;
       /** The replica count comes from a folder rule. It is ignored if the file has an explicitly requested count. */
       readonly isByRule?: true | undefined;
+      /** The file drops its explicit count, and gets that of its folder's rule or else `defaultReplicas`. */
+      readonly resetsCount?: true | undefined;
     } & FileRequest)
   | ({
       readonly type: "remove";

@@ -4,9 +4,11 @@
  */
 
 import type { ReplicaCount } from "../../base/ids.ts";
+import type { StoredReplicaCount } from "../model/file-metadata.ts";
 import { ageStartOf } from "../model/record-updates.ts";
 import { sizeOf } from "../model/seal.ts";
-import type { FileRecord, WallMs } from "../model/types.ts";
+import type { FileRecord, MemberRecord, WallMs } from "../model/types.ts";
+import { cappedReplicaCount, defaultCountOf, dueReplicaCount } from "../placement/replica-count.ts";
 import { type Filterable, type FilteredRule, matchingRules } from "../tables/filtered-rules.ts";
 import type { Rules } from "../tables/rules.ts";
 
@@ -64,6 +66,40 @@ export function replicaCountByRule(
   nowMs: WallMs,
 ): ReplicaCount | undefined {
   return later !== undefined && isOlderThan(file, later.afterMs, nowMs) ? later.replicas : replicas;
+}
+
+/** The highest count that the rules give a file at any age; undefined if they give none. */
+export function highestCountByRule({ later, replicas }: Rules): ReplicaCount | undefined {
+  return later !== undefined && later.replicas > (replicas ?? 0) ? later.replicas : replicas;
+}
+
+/**
+ * The count that a file has without an explicit one. As for a new file, it is capped at the number of nodes and the
+ * file's remote.
+ */
+export function countAfterReset(
+  rules: Rules,
+  file: AgedFile & Pick<FileRecord, "remote">,
+  { nowMs, defaultReplicas }: { readonly nowMs: WallMs; readonly defaultReplicas: number },
+  members: readonly MemberRecord[],
+): StoredReplicaCount {
+  const wanted = replicaCountByRule(rules, file, nowMs) ?? defaultReplicas;
+  const onNodes = defaultCountOf(cappedReplicaCount(wanted, members), wanted);
+  return defaultCountOf(dueReplicaCount({ ...onNodes, remote: file.remote }, members), wanted);
+}
+
+/**
+ * The lower count that the rules of its name give a noncurrent version, if any. A rule by age lowers none, as at Amazon.
+ * No rule raises one, because those replicas would take the space of current files.
+ */
+export function dueVersionCount(
+  rules: Rules,
+  version: Pick<FileRecord, "replicas" | "hasDefaultCount">,
+  maxReplicas: number,
+): ReplicaCount | undefined {
+  const wanted = rules.replicas && highestCountByRule(rules);
+  if (wanted === undefined || version.hasDefaultCount !== true) return undefined;
+  return wanted < version.replicas && wanted <= maxReplicas ? wanted : undefined;
 }
 
 /** The action due at `nowMs`, if any. `maxReplicas` is the highest replica count that the cluster currently allows. */

@@ -264,6 +264,10 @@ export const featureLevels = {
   copiedMoves: 11,
   /** A deleted bucket's settings last as long as its trash (`folders/deleted-buckets.ts`). */
   deletedBuckets: 11,
+  /** An edit can drop a file's explicit replica count. */
+  countResets: 11,
+  /** A rule lowers the replica count of noncurrent versions too (`dueVersionCount`). */
+  versionCounts: 11,
 } as const satisfies Readonly<Record<string, number>>;
 
 export type Feature = keyof typeof featureLevels;

@@ -77,7 +77,7 @@ function historyFieldsOf(existing: FileRecord, name: FileName): Pick<FileRecord,
   return { earlier: [...earlier, { from: origin.at, to: ended.at, how: ended.how }].slice(-maxEarlierPeriods) };
 }
 
-/** Marks the file's current replica count as requested. Clients see no change, so the version stays the same. */
+/** Marks the file's current replica count as requested. No replica changes, so the version stays the same. */
 function withExplicitCount({ hasDefaultCount: _, cappedFrom: __, ...existing }: FileRecord): FileRecord {
   return existing;
 }

@@ -1,6 +1,7 @@
 /**
  * The leader's job that applies folder lifecycle rules to current files: it changes their replica count, or removes
- * them once they are old enough. Each action is an ordinary conditional edit or removal, so it is idempotent.
+ * them once they are old enough. It also lowers the count of noncurrent versions. Each action is an ordinary conditional
+ * edit or removal, so it is idempotent.
  *
  *   clients with rules ──► their folders with such rules ──► pages of files ──► edit, remove
  *
@@ -12,8 +13,10 @@
 import type { ClientId } from "../../base/ids.ts";
 import type { FileCommand } from "../../catalog/commands/command-types.ts";
 import { folderPages, foldersAlong, rulesIn, rulesOfClient } from "../../catalog/folders/read-folders.ts";
-import { dueRuleAction, type RuleAction } from "../../catalog/folders/rule-actions.ts";
+import { dueRuleAction, dueVersionCount, type RuleAction } from "../../catalog/folders/rule-actions.ts";
+import { hasFeature } from "../../catalog/model/level.ts";
 import { isLocked } from "../../catalog/model/locks.ts";
+import { noncurrentPrefixOf, originalName } from "../../catalog/model/names.ts";
 import { contentTag, recordTag } from "../../catalog/model/preconditions.ts";
 import { ageStartOf } from "../../catalog/model/record-updates.ts";
 import type { CatalogReader, FileRecord, WallMs } from "../../catalog/model/types.ts";
@@ -26,8 +29,8 @@ import { readRemotes, readRemoteTotals, remoteByRule } from "../../catalog/remot
 import { clientRange, fileRange } from "../../catalog/tables/keys.ts";
 import { listedFile } from "../../catalog/tables/listed-file.ts";
 import { rangePages } from "../../catalog/tables/range-pages.ts";
-import { clientOfRow, readClient } from "../../catalog/tables/read-rows.ts";
-import type { FolderRules } from "../../catalog/tables/rules.ts";
+import { clientOfRow, readClient, readLevel } from "../../catalog/tables/read-rows.ts";
+import type { FolderRules, Rules } from "../../catalog/tables/rules.ts";
 import type { AgeClock } from "../../consensus/cluster-clock.ts";
 import type { Replication } from "../../consensus/types.ts";
 import { proposeInBatches } from "../propose-batch.ts";
@@ -109,8 +112,8 @@ export class LifecycleScanner {
     const uploads = pending?.uploads ?? this.#uploadsFingerprint();
     const waiting = new Set(pending?.folders);
     const folders = yield* findFolders(cluster.catalog, clientId, prefixes);
-    for (const [at, folder] of folders.files.entries()) {
-      if (yield* this.#scanFolder(clientId, folder)) waiting.add(folder);
+    for (const [at, { folder, prefix }] of prefixesToScan(cluster.catalog, folders).entries()) {
+      if (yield* this.#scanPrefix(clientId, prefix)) waiting.add(folder);
       if ((at + 1) % foldersPerStep === 0) yield;
     }
     const notBeforeMs = pending?.notBeforeMs ?? nowMs + (clock.monotonicMs() - nowMs) * uploadPauseFactor;
@@ -132,17 +135,17 @@ export class LifecycleScanner {
   }
 
   /** Returns whether a file's count can be lowered only after its upload to a remote. */
-  async *#scanFolder(clientId: ClientId, folder: string): AsyncGenerator<void, boolean> {
+  async *#scanPrefix(clientId: ClientId, prefix: string): AsyncGenerator<void, boolean> {
     const { clock, cluster } = this.#options;
     let isWaiting = false;
-    for await (const rows of rangePages(cluster, fileRange(clientId, folder, undefined))) {
+    for await (const rows of rangePages(cluster, fileRange(clientId, prefix, undefined))) {
       const client = readClient(cluster.catalog, clientId);
       const nowMs = clock.wallMs();
       const commands = rows.flatMap((row) => {
         const file = listedFile(clientId, row);
-        const rules = rulesOfClient(cluster.catalog, client, file.name);
+        const rules = rulesOfClient(cluster.catalog, client, originalName(file.name) ?? file.name);
         const remote = remoteByRule(cluster.catalog, exemptLocked(cluster.catalog, file, rules));
-        const work = dueRuleAction(rules, file, { nowMs, maxReplicas: maxReplicaCount(cluster.members(), remote) });
+        const work = dueAction(rules, file, nowMs, maxReplicaCount(cluster.members(), remote));
         const isLowered = work?.type === "recount" && work.replicas < file.replicas;
         if (!isLowered || remote === undefined || (file.remote?.id === remote && file.remote.state === "present"))
           return (work && this.#commandFor(file, work, nowMs)) ?? [];
@@ -181,6 +184,21 @@ export class LifecycleScanner {
   }
 }
 
+/** Versions come last, so that a file which is deleted during the scan is found in one place or the other. */
+function prefixesToScan(catalog: CatalogReader, { files, counts }: Record<"files" | "counts", readonly string[]>) {
+  const counted = hasFeature(readLevel(catalog), "versionCounts") ? counts : [];
+  return [
+    ...files.map((folder) => ({ folder, prefix: folder })),
+    ...counted.map((folder) => ({ folder, prefix: noncurrentPrefixOf(folder) })),
+  ];
+}
+
+function dueAction(rules: Rules, file: FileRecord, nowMs: WallMs, maxReplicas: number): RuleAction | undefined {
+  if (originalName(file.name) === undefined) return dueRuleAction(rules, file, { nowMs, maxReplicas });
+  const replicas = dueVersionCount(rules, file, maxReplicas);
+  return replicas && { type: "recount", replicas };
+}
+
 function actsOnFiles({ replicas, later, removeAfterMs, filtered = [] }: FolderRules): boolean {
   return (replicas ?? later ?? removeAfterMs) !== undefined || filtered.some(({ deletes }) => deletes === "files");
 }
@@ -194,17 +212,18 @@ async function* findFolders(
   catalog: CatalogReader,
   clientId: ClientId,
   prefixes: readonly string[],
-): AsyncGenerator<void, Readonly<Record<"files" | "versions", readonly string[]>>> {
-  const [files, versions]: [string[], string[]] = [[], []];
+): AsyncGenerator<void, Readonly<Record<"files" | "counts" | "versions", readonly string[]>>> {
+  const [files, counts, versions]: [string[], string[], string[]] = [[], [], []];
   let pages = 0;
   for (const prefix of prefixes)
     for await (const rows of folderPages(catalog, clientId, [prefix])) {
       for (const rules of rulesIn(rows)) {
         const part = rules.folder.length < prefix.length ? prefix : rules.folder;
         if (actsOnFiles(rules)) files.push(part);
+        if (rules.replicas !== undefined) counts.push(part);
         if (countsVersions(rules)) versions.push(part);
       }
       if (++pages % foldersPerStep === 0) yield;
     }
-  return { files: outermost(files), versions: outermost(versions) };
+  return { files: outermost(files), counts: outermost(counts), versions: outermost(versions) };
 }

@@ -51,7 +51,7 @@ export type FileChange =
     }
   | ({ readonly type: "edit" } & Pick<
       EditRequest,
-      "name" | "metadata" | "newName" | "noOverwrite" | "overwritesUpTo" | "preconditions"
+      "name" | "metadata" | "resetsCount" | "newName" | "noOverwrite" | "overwritesUpTo" | "preconditions"
     >)
   | ({ readonly type: "remove"; readonly name: FileName; readonly preconditions: Preconditions } & Pick<
       RemoveRequest,

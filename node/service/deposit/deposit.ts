@@ -56,7 +56,10 @@ export async function deposit(options: DepositOptions, given: DepositRequest): P
     return await runChange(options.replication, request, {
       // Without the read barrier, an attempt may use a stale record. `pending-deposit.ts` therefore adds a precondition
       // to the command. If that precondition fails, the attempt is repeated. `run-change.ts` lists the exceptions.
-      needsBarrier: !body.isSmall || request.preconditions.ifNoneMatch?.type === "tags",
+      needsBarrier:
+        !body.isSmall ||
+        request.preconditions.ifNoneMatch?.type === "tags" ||
+        (request.metadata.replicas !== undefined && !request.grant.hasFullAccess),
       replay: (stored) => replayDeposit(options, request, stored, body),
       // `stored` is set for a retry whose first attempt succeeded, but whose replicas are no longer readable. The retry
       // stores the bytes again, and reports the first attempt's outcome.

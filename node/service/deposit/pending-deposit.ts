@@ -72,7 +72,7 @@ export class PendingDeposit {
     this.encryption = seal === undefined ? (request.encryption ?? encryptionFor(options, grant, name)) : undefined;
     this.request = mayReuseBlobs(request, this.encryption) ? request : { ...request, reusable: undefined };
     this.consistency = consistency;
-    this.count = parseFileCount(metadata.replicas, replication, { clientId: grant.clientId, name });
+    this.count = parseFileCount(metadata.replicas, replication, request);
     if (sizeBytes > limits.maxFileBytes) throw tooLarge(limits.maxFileBytes);
     const level = readLevel(replication.catalog);
     this.existing = this.current();

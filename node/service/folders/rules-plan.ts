@@ -8,7 +8,8 @@ import type { ClientId } from "../../base/ids.ts";
 import { defaultEncryption } from "../../catalog/folders/encryption.ts";
 import { isUploadTooOld } from "../../catalog/folders/idle-uploads.ts";
 import { readFolderRow } from "../../catalog/folders/read-folders.ts";
-import { dueRuleAction } from "../../catalog/folders/rule-actions.ts";
+import { dueRuleAction, dueVersionCount } from "../../catalog/folders/rule-actions.ts";
+import { hasFeature } from "../../catalog/model/level.ts";
 import { isLocked, lockedUntil } from "../../catalog/model/locks.ts";
 import { uploadTargetName } from "../../catalog/model/multipart-names.ts";
 import { type FileName, originalName } from "../../catalog/model/names.ts";
@@ -21,7 +22,7 @@ import { maxKeptNewest } from "../../catalog/tables/filtered-rules.ts";
 import type { KeyRange } from "../../catalog/tables/key-space.ts";
 import { fileRange } from "../../catalog/tables/keys.ts";
 import { listedFile } from "../../catalog/tables/listed-file.ts";
-import { readFile } from "../../catalog/tables/read-rows.ts";
+import { readFile, readLevel } from "../../catalog/tables/read-rows.ts";
 import { type FileRules, type Rules, rulesFor } from "../../catalog/tables/rules.ts";
 import { expiresAt, type Periods, periodUnder } from "../../catalog/versions/expiry.ts";
 import { NewerEntries, noncurrentEntries } from "../../catalog/versions/newer-entries.ts";
@@ -36,6 +37,7 @@ export interface RulesPlan {
   /** The number of files in the folder. */
   readonly files: number;
   readonly removed: { readonly files: number; readonly bytes: number };
+  /** Includes noncurrent versions. */
   readonly recounted: { readonly files: number; readonly bytesToCopy: number; readonly bytesToFree: number };
   /**
    * Files that keep a different replica count, because it was or may have been set explicitly, or because they are
@@ -71,7 +73,13 @@ type Options = ServiceOptions & { readonly throttle: Throttle };
 export async function planRules(options: Options, request: PlanRequest): Promise<RulesPlan> {
   const planner = new RemotePlanner(options.replication.catalog);
   const plain = { files: 0, versions: 0, bytes: 0 };
+  const recounted = { files: 0, bytesToCopy: 0, bytesToFree: 0 };
   const noteKept: NoteKept = (file, rules, newCount) => {
+    if (newCount !== undefined) {
+      const more = newCount - file.replicas;
+      recounted.files += 1;
+      recounted[more > 0 ? "bytesToCopy" : "bytesToFree"] += Math.abs(more) * file.blob.sizeBytes;
+    }
     planner.add(file, rules, newCount);
     const name = originalName(file.name) ?? file.name;
     if (file.blob.seal === undefined && defaultEncryption(options.replication.catalog, rules, name) !== undefined)
@@ -80,6 +88,7 @@ export async function planRules(options: Options, request: PlanRequest): Promise
   return {
     ...(await planFiles(options, request, noteKept)),
     versions: await planVersions(options, request, noteKept),
+    recounted,
     plain,
     uploads: await planUploads(options, request),
     remote: planner.finish(rulesFor(request.after.rules, request.folder)),
@@ -100,11 +109,10 @@ async function planFiles(
   options: Options,
   request: PlanRequest,
   noteKept: NoteKept,
-): Promise<Omit<RulesPlan, "versions" | "uploads" | "plain" | "remote">> {
+): Promise<Pick<RulesPlan, "files" | "removed" | "kept">> {
   const { replication } = options;
   const nowMs = options.clock.wallMs();
   const removed = { files: 0, bytes: 0 };
-  const recounted = { files: 0, bytesToCopy: 0, bytesToFree: 0 };
   let [files, kept] = [0, 0];
   for await (const file of recordsUnder(options, request, request.folder)) {
     const rules = rulesAfter(options, request, file);
@@ -119,13 +127,8 @@ async function planFiles(
       removed.files += 1;
       removed.bytes += sizeOf(file);
     }
-    if (work?.type === "recount" && !isForbidden) {
-      const more = work.replicas - file.replicas;
-      recounted.files += 1;
-      recounted[more > 0 ? "bytesToCopy" : "bytesToFree"] += Math.abs(more) * file.blob.sizeBytes;
-    }
   }
-  return { files, removed, recounted, kept };
+  return { files, removed, kept };
 }
 
 async function planVersions(
@@ -158,9 +161,23 @@ async function planVersions(
     // Newer versions may arrive at any time.
     const isShortened = (count: number) => expiryOf(version, after, count) < expiryOf(entry.record, before, count);
     if (isShortened(0) || isShortened(maxKeptNewest)) versions.shortened += 1;
-    noteKept(version, rulesAfter(options, request, version), undefined);
+    const rules = rulesAfter(options, request, version);
+    noteKept(version, rules, newVersionCount(options, rules, version, nowMs));
   }
   return versions;
+}
+
+function newVersionCount(
+  { replication }: Options,
+  rules: Rules,
+  version: FileRecord,
+  nowMs: WallMs,
+): number | undefined {
+  const { catalog } = replication;
+  const count = dueVersionCount(rules, version, maxReplicaCount(replication.members(), remoteByRule(catalog, rules)));
+  return count === undefined || isLocked(version, nowMs) || !hasFeature(readLevel(catalog), "versionCounts")
+    ? undefined
+    : count;
 }
 
 /**

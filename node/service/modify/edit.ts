@@ -9,6 +9,7 @@ import { invariant } from "../../base/invariant.ts";
 import { refuseByNewName, refuseMove, writeTargetOf } from "../../catalog/apply/prechecks.ts";
 import type { CommandOf } from "../../catalog/commands/command-types.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
+import { rulesOf } from "../../catalog/folders/read-folders.ts";
 import { matchesMetadata } from "../../catalog/model/file-metadata.ts";
 import { refuseByRecord } from "../../catalog/model/preconditions.ts";
 import type { FileRecord, Outcome } from "../../catalog/model/types.ts";
@@ -19,7 +20,7 @@ import { currentReplicaState } from "../health/file-health.ts";
 import type { ServiceOptions } from "../options.ts";
 import {
   type CountChange,
-  countAfterMove,
+  countFromFolder,
   planCountChange,
   planMovedCount,
   unchangedCount,
@@ -27,6 +28,7 @@ import {
 import { parseFileCount } from "../placement/replica-count.ts";
 import type { SpaceLedger } from "../placement/space-ledger.ts";
 import type { RetrieveOptions } from "../read/retrieve.ts";
+import { losesExplicitCount } from "../request/count-floor.ts";
 import type { EditRequest } from "../request/file-requests.ts";
 import { idempotencyKeyReused } from "../request/idempotency.ts";
 import { checkCarriedTags, checkMoveFromTrash, checkNewBucket, risksDeniedBucket } from "../request/implied-actions.ts";
@@ -56,6 +58,7 @@ const maxAttempts = 4;
 export async function edit(options: RetrieveOptions, ledger: SpaceLedger, given: EditRequest): Promise<FileRecord> {
   return withMaskedTags(options, restrictEdit(options.replication.catalog, given), (request) =>
     runChange(options.replication, request, {
+      needsBarrier: (request.metadata.replicas ?? request.newName) !== undefined && !request.grant.hasFullAccess,
       replay: (stored) => replayEdit(options, request, stored),
       attempt: (consistency) => attemptEdit(options, ledger, request, consistency),
     }),
@@ -66,7 +69,7 @@ export async function edit(options: RetrieveOptions, ledger: SpaceLedger, given:
 
 function replayEdit(options: ServiceOptions, request: EditRequest, stored: StoredSuccess): FileRecord | undefined {
   if (stored.type !== "edited") return undefined;
-  if (!matchesMetadata(stored.record, request.metadata))
+  if (!matchesMetadata(stored.record, request.metadata) || (request.resetsCount && !stored.record.hasDefaultCount))
     throw idempotencyKeyReused("already used for a different change");
   const { newName: name = stored.record.name } = request;
   return withCurrentHolders(options, { ...stored.record, name });
@@ -86,7 +89,7 @@ async function attemptEdit(
     // Do not copy bytes, or refuse to, based on a stale catalog.
     if (!consistency.isFresh && fileToCopy(replication.catalog, request.grant, request, clock.wallMs()) !== undefined)
       await consistency.confirm();
-    const outcome = await planAndPropose(options, ledger, request, consistency);
+    const outcome = await planAndPropose(options, ledger, withinCountFloor(options, request), consistency);
     if (outcome.type === "refused") throw redactQuotaError(request.grant, refusalError(outcome));
     if (outcome.type === "edited") return outcome.record;
     invariant(outcome.type === "bytes-needed", () => `editing ${request.name}: ${outcome.type}`);
@@ -125,13 +128,22 @@ async function planAndPropose(
   }
 }
 
+/** Makes a move drop an explicit count that its key may not take to the new name. */
+function withinCountFloor({ replication: { catalog } }: ServiceOptions, request: EditRequest): EditRequest {
+  const { grant, name, newName = name, metadata } = request;
+  if (newName === name || metadata.replicas !== undefined) return request;
+  const source = readFile(catalog, grant.clientId, name);
+  const target = { grant, name: newName, rules: rulesOf(catalog, { clientId: grant.clientId, name: newName }) };
+  return source !== undefined && losesExplicitCount(source, target) ? { ...request, resetsCount: true } : request;
+}
+
 function requestedCount({ replication }: ServiceOptions, request: EditRequest): ReplicaCount | undefined {
   const { grant, name, newName = name, metadata } = request;
-  return parseFileCount(metadata.replicas, replication, { clientId: grant.clientId, name: newName });
+  return parseFileCount(metadata.replicas, replication, { grant, name: newName });
 }
 
 function commandFor(options: ServiceOptions, request: EditRequest, ranking: readonly NodeId[]): CommandOf<"edit"> {
-  const { grant, name, metadata, isNewVersion, newName, noOverwrite, preconditions } = request;
+  const { grant, name, metadata, isNewVersion, newName, noOverwrite, preconditions, resetsCount } = request;
   const isMove = newName !== undefined;
   return {
     type: "edit",
@@ -140,13 +152,14 @@ function commandFor(options: ServiceOptions, request: EditRequest, ranking: read
     contentType: undefined,
     ...metadata,
     replicas: requestedCount(options, request),
+    resetsCount,
     isNewVersion,
     newName,
     noOverwrite,
     overwritesUpTo: request.overwritesUpTo,
     keepsNoncurrent: (isMove && grant.hasDocuments && grant.actorFor(newName).mayOnlyAdd) || undefined,
     isLimited: grant.sessionLimits && true,
-    defaultReplicas: isMove ? parseReplicaCount(options.defaultReplicas) : undefined,
+    defaultReplicas: isMove || resetsCount ? parseReplicaCount(options.defaultReplicas) : undefined,
     ranking,
     preconditions,
     at: options.clock.wallMs(),
@@ -160,7 +173,7 @@ function commandFor(options: ServiceOptions, request: EditRequest, ranking: read
 export async function planEdit(options: ServiceOptions, ledger: SpaceLedger, given: EditRequest): Promise<EditPlan> {
   return withMaskedTags(options, restrictEdit(options.replication.catalog, given), async (request) => {
     if (request.newName !== undefined) await checkNewBucket(options, request.grant, request.newName);
-    return await ledger.runPlan(() => buildEditPlan(options, ledger, request));
+    return await ledger.runPlan(() => buildEditPlan(options, ledger, withinCountFloor(options, request)));
   });
 }
 
@@ -199,7 +212,7 @@ function prepareEdit(
     refuseByRecord(request.preconditions, record, readLevel(replication.catalog)) ??
     refuseByNewName(replication.catalog, { ...request, clientId: record.clientId });
   if (refusal?.type === "refused") throw refusalError(refusal);
-  const stored = count === undefined ? countAfterMove(options, record, request.newName) : { replicas: count };
+  const stored = count === undefined ? countFromFolder(options, record, request) : { replicas: count };
   const { replicas } = stored ?? record;
   const at = options.clock.wallMs();
   const { grant, newName } = request;

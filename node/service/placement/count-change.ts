@@ -6,6 +6,7 @@
 import { type NodeId, parseReplicaCount, type ReplicaCount } from "../../base/ids.ts";
 import { initialReplicaCount, keepsCountOnMove } from "../../catalog/apply/prechecks.ts";
 import { rulesOfClient } from "../../catalog/folders/read-folders.ts";
+import { countAfterReset } from "../../catalog/folders/rule-actions.ts";
 import type { StoredReplicaCount } from "../../catalog/model/file-metadata.ts";
 import type { FileName } from "../../catalog/model/names.ts";
 import type { FileRecord } from "../../catalog/model/types.ts";
@@ -13,6 +14,7 @@ import { recountHolders } from "../../catalog/placement/replica-count.ts";
 import { replicaByRule, rulesOfVersion, withRemoteReplica } from "../../catalog/remotes/follow-rule.ts";
 import { readClient, readCluster } from "../../catalog/tables/read-rows.ts";
 import type { ServiceOptions } from "../options.ts";
+import type { EditRequest } from "../request/file-requests.ts";
 import { chooseNodes } from "./choose-nodes.ts";
 import type { SpaceLedger } from "./space-ledger.ts";
 
@@ -32,17 +34,20 @@ export function unchangedCount({ replicas, blob }: FileRecord): CountChange {
   return { replicas, sizeBytes: blob.sizeBytes, copyTo: [], freeOn: [], ranking: [] };
 }
 
-/** The replica count that a moved file gets from its new folder; undefined if it keeps its own. */
-export function countAfterMove(
-  { replication, defaultReplicas }: ServiceOptions,
+/** The replica count that a move or a reset gives a file from its folder; undefined if the file keeps its own. */
+export function countFromFolder(
+  { replication, defaultReplicas, clock }: ServiceOptions,
   record: FileRecord,
-  newName: FileName | undefined,
+  { newName = record.name, resetsCount }: Pick<EditRequest, "newName" | "resetsCount">,
 ): StoredReplicaCount | undefined {
   const { catalog } = replication;
-  if (newName === undefined) return undefined;
+  if (newName === record.name && resetsCount !== true) return undefined;
   const client = readClient(catalog, record.clientId);
   const rules = rulesOfClient(catalog, client, newName);
-  if (keepsCountOnMove(record, rulesOfClient(catalog, client, record.name), rules)) return undefined;
+  if (newName === record.name)
+    return countAfterReset(rules, record, { nowMs: clock.wallMs(), defaultReplicas }, replication.members());
+  if (resetsCount !== true && keepsCountOnMove(record, rulesOfClient(catalog, client, record.name), rules))
+    return undefined;
   const defaultCount = parseReplicaCount(defaultReplicas) ?? record.replicas;
   return initialReplicaCount({ rules }, undefined, defaultCount, replication.members());
 }

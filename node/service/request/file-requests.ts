@@ -132,6 +132,8 @@ export interface EditRequest extends RequestContext {
   readonly name: FileName;
   /** Omitted fields are unchanged. An empty attribute removes the existing one. */
   readonly metadata: FileMetadata;
+  /** The file drops its explicit replica count, and follows its folder's rule again. */
+  readonly resetsCount?: true | undefined;
   /** Creates a new version with a new time even if nothing else changes. */
   readonly isNewVersion?: true | undefined;
   /** Moves the file to this name, replacing any file that has it. */

@@ -264,7 +264,9 @@ export async function removalLimits(
 export function restrictEdit(catalog: CatalogView, request: EditRequest): EditRequest {
   const { grant, name, newName, metadata, isNewVersion } = request;
   const isMove = newName !== undefined && newName !== name;
-  const hasChanges = [newName, isNewVersion, ...Object.values(metadata)].some((value) => value !== undefined);
+  const hasChanges = [newName, isNewVersion, request.resetsCount, ...Object.values(metadata)].some(
+    (value) => value !== undefined,
+  );
   if (hasChanges) requireAction(grant, isMove ? "delete" : "put", name);
   if (isMove || !hasChanges || request.hidesRecord !== true) requireAction(grant, "get", name);
   requireConditions(grant, name, request.preconditions);

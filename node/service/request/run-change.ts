@@ -15,6 +15,7 @@
  * - The body is large or chunked, so it may be streamed and cannot be read again (`deposit/deposit.ts`).
  * - `If-None-Match` has ETags. Only unconditional requests get an added precondition (`deposit/deposit.ts`).
  * - The content type was detected, and would replace that of the existing file (`deposit/pending-deposit.ts`).
+ * - A restricted key names a replica count or moves a file. The log does not check the floor (`count-floor.ts`).
  * - The request has `If-Unmodified-Since`, which is translated from the record (`api/http/unmodified-since.ts`).
  */
 import { DepositoError, type ErrorCode, hasCode } from "../../base/errors.ts";

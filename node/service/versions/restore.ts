@@ -1,7 +1,7 @@
 /**
  * Makes a previous version the current file of a name again, for both file and folder reverts. Most versions are moved,
  * which copies no data. A version that must stay in place is copied instead: an S3 version, a locked file, or a file
- * outside the folder being reverted.
+ * outside the folder being reverted. So is a version whose replica count the key may not bring back (`count-floor.ts`).
  */
 import { DepositoError } from "../../base/errors.ts";
 import { parseReplicaCount } from "../../base/ids.ts";
@@ -18,6 +18,7 @@ import { remoteByRule } from "../../catalog/remotes/read-remotes.ts";
 import { isS3Version } from "../../catalog/versions/history-entries.ts";
 import { chooseNodes } from "../placement/choose-nodes.ts";
 import { type RetrieveOptions, retrievalOf } from "../read/retrieve.ts";
+import { countOfCopy, losesExplicitCount } from "../request/count-floor.ts";
 import type { DepositRequest } from "../request/file-requests.ts";
 import type { DepositResult, RequestContext } from "../types.ts";
 import type { VersionOptions } from "./options.ts";
@@ -32,7 +33,7 @@ export type RestoreOptions = VersionOptions &
 export function restoreCommand(
   options: RestoreOptions,
   source: FileRecord,
-  { name, within, seen }: Pick<CommandOf<"restore">, "name" | "within" | "seen">,
+  { grant, name, within, seen }: Pick<RequestContext, "grant"> & Pick<CommandOf<"restore">, "name" | "within" | "seen">,
 ): CommandOf<"restore"> | undefined {
   const at = options.clock.wallMs();
   const from = originalName(source.name) ?? source.name;
@@ -43,6 +44,8 @@ export function restoreCommand(
   if (source.ended === undefined && rulesOf(options.replication.catalog, source).s3Versions !== undefined)
     return undefined;
   const { clientId, blob, holders } = source;
+  const rules = rulesOf(options.replication.catalog, { clientId, name });
+  if (losesExplicitCount(source, { grant, name, rules })) return undefined;
   const { blobId, sizeBytes } = blob;
   // A ranking is needed only if the name changes, because only another folder can have a different replica count.
   const ranking =
@@ -71,7 +74,7 @@ export async function restoreByCopy(
   const isPublic = staysPublic(replication.catalog, source, request.name);
   const rules = rulesOf(replication.catalog, { clientId: source.clientId, name: request.name });
   const maxReplicas = maxReplicaCount(replication.members(), remoteByRule(replication.catalog, rules));
-  const replicas = source.hasDefaultCount === true ? undefined : Math.min(source.replicas, maxReplicas);
+  const replicas = countOfCopy(source, { grant: request.grant, name: request.name, rules }, maxReplicas);
   const { record } = await options.deposit({
     metadata: {
       replicas,

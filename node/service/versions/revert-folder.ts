@@ -103,7 +103,7 @@ function planStep(
   const sourceName = originalName(source.name) ?? source.name;
   const mustStay = isExact === true || losesGuardedTrash(catalog, grant, source, name);
   const within = mustStay ? undefined : grant.narrowPrefix(folder).find((each) => sourceName.startsWith(each));
-  const command = restoreCommand(options, source, { name, within, seen });
+  const command = restoreCommand(options, source, { grant, name, within, seen });
   const copy: CopyStep = { type: "copy", source, preconditions };
   if (command === undefined) return copy;
   return { type: "command", result: "reverted", command, ...(source.ended === undefined && { copy }) };

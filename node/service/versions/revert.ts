@@ -60,7 +60,7 @@ export async function revert(options: RestoreOptions, { confirm, ...request }: R
       if (loss?.type === "refused") throw refusalError(loss);
       if (needsFreeName) requireConsent(request.consent, await consequencesOfUndelete(options, grant, name));
       for (const bucket of await returnBucketOf(options, { grant, isDryRun: false }, name)) request.onBucket?.(bucket);
-      const command = restoreCommand(options, source, { name, seen });
+      const command = restoreCommand(options, source, { grant, name, seen });
       if (command === undefined) return await restoreByCopy(options, source, { ...changeContext, name });
       const outcome = await proposeChange(replication, command, changeContext, consistency);
       if (outcome.type === "refused") throw redactQuotaError(grant, refusalError(outcome));

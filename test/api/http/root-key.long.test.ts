@@ -103,6 +103,29 @@ test("Administrators: an operator's route hides the names that a Deny hides", as
   );
 });
 
+test("Administrators: an earlier version that lacks replicas has its file's name, unless a Deny hides versions", async () => {
+  const { http, service, cluster, asClient } = await start();
+  const grant = await service.authenticate(root);
+  const Statement = [{ Effect: "Deny", Action: "s3:ListBucketVersions", Resource: "arn:aws:s3:::docs" }];
+  await service.policies.set(grant, { name: "no-past", document: JSON.stringify({ Statement }) });
+  await service.users.add(grant, { name: "ana", password: root.secret, isAdministrator: true, policies: ["no-past"] });
+  await asClient.rules.set({ folder: "docs/", keepVersionsDays: 1 });
+  await asClient.put("docs/menu", "soup");
+  const record = readFile(cluster.node(0).replication.catalog, grant.clientId, parseFileName("docs/menu"));
+  await asClient.remove("docs/menu");
+  await cluster.loseReplicas(record ?? assert.fail());
+  for (const [id, name] of [
+    [root.clientId, "docs/menu"],
+    ["ana", undefined],
+  ] as const) {
+    const { body } = await http.get("/v1/cluster/unsafe-files").set({ authorization: basicOf(id, root.secret) });
+    assert.deepEqual(
+      unsafeFilePage.parse(body).files.map((file) => [file.name, file.earlier]),
+      [[name, true]],
+    );
+  }
+});
+
 test("Administrators: a demotion ends an operator's event stream", async () => {
   const { port, asClient } = await start();
   await asClient.addUser({ name: "ana", password: root.secret, rights: [], admin: true });

@@ -893,6 +893,7 @@ export const anyCommand: fc.Arbitrary<Command> = fc.oneof(
       isLimited: anyTrue,
       request: anyRequest,
       isByRule: fc.constant(true as const),
+      resetsCount: anyTrue,
       replaces: anyBlobId,
       countsAs: fc.constant("replaced" as const),
       seen: anyInteger.map(logIndex),

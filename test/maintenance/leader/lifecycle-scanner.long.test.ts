@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ReplicaCount } from "../../../node/base/ids.ts";
-import { parseFileName } from "../../../node/catalog/model/names.ts";
+import { noncurrentPrefixOf, parseFileName } from "../../../node/catalog/model/names.ts";
+import { fileRange } from "../../../node/catalog/tables/keys.ts";
+import { fileOfRow } from "../../../node/catalog/tables/read-rows.ts";
 import type { RulesChange } from "../../../node/catalog/tables/rules.ts";
 import { LifecycleScanner } from "../../../node/maintenance/leader/lifecycle-scanner.ts";
 import { InProcessCluster } from "../../support/in-process-cluster.ts";
@@ -87,6 +89,36 @@ test("Rules: a folder's default replica count applies to its files, except those
   await harness.rule("a/", { replicas: three });
   assert.deepEqual(await harness.pass(), ["edit a/usual"]);
   assert.deepEqual(await harness.replicasOf("a/usual", "a/asked"), [3, 1]);
+});
+
+test("Rules: earlier versions follow a lowered count as the dry run says, but not a raised one or one by age", async () => {
+  const harness = await LifecycleHarness.start();
+  const { cluster } = harness;
+  const { service, replication } = cluster.node(0);
+  await harness.rule("a/", { restorableMs: 30 * dayMs });
+  for (const text of ["1", "2"]) {
+    await cluster.deposit(0, "a/usual", Buffer.from(text));
+    await cluster.deposit(0, "a/asked", Buffer.from(text), { replicas: 2 });
+  }
+  const versions = async () => {
+    const range = fileRange(cluster.client, noncurrentPrefixOf("a/"), undefined);
+    return (await replication.catalog.range({ ...range, limit: 10 })).map(fileOfRow);
+  };
+  const before = await versions();
+  cluster.clock.advance(3 * dayMs);
+  await harness.rule("a/", { replicas: three, later: { afterMs: dayMs, replicas: one } });
+  await harness.pass();
+  assert.deepEqual(await versions(), before);
+
+  const plan = await service.rules.plan(cluster.grant, "a/", { replicas: one });
+  assert.deepEqual(plan.recounted, { files: 1, bytesToCopy: 0, bytesToFree: 1 });
+  await harness.rule("a/", { replicas: one });
+  cluster.clock.advance(60_000);
+  await harness.pass();
+  const [asked, usual] = await versions();
+  assert.deepEqual(asked, before[0]);
+  assert.deepEqual([usual?.replicas, usual?.holders.length], [1, 1]);
+  assert.deepEqual({ ...usual, replicas: 2, holders: before[1]?.holders }, before[1]);
 });
 
 for (const { down, drained } of [{ down: 1 }, { down: 2 }, { down: 2, drained: 1 }, { down: 1, drained: 0 }]) {

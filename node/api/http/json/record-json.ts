@@ -26,6 +26,7 @@ export function recordJson(service: RecordSource, record: FileRecord): FileRecor
     sha256,
     ...metadataJson(record),
     ...lockJson(record),
+    ...(record.hasDefaultCount !== true && { explicitReplicas: true }),
     ...(blob.seal && { encryption: encryptionNames[blob.seal.kind] }),
     ...(staysMasked(service.clusterKeys, blob.seal) && { masked: true }),
     version: record.version,

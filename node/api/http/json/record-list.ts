@@ -32,6 +32,7 @@ const prefixes = {
   health: json('",'),
 };
 const masked = json(',"masked":true');
+const explicitReplicas = json(',"explicitReplicas":true');
 const comma = json(",");
 
 /**
@@ -78,6 +79,7 @@ function writeFile(
     const fields = JSON.stringify({ ...attributesJson(file), ...lockJson(file) }).slice(1, -1);
     if (fields !== "") writer.raw(json(`,${fields}`));
   }
+  if (file.hasDefaultCount !== true) writer.raw(explicitReplicas);
   if (seal !== undefined) writer.raw(json(`,"encryption":"${encryptionNames[seal.kind]}"`));
   if (staysMasked(keys, seal)) writer.raw(masked);
   writer.raw(prefixes.version);

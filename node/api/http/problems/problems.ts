@@ -209,7 +209,7 @@ export const problems: Readonly<Record<ProblemCode, Problem>> = {
   "replicas-out-of-range": permanent(
     422,
     "The replica count is out of range",
-    "Request a count in the range given in the detail: from 1 to the number of nodes that store replicas.",
+    "Request a count in the range given in the detail: from 1 to the number of nodes that store replicas. A key that may not change rules cannot go below the folder's rule.",
   ),
   // Not 503, which makes tus clients restart the upload at once. After 423 they retry.
   "upload-unreachable": retryable(

@@ -22,6 +22,7 @@ import {
   type UploadSummary,
   writeUpload,
 } from "../../../service/multipart/upload-store.ts";
+import { requireCountFloor } from "../../../service/request/count-floor.ts";
 import { requireAttributes, requireDeposit, requireOpen } from "../../../service/request/permissions.ts";
 import { requireWholeFolders } from "../../../service/request/scan-scope.ts";
 import { admitAction } from "../auth/admit-action.ts";
@@ -74,16 +75,17 @@ export async function createUpload(options: S3Options, exchange: S3Exchange): Pr
   sendXml(exchange, "InitiateMultipartUploadResult", fields, checksumHeaders);
 }
 
-/** Fails before any part is sent if the key may not write this name, or is add-only and the object exists. */
+/** Fails before any part is sent if the key may not write this name or count, or is add-only and the object exists. */
 async function precheckDeposit(
   { service }: S3Options,
   exchange: S3Exchange,
-  { attributes }: FileMetadata,
+  { replicas, attributes }: FileMetadata,
 ): Promise<void> {
   const { grant } = exchange;
   const name = fileNameOf(exchange);
   requireDeposit(grant, name);
   requireAttributes(grant, "add", name, attributes);
+  requireCountFloor(replicas, { grant, name, rules: service.rules.of({ clientId: grant.clientId, name }) });
   if (grant.may("put", name)) return;
   const isFree = await service.record(grant, name, "add").then(
     () => false,

@@ -19,6 +19,23 @@ test("Command line: replicas of a folder prints a summary before it changes any 
   assert.equal((await run(["replicas", "photos/", "2", "--quiet"])).stderr, "");
 });
 
+test("Command line: ls and stat mark an explicit count, until `replicas NAME auto` drops it", async () => {
+  const { client, run } = await startCliUser();
+  for (const name of ["a", "b", "c"]) await client.put(`photos/${name}`, "x", { replicas: 1 });
+  const counts = async () => (await run(["ls", "photos/"])).stdout.match(/\d\*?(?= +photos)/g);
+  assert.match((await run(["stat", "photos/a"])).stdout, /1 \(explicit/);
+  assert.equal((await run(["replicas", "photos/a", "auto"])).code, 0);
+  assert.doesNotMatch((await run(["stat", "photos/a"])).stdout, /explicit/);
+  assert.deepEqual((await counts())?.slice(1), ["1*", "1*"]);
+  assert.match((await run(["replicas", "photos/", "auto", "--dry-run"])).stdout, /would copy 2 B/);
+  assert.equal((await run(["replicas", "photos/", "auto"])).code, 0);
+  const { records } = await client.page();
+  assert.deepEqual(
+    records.map(({ replicas, explicitReplicas }) => explicitReplicas ?? replicas),
+    [2, 2, 2],
+  );
+});
+
 test("Command line: an impossible replica count is reported once, not for each file", async (t) => {
   const { run } = await startCliUser();
   const folder = temporaryFolder(t);

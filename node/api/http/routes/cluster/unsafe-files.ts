@@ -24,8 +24,9 @@ const queueLimits = { concurrency: 2 };
 
 /** An operator gets every file, but a `Deny` can hide its name from an administrator. */
 function showsName(grant: Grant | undefined, { record: { clientId, name } }: UnsafeFile): boolean {
-  if (grant?.clientId !== clientId || isHidden(name)) return false;
-  return grant.isRoot || grant.mayAlso("list", originalName(name) ?? name, { isPrefix: false });
+  const shown = originalName(name) ?? name;
+  if (grant?.clientId !== clientId || isHidden(shown)) return false;
+  return grant.isRoot || grant.mayAlso("list", shown, { isPrefix: false, isVersion: shown !== name });
 }
 
 export function unsafeFilesRoute({ service, cursors }: RouteOptions): Route {
@@ -49,7 +50,9 @@ export function unsafeFilesRoute({ service, cursors }: RouteOptions): Route {
         );
         return {
           files: files.map((file) =>
-            named.has(file) ? { name: file.record.name, ...fileJson(file) } : fileJson(file),
+            named.has(file)
+              ? { name: originalName(file.record.name) ?? file.record.name, ...fileJson(file) }
+              : fileJson(file),
           ),
           next: next === undefined ? null : await cursors.seal(next),
           ...(grant && partialMark(grant, "")),
@@ -88,7 +91,13 @@ function parseBlobCursor(text: string | undefined) {
 
 function fileJson({ record, ...health }: UnsafeFile): UnsafeFileJson {
   const { clientId: client, name, blob, replicas } = record;
-  const isUnfinished = isHidden(name) && originalName(name) === undefined;
-  const unfinished = isUnfinished ? ({ unfinished: true } as const) : {};
-  return { client, blob: blob.blobId, ...unfinished, size: sizeOf(record), replicas, ...healthJson(health) };
+  const hiddenKind = originalName(name) === undefined ? ({ unfinished: true } as const) : { earlier: true };
+  return {
+    client,
+    blob: blob.blobId,
+    ...(isHidden(name) && hiddenKind),
+    size: sizeOf(record),
+    replicas,
+    ...healthJson(health),
+  };
 }

@@ -22,7 +22,7 @@ import type { Service } from "../../../../service/service.ts";
 import { largeResponseBytes } from "../../../admission/request-queue.ts";
 import type { Exchange } from "../../../exchange.ts";
 import { maxConditionLength, parsePreconditions } from "../../../headers/entity-tags.ts";
-import { metadataFromJson } from "../../../headers/file-metadata.ts";
+import { editFromJson, metadataFromJson } from "../../../headers/file-metadata.ts";
 import { sendCompressedJson } from "../../../response.ts";
 import { sendJsonWithKeepAlive } from "../../../transfer/slow-response.ts";
 import { batchContextOf } from "../../batch/batch-context.ts";
@@ -155,7 +155,7 @@ function parseChange(json: Exclude<ChangeJson, CopyJson>): FileChange {
   return {
     type: "edit",
     ...common,
-    metadata: metadataFromJson(metadata),
+    ...editFromJson(metadata),
     newName: newName === undefined ? undefined : parseFileName(newName),
     ...(overwrite === false ? { noOverwrite: true } : {}),
   };

@@ -9,6 +9,7 @@ import { DepositoError } from "../../../../base/errors.ts";
 import { type FileName, parseFileName } from "../../../../catalog/model/names.ts";
 import { contentTag } from "../../../../catalog/model/preconditions.ts";
 import type { CopyFields } from "../../../../service/batch/types.ts";
+import { countOfCopy } from "../../../../service/request/count-floor.ts";
 import { checkCarriedTags } from "../../../../service/request/implied-actions.ts";
 import type { Service } from "../../../../service/service.ts";
 import type { DepositResult, RequestContext } from "../../../../service/types.ts";
@@ -102,22 +103,20 @@ export async function describeCopy(
   { from, fromIfMatch, ...fields }: CopyRequestJson,
 ): Promise<CopyFields> {
   const source = await service.retrieve(context.grant, parseFileName(from));
-  const { contentType, replicas, hasDefaultCount } = source.record;
   const { ifMatch } = parsePreconditions({ "if-match": fromIfMatch });
   const tag = shownFileTag(service.clusterKeys, source.record);
   if (ifMatch !== undefined && !matchesTag(ifMatch, tag))
     throw new DepositoError("precondition-failed", `fromIfMatch: the entity tag of ${from} is now ${tag}`);
   checkCarriedTags(context.grant, source.record, context.name);
   const metadata = metadataFromJson(fields);
-  // The source's count may include a remote that the copy's folder does not have.
-  const { total } = service.rules.maxReplicasOf({ clientId: context.grant.clientId, name: context.name });
+  const file = { clientId: context.grant.clientId, name: context.name };
+  const target = { grant: context.grant, name: context.name, rules: service.rules.of(file) };
   return {
     ...copyDepositFields(response, source),
     version: { via: "copy" },
     metadata: {
-      // If the source has a default replica count, the copy gets the default of its own folder.
-      replicas: metadata.replicas ?? (hasDefaultCount === true ? undefined : Math.min(replicas, total)),
-      contentType: metadata.contentType ?? contentType,
+      replicas: metadata.replicas ?? countOfCopy(source.record, target, service.rules.maxReplicasOf(file).total),
+      contentType: metadata.contentType ?? source.record.contentType,
       attributes: {
         ...clearedAttributes,
         tags: {},

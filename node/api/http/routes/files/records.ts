@@ -30,7 +30,7 @@ import { largeResponseBytes, RequestQueue } from "../../../admission/request-que
 import type { Exchange } from "../../../exchange.ts";
 import { evaluateReadConditions, lastModifiedMs } from "../../../headers/conditions.ts";
 import { parsePreconditions, shownFileTag } from "../../../headers/entity-tags.ts";
-import { metadataFromJson } from "../../../headers/file-metadata.ts";
+import { editFromJson } from "../../../headers/file-metadata.ts";
 import type { ApiOptions } from "../../../options.ts";
 import { requestContextOf } from "../../../request-context.ts";
 import { jsonHeaders, sendCompressed, sendJson } from "../../../response.ts";
@@ -159,7 +159,7 @@ export function editRoute({ service, config }: ApiOptions): Route {
         const request = {
           ...context,
           name,
-          metadata: metadataFromJson(metadata),
+          ...editFromJson(metadata),
           newName,
           ...noOverwriteField,
           preconditions,
