@@ -7,6 +7,8 @@
 export interface Page {
   /** The page starts its server itself. */
   readonly startsServer?: true;
+  /** The page's `nginx` block is saved as `deposito.conf` before the first example. */
+  readonly runsNginx?: true;
   /** Names that the reader has to replace. */
   readonly placeholders?: Readonly<Record<string, string>>;
   /** What the text around a block assumes, or asks the reader to do first. */
@@ -40,6 +42,15 @@ const asAna = `exits() { local code=0; "\${@:2}" || code=$?; [ $code = $1 ]; }
 const tour = "test/support/tour.ts";
 const threeVoters = `eventually status_is '[.nodes[] | select(.membership == "voter")] | length == 3'`;
 const threeDisks = `export DEPOSITO_SERVER_DIR=/mnt/a; deposito server /mnt/a /mnt/b /mnt/c; ${threeVoters}`;
+const adminToken = 'export "$(grep ^DEPOSITO_ADMIN_TOKEN= /data/.deposito/secrets.env)"';
+/** nginx takes the machines in turn, so three requests on each name meet all of them. */
+const throughProxy = `for each in 1 2 3; do
+    curl -s "https://localhost:$(port 0 7)/photos/new" -T photos/cat.jpg -u "admin:$DEPOSITO_ROOT_PASSWORD" \\
+      --aws-sigv4 aws:amz:us-east-1:s3 -H x-amz-content-sha256:UNSIGNED-PAYLOAD
+  done
+  for each in 1 2 3; do
+    [ "$(curl -s "https://127.0.0.1:$(port 0 7)/v1/files/photos/new" -u "admin:$DEPOSITO_ROOT_PASSWORD")" = miaow ]
+  done`;
 
 export const pages: Readonly<Record<string, Page>> = {
   "docs/guide/01-install.md": {
@@ -404,6 +415,63 @@ export const pages: Readonly<Record<string, Page>> = {
       "deposito backup /mnt/b": "holds photos/cat.jpg miaow",
       "deposito restore": "deposito server /data; holds photos/cat.jpg miaow",
       "rclone copy --metadata --ignore": "holds pets/dog.jpg woof",
+    },
+  },
+  "docs/how-to/three-machines.md": {
+    startsServer: true,
+    runsNginx: true,
+    placeholders: {
+      ...Object.fromEntries(
+        [0, 1, 2].flatMap((machine) =>
+          [0, 1].map((each) => [`10.0.0.${machine + 1}:900${each}`, `127.0.0.1:$(port ${machine} ${each})`]),
+        ),
+      ),
+      "10.0.0.9:9700": "127.0.0.1:$(port 4 0)",
+      "10.0.0.": "127.0.0.",
+      "listen 443": "listen 127.0.0.1:$(port 0 7)",
+      "https://files.example.org": "https://127.0.0.1:$(port 0 7)",
+      "https://s3.example.org": "https://localhost:$(port 0 7)",
+      "/etc/letsencrypt/live/files.example.org/": "",
+      "s3.example.org": "localhost",
+      "--config settings.json": "--config settings.json --machine store-1",
+      "deposito lend /mnt/usb/backup --quota": "start 3 lend /mnt/usb/backup --quota",
+      "deposito lend": "start 4 lend",
+      "AWS_ACCESS_KEY_ID=… AWS_SECRET_ACCESS_KEY=…": "$(lent_line | sed 's| deposito .*||')",
+      "store-2 --wait": "store-2 --wait --force",
+      "deposito node remove store-4": "eventually deposito node remove store-4",
+      "deposito status --check": "eventually deposito status --check",
+    },
+    before: {
+      "deposito login https": `openssl req -x509 -newkey rsa:2048 -nodes -subj \\/CN=deposito -out fullchain.pem \\
+          -keyout privkey.pem -addext subjectAltName=DNS:localhost,IP:127.0.0.1
+        export CURL_CA_BUNDLE=fullchain.pem NODE_EXTRA_CA_CERTS=fullchain.pem
+        run_nginx deposito.conf
+        export DEPOSITO_SERVER_DIR= DEPOSITO_CLIENT_SECRET="$DEPOSITO_ROOT_PASSWORD"`,
+      "deposito login http:": `kill $nginx; wait $nginx; ${adminToken}`,
+      "deposito status": `lent_line() { "$NODE" "$MAIN" lend /mnt/usb/backup --show --json | jq -r .command; }
+        eval "$(lent_line) --backup" | sed -n 's|^recovery key: ||p' > key.txt`,
+      "deposito lend /mnt/usb/backup\n": `for each in 0 1 2 3; do stop $each; done
+        rm -r /data /mnt/store-2 /mnt/store-3`,
+      "deposito node remove store-3": `kill -KILL \${servers[2]}; wait \${servers[2]} || true; ${throughProxy}
+        join 2 store-4`,
+      "deposito rule set": `deposito replicas photos/cat.jpg 3 --wait; deposito rule set photos/ --versions 30d
+        echo woof | deposito put - --name photos/dog.jpg; deposito rm photos/dog.jpg`,
+    },
+    after: {
+      "cat > settings.json": `join() { start $1 server /mnt/$2 --machine $2 --join "$(json= deposito invite | sed -n 's|.*--join ||p')"; }
+        join 1 store-2; join 2 store-3; ${storedCat}; eventually status_is .failureCost.costsNothing`,
+      "deposito login https": `cmp cat.jpg photos/cat.jpg; ${throughProxy}`,
+      "deposito login http:": `unset DEPOSITO_CLIENT_SECRET DEPOSITO_ADMIN_TOKEN; holds photos/cat.jpg miaow
+        [[ $(deposito share photos/cat.jpg) == https://localhost:$(port 0 7)/* ]]
+        [[ $(deposito share photos/) == https://127.0.0.1:$(port 0 7)/* ]]
+        run_nginx deposito.conf`,
+      "export AWS": `${adminToken}
+        DEPOSITO_CLIENT_SECRET="$DEPOSITO_ROOT_PASSWORD" deposito login http://127.0.0.1:9001 --user admin --operator
+        unset DEPOSITO_ADMIN_TOKEN; holds photos/cat.jpg miaow; deposito node prune "$(node_id /data)" --force
+        join 1 store-2; join 2 store-3; eventually status_is .failureCost.costsNothing; eventually deposito status --check`,
+      "deposito node remove store-3": "status_is .failureCost.costsNothing",
+      "deposito node remove store-2": `status_is '.nodes | length == 1'; ${throughProxy}
+        holds photos/cat.jpg miaow; deposito undelete photos/ --force; holds photos/dog.jpg woof; deposito status --check`,
     },
   },
   "docs/reference/rules.md": {

@@ -15,11 +15,13 @@ import { temporaryFolder } from "../support/serve.ts";
 
 const prelude = readFileSync(join(import.meta.dirname, "shell.bash"), "utf8");
 const basicPrograms = [
+  "cat",
   "cmp",
   "cp",
   "curl",
   "date",
   "grep",
+  "id",
   "jq",
   "mkdir",
   "mv",
@@ -34,6 +36,7 @@ const clients = {
   aws: ["--version"],
   mc: ["--json", "--version"],
   minio: ["--version"],
+  nginx: ["-v"],
   rclone: ["version"],
   restic: ["version"],
 };
@@ -41,7 +44,7 @@ const clients = {
 /** A program that the script needs and this machine lacks. */
 export function findMissingClient(script: string): string | undefined {
   return Object.entries(clients).find(
-    ([client, probe]) => new RegExp(`^${client} `, "m").test(script) && spawnSync(client, probe).status !== 0,
+    ([client, probe]) => new RegExp(`^( *run_)?${client} `, "m").test(script) && spawnSync(client, probe).status !== 0,
   )?.[0];
 }
 
@@ -57,15 +60,17 @@ export function withStandIns(script: string, home: string, firstPort: number, we
     .replaceAll(/(?<=127\.0\.0\.1:)900([01])\b/g, (_, last) => String(firstPort + Number(last)))
     .replaceAll(/(?<=[ =])(?=\/(data|mnt)\b)/g, home);
   const ownAddress = new RegExp(
-    `^https?://127\\.0\\.0\\.1:(${firstPort}|${firstPort + 1}|${webhookPort}|\\$\\(port)\\b`,
+    `^https?://(127\\.0\\.0\\.1|localhost):(${firstPort}|${firstPort + 1}|${webhookPort}|\\$\\(port)\\b`,
   );
   const foreign = [
-    ...(here.match(/https?:\/\/\S+/g) ?? []).filter((url) => !ownAddress.test(url)),
+    // An nginx variable names an `upstream`, whose addresses are checked like any other.
+    ...(here.match(/(?!(?<=proxy_pass )http:\/\/\$)https?:\/\/\S+/g) ?? []).filter((url) => !ownAddress.test(url)),
     ...(here.match(/\b(?!127\.)\d+\.\d+\.\d+\.\S+/g) ?? []),
     ...(here.match(/(?<=[\s='"<>])\/\w\S*/g) ?? []).filter((path) => !path.startsWith(`${home}/`)),
   ];
   assert.deepEqual(foreign, [], `these need a stand-in: ${foreign.join(" ")}`);
-  return here;
+  // A configuration file expands nothing.
+  return here.replaceAll(/\$\(port (\d) (\d)\)/g, (_, machine, each) => String(firstPort + 8 * machine + Number(each)));
 }
 
 /** Runs the script with `main` as `deposito`, and then ends its servers. The output includes their logs. */
@@ -77,7 +82,7 @@ export async function runInNewHome(
   const home = temporaryFolder(t);
   mkdirSync(join(home, "mnt"));
   writeFileSync(join(home, ".curlrc"), "fail\n");
-  const firstPort = await freePortRange(32);
+  const firstPort = await freePortRange(40);
   const webhookPort = await listenOnFreePort(
     createServer((request, response) => request.resume().on("end", () => response.end())),
   );

@@ -27,8 +27,11 @@ function entryFor(block: string, entries: Readonly<Record<string, string>> = {})
   return Object.entries(entries).find(([start]) => block.startsWith(start))?.[1] ?? "";
 }
 
-export function runnableBlocksOf(root: string, file: string, { runBy, cannotRun }: Page): string[] {
-  return blocksOf(root, file).filter((block) => entryFor(block, { ...runBy, ...cannotRun }) === "");
+export function runnableBlocksOf(root: string, file: string, { runBy, cannotRun, runsNginx }: Page): string[] {
+  const blocks = blocksOf(root, file).filter((block) => entryFor(block, { ...runBy, ...cannotRun }) === "");
+  if (!runsNginx) return blocks;
+  const [, site = ""] = /^```nginx\n(.*?)^```/ms.exec(readFileSync(join(root, file), "utf8")) ?? [];
+  return [`cat > deposito.conf <<'END'\n${site}END\n`, ...blocks];
 }
 
 /** `rewrite` gets the commands of each block, but not what `page` puts around them. */

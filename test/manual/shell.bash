@@ -37,6 +37,19 @@ stop() {
   wait "${servers[$1]}"
 }
 
+# run_nginx FILE: starts nginx with that part of an `http` block, and returns when it listens. Sets `nginx` to its id.
+run_nginx() {
+  # When started as root, nginx looks up its compiled-in user, which may not exist on this machine.
+  echo "daemon off; master_process off; pid nginx.pid; user $(id -un) $(id -gn); events { }
+    http { access_log off; $(printf '%s_temp_path nginx-temp; ' client_body proxy fastcgi uwsgi scgi) include $1; }" >nginx.conf
+  (PATH=$REAL_PATH exec nginx -p "$HOME/" -c nginx.conf -e nginx.log) &
+  nginx=$!
+  until [ -e nginx.pid ]; do
+    kill -0 $nginx || return
+    sleep 0.2
+  done
+}
+
 # A reader leaves a command that does not end in its terminal, and goes on in another.
 deposito() {
   case "$*" in
