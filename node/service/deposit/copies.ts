@@ -67,6 +67,7 @@ export async function storeSmallCopies(
   const calls = await tryEach([...byNode.keys()], (node) => {
     const ofNode = byNode.get(node) as SmallCopy[];
     const blobs = ofNode.map(({ blob }) => blob);
+    if (node === options.self) return storeOn(options, node, blobs);
     const findSpare = () => {
       const found = ofNode.map(({ plan }) =>
         spareFor(options, plan, node, { holding: [...chosenNodes(plan), ...spares] }),
@@ -85,7 +86,7 @@ export async function storeSmallCopies(
     const failed: FailedCopy[] = [];
     for (const chosen of chosenNodes(plan)) {
       const call = calls.succeeded.find(({ target }) => target === chosen)?.result;
-      const [node, writeSequence] = [call?.node ?? chosen, call?.result.next().value];
+      const [node, writeSequence] = [call?.node ?? chosen, call?.writeSequences.next().value];
       if (writeSequence !== undefined) copies.push(copyOf(plan, { node, writeSequence }));
       else failed.push({ node, error: errorOf(chosen) ?? arrivedDamaged(options, node, blob) });
     }
@@ -107,7 +108,7 @@ export function storeOnSpares(
   durable: DurableCopies,
 ): Promise<DurableCopies> {
   return topUpCopies(options, plan, durable, async (node) => {
-    const [writeSequence] = await storeOn(options, node, [blob]);
+    const [writeSequence] = (await storeOn(options, node, [blob])).writeSequences;
     if (writeSequence === undefined) throw arrivedDamaged(options, node, blob);
     return writeSequence;
   });
@@ -260,14 +261,13 @@ async function storeOn(
   node: NodeId,
   blobs: readonly SmallBlob[],
   onLate?: () => void,
-): Promise<ArrayIterator<WriteSequence | undefined>> {
-  if (node !== self) {
-    const sizeBytes = blobs.reduce((sum, { bytes }) => sum + bytes.length, 0);
-    return (await delays.time(node, "store", peers.storeSmall(node, blobs), sizeBytes, onLate)).values();
-  }
-  return (await holder.storeSmall(blobs))
-    .map((result) => ("failed" in result ? undefined : result.writeSequence))
-    .values();
+): Promise<{ readonly node: NodeId; readonly writeSequences: ArrayIterator<WriteSequence | undefined> }> {
+  const sizeBytes = blobs.reduce((sum, { bytes }) => sum + bytes.length, 0);
+  const results =
+    node === self
+      ? (await holder.storeSmall(blobs)).map((result) => ("failed" in result ? undefined : result.writeSequence))
+      : await delays.time(node, "store", peers.storeSmall(node, blobs), sizeBytes, onLate);
+  return { node, writeSequences: results.values() };
 }
 
 function arrivedDamaged({ logger }: ServiceOptions, node: NodeId, { info }: SmallBlob): DepositoError {

@@ -66,9 +66,9 @@ export class CopyFanOut {
       const opened = await tryEach([...next], (node) =>
         repeatIfLate(this.#options, { node, call, findSpare: () => findSpare(node), discard: (sink) => sink.abort() }),
       );
-      const targets = opened.succeeded.map(({ result: { node, result: sink } }) => ({
+      const targets = opened.succeeded.map(({ result: sink }) => ({
         sink,
-        stopwatch: node === self ? undefined : delays.start(node, "upload"),
+        stopwatch: sink.node === self ? undefined : delays.start(sink.node, "upload"),
       }));
       this.#targets = [...this.#targets, ...targets];
       this.failed.push(...opened.failed.map(({ target, error }) => ({ node: target, error })));

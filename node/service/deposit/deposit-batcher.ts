@@ -77,29 +77,31 @@ export class DepositBatcher {
     this.#coalescer.recordBatchSize(writes.length);
     // Group the files of one archive upload (`request.batch`) together, and all other deposits by access key.
     const groups = Map.groupBy(writes, ({ deposit: { request } }) => request.batch ?? request.grant.keyId);
-    this.#storing = new Set([...groups.values()].flatMap(splitByLimits));
-    for (const batch of this.#storing) void this.#run(batch);
+    const batches = [...groups.values()].flatMap(splitByLimits).flatMap((batch) => this.#place(batch));
+    this.#storing = new Set(batches);
+    for (const batch of batches) void this.#run(batch);
   }
 
-  async #run(batch: readonly Write[]): Promise<void> {
+  /** Splits the batch if need be: a file with two replicas must not wait for a late node that one with three needs. */
+  #place(batch: readonly Write[]): readonly (readonly PlacedWrite[])[] {
     try {
-      // A file with two replicas must not wait for a late node that only a file with three needs.
-      const groups = Map.groupBy(placeBatch(this.#options, batch), ({ plan }) => latenessOf(this.#options, plan));
-      await Promise.all(groups.values().map((writes) => this.#store(writes)));
+      return [...Map.groupBy(placeBatch(this.#options, batch), ({ plan }) => latenessOf(this.#options, plan)).values()];
     } catch (error) {
       failAll(batch, error);
+      return [];
+    }
+  }
+
+  async #run(batch: readonly PlacedWrite[]): Promise<void> {
+    const fail = (error: unknown): void => failAll(batch, error);
+    try {
+      commitDeposits(this.#options, await storeBatch(this.#options, batch)).catch(fail);
+    } catch (error) {
+      fail(error);
     }
     // The next batch does not wait for the commit.
     this.#storing.delete(batch);
     if (this.#storing.size === 0 && this.#cancelHold !== undefined) this.#scheduleFlush();
-  }
-
-  async #store(writes: readonly PlacedWrite[]): Promise<void> {
-    const fail = (error: unknown): void => failAll(writes, error);
-    await storeBatch(this.#options, writes).then(
-      (stored) => void commitDeposits(this.#options, stored).catch(fail),
-      fail,
-    );
   }
 }
 

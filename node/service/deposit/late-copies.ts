@@ -60,14 +60,14 @@ export interface RepeatableCall<Result> {
 export async function repeatIfLate<Result>(
   { onFatal }: Pick<ServiceOptions, "onFatal">,
   { node, call, findSpare, discard }: RepeatableCall<Result>,
-): Promise<{ readonly node: NodeId; readonly result: Result }> {
-  const winner = Promise.withResolvers<{ readonly node: NodeId; readonly result: Result }>();
+): Promise<Result> {
+  const winner = Promise.withResolvers<Result>();
   let isWon = false;
   const run = async (target: NodeId, onLate?: () => void): Promise<void> => {
     const result = await call(target, onLate);
     if (isWon) return await discard?.(result);
     isWon = true;
-    winner.resolve({ node: target, result });
+    winner.resolve(result);
   };
   /** Nobody may be waiting for a call any more when it meets a bug. */
   const reportBug = (error: unknown): void => void (error instanceof DepositoError || onFatal(error));
