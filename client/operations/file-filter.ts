@@ -14,7 +14,7 @@ export interface FileFilter {
   readonly minSize?: number | undefined;
   /** In bytes, inclusive. */
   readonly maxSize?: number | undefined;
-  /** Modified at or after this time. A move or another replica count is no modification. */
+  /** Modified at or after this time. A move is a modification, and a new replica count is not. */
   readonly changedSince?: Date | undefined;
   /** Last modified before this time. */
   readonly changedBefore?: Date | undefined;

@@ -7,6 +7,7 @@ import type { CommandOf } from "../commands/command-types.ts";
 import { epochForAcl, staysPublic } from "../folders/public-access.ts";
 import { rulesOf, rulesOfClient } from "../folders/read-folders.ts";
 import { countAfterReset, dueRuleAction, dueVersionCount } from "../folders/rule-actions.ts";
+import { countReachesVersions } from "../folders/version-counts.ts";
 import { withAttributes } from "../model/attributes.ts";
 import { type FileMetadata, mergeMetadata, pickReplicaCount, type StoredMetadata } from "../model/file-metadata.ts";
 import { hasFeature } from "../model/level.ts";
@@ -86,7 +87,8 @@ export function decideEdit(draft: Draft, context: FileContext, edit: Edit): Outc
 
 /** Changes only the count and the holders. Like a repair, it leaves the version's number and times alone. */
 function lowerVersion(draft: Draft, file: FileRecord, edit: Edit, replicas: ReplicaCount | undefined): Outcome {
-  if (replicas === undefined || replicas !== edit.replicas) return { type: "edited", record: file };
+  const isReached = countReachesVersions(draft, file.clientId, originalName(file.name) ?? file.name);
+  if (!isReached || replicas === undefined || replicas !== edit.replicas) return { type: "edited", record: file };
   const { cappedFrom: _, ...kept } = file;
   const record = { ...kept, replicas, holders: recountHolders(file, replicas, edit.ranking, draft.cluster) };
   const refusal = refuseWeakening(file, record, edit);

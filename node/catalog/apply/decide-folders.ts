@@ -13,6 +13,7 @@ import { type KeptPeriod, readKeptPeriods } from "../folders/kept-periods.ts";
 import { guardPeriods, type PeriodRequest, requestOfChange, requestOfReplacement } from "../folders/periods.ts";
 import { exposes, withSubfolderEpoch } from "../folders/public-access.ts";
 import { foldersAround, foldersIn, readFolder, readFolderRow, rulesIn, rulesOf } from "../folders/read-folders.ts";
+import { isLowering } from "../folders/version-counts.ts";
 import { cancelBucketDeletion, putFolders, putKeptPeriods } from "../folders/write-folders.ts";
 import { hasFeature } from "../model/level.ts";
 import type { FileName } from "../model/names.ts";
@@ -172,11 +173,14 @@ function setRules(draft: Draft, before: Folder, command: CommandOf<"set-rules">)
   const remote = remoteByRule(draft, { remote: rules?.remote ?? inheritedRemote(draft, command) });
   const startsVersioning = before.rules?.s3Versions === undefined && rules?.s3Versions !== undefined;
   const dated = startsVersioning && hasFeature(draft.cluster.level, "separatePeriods") && { versionedAt: command.at };
+  const lowers =
+    isLowering(before.rules?.replicas, rules?.replicas) && hasFeature(draft.cluster.level, "versionCounts");
+  const row = { ...before, ...dated, ...(lowers && { countsVersions: lowers }) };
   return (
     refuseByRemote(draft, change.remote ?? undefined) ??
     refuseByCount(change.replicas ?? undefined, members, remote) ??
     refuseByCount(change.later?.replicas, members, remote) ??
-    refuseByVersioning(rules, change) ?? [{ ...before, ...dated, rules: rules && withVersionsKept(rules) }]
+    refuseByVersioning(rules, change) ?? [{ ...row, rules: rules && withVersionsKept(rules) }]
   );
 }
 

@@ -20,7 +20,7 @@ export { copiesToEncrypt, refuseLeavingRemote, refuseWeakerCopies } from "./deci
 export { refuseInvitation } from "./decide-invitations.ts";
 export { refuseRemoval } from "./decide-members.ts";
 export { wantedReplicaCount } from "./decide-raise-counts.ts";
-export { isEvictable } from "./destruction-guards.ts";
+export { isEvictable, refuseWeakening } from "./destruction-guards.ts";
 export {
   initialReplicaCount,
   keepsCountOnMove,

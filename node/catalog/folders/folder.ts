@@ -75,6 +75,8 @@ export interface Folder {
   readonly unchangedSince?: LogIndex | undefined;
   /** Set while the folder has a remote rule from level 9 or later. */
   readonly optOut?: OptOut | undefined;
+  /** Set while the folder's replica count reaches its noncurrent versions. See `version-counts.ts`. */
+  readonly countsVersions?: true | undefined;
 }
 
 /** See `remotes/opt-outs.ts`. */
@@ -140,6 +142,7 @@ const folderFields = new OptionalFields<Omit<Folder, "prefix">>({
   versionedAt: { number: 9, level: featureLevels.separatePeriods, ...integer },
   policy: { number: 10, level: featureLevels.exactPolicies, ...text(maxPolicyBytes) },
   optOut: { number: 11, level: featureLevels.optOuts, ...rowOf<OptOut>({ at: integer, isConfirmed: bool }) },
+  countsVersions: { number: 12, level: featureLevels.versionCounts, ...verbatim(flagOf) },
 });
 
 /** A folder with its prefix, inside another row. */

@@ -17,6 +17,7 @@ import { forgetBucket } from "./deleted-buckets.ts";
 import { bucketOf, encodeFolder, type Folder } from "./folder.ts";
 import { encodeKeptPeriods, type KeptPeriod } from "./kept-periods.ts";
 import { readFolderRow, readPrefixes } from "./read-folders.ts";
+import { withoutReach } from "./version-counts.ts";
 
 export function putFolder(draft: Draft, index: LogIndex, clientId: ClientId, folder: Folder): void {
   putFolders(draft, index, clientId, [folder]);
@@ -27,6 +28,10 @@ export function putFolders(draft: Draft, index: LogIndex, clientId: ClientId, fo
   const client = readClient(draft, clientId);
   if (client === undefined) return;
   const indexes = new Map<string, Set<string>>();
+  const losingCounts = folders.filter(
+    ({ prefix, rules }) =>
+      rules?.replicas === undefined && readFolderRow(draft, clientId, prefix)?.rules?.replicas !== undefined,
+  );
   let count: number | undefined;
   for (const folder of folders) {
     const added = putRow(draft, index, clientId, folder);
@@ -45,6 +50,7 @@ export function putFolders(draft: Draft, index: LogIndex, clientId: ClientId, fo
       folderIndexKey(clientId, bucket),
       prefixes.size === 0 ? undefined : encodeFields([...prefixes].sort(compareNames)),
     );
+  for (const { prefix } of losingCounts) putFolders(draft, index, clientId, withoutReach(draft, clientId, prefix));
 }
 
 /** Returns the change in the number of rows; undefined if the row exists neither before nor after. */

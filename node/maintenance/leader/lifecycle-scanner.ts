@@ -14,6 +14,7 @@ import type { ClientId } from "../../base/ids.ts";
 import type { FileCommand } from "../../catalog/commands/command-types.ts";
 import { folderPages, foldersAlong, rulesIn, rulesOfClient } from "../../catalog/folders/read-folders.ts";
 import { dueRuleAction, dueVersionCount, type RuleAction } from "../../catalog/folders/rule-actions.ts";
+import { countReachesVersions } from "../../catalog/folders/version-counts.ts";
 import { hasFeature } from "../../catalog/model/level.ts";
 import { isLocked } from "../../catalog/model/locks.ts";
 import { noncurrentPrefixOf, originalName } from "../../catalog/model/names.ts";
@@ -145,7 +146,7 @@ export class LifecycleScanner {
         const file = listedFile(clientId, row);
         const rules = rulesOfClient(cluster.catalog, client, originalName(file.name) ?? file.name);
         const remote = remoteByRule(cluster.catalog, exemptLocked(cluster.catalog, file, rules));
-        const work = dueAction(rules, file, nowMs, maxReplicaCount(cluster.members(), remote));
+        const work = dueAction(cluster.catalog, rules, file, nowMs, maxReplicaCount(cluster.members(), remote));
         const isLowered = work?.type === "recount" && work.replicas < file.replicas;
         if (!isLowered || remote === undefined || (file.remote?.id === remote && file.remote.state === "present"))
           return (work && this.#commandFor(file, work, nowMs)) ?? [];
@@ -193,10 +194,17 @@ function prefixesToScan(catalog: CatalogReader, { files, counts }: Record<"files
   ];
 }
 
-function dueAction(rules: Rules, file: FileRecord, nowMs: WallMs, maxReplicas: number): RuleAction | undefined {
-  if (originalName(file.name) === undefined) return dueRuleAction(rules, file, { nowMs, maxReplicas });
+function dueAction(
+  catalog: CatalogReader,
+  rules: Rules,
+  file: FileRecord,
+  nowMs: WallMs,
+  maxReplicas: number,
+): RuleAction | undefined {
+  const name = originalName(file.name);
+  if (name === undefined) return dueRuleAction(rules, file, { nowMs, maxReplicas });
   const replicas = dueVersionCount(rules, file, maxReplicas);
-  return replicas && { type: "recount", replicas };
+  return replicas && countReachesVersions(catalog, file.clientId, name) ? { type: "recount", replicas } : undefined;
 }
 
 function actsOnFiles({ replicas, later, removeAfterMs, filtered = [] }: FolderRules): boolean {

@@ -147,7 +147,7 @@ function refusePartlyDown(options: ServiceOptions, machine: string, members: rea
   throw new DepositoError(
     "node-mismatch",
     `the machine ${machine} has nodes that are down (${down.join(", ")}) and nodes that run (${running.join(", ")}), which may ` +
-      `be their replacement: first remove those that are down, with ${command}`,
+      `be their replacement: remove only those that are down, with ${command}; after that, the name stands for those that run`,
   );
 }
 

@@ -9,6 +9,7 @@ import { defaultEncryption } from "../../catalog/folders/encryption.ts";
 import { isUploadTooOld } from "../../catalog/folders/idle-uploads.ts";
 import { readFolderRow } from "../../catalog/folders/read-folders.ts";
 import { dueRuleAction, dueVersionCount } from "../../catalog/folders/rule-actions.ts";
+import { isLowering } from "../../catalog/folders/version-counts.ts";
 import { hasFeature } from "../../catalog/model/level.ts";
 import { isLocked, lockedUntil } from "../../catalog/model/locks.ts";
 import { uploadTargetName } from "../../catalog/model/multipart-names.ts";
@@ -23,7 +24,7 @@ import type { KeyRange } from "../../catalog/tables/key-space.ts";
 import { fileRange } from "../../catalog/tables/keys.ts";
 import { listedFile } from "../../catalog/tables/listed-file.ts";
 import { readFile, readLevel } from "../../catalog/tables/read-rows.ts";
-import { type FileRules, type Rules, rulesFor } from "../../catalog/tables/rules.ts";
+import { type FileRules, type Rules, rulesContaining, rulesFor } from "../../catalog/tables/rules.ts";
 import { expiresAt, type Periods, periodUnder } from "../../catalog/versions/expiry.ts";
 import { NewerEntries, noncurrentEntries } from "../../catalog/versions/newer-entries.ts";
 import { staysInHistory } from "../../catalog/versions/write-history.ts";
@@ -162,9 +163,20 @@ async function planVersions(
     const isShortened = (count: number) => expiryOf(version, after, count) < expiryOf(entry.record, before, count);
     if (isShortened(0) || isShortened(maxKeptNewest)) versions.shortened += 1;
     const rules = rulesAfter(options, request, version);
-    noteKept(version, rules, newVersionCount(options, rules, version, nowMs));
+    noteKept(
+      version,
+      rules,
+      lowersCountOf(request, version) ? newVersionCount(options, rules, version, nowMs) : undefined,
+    );
   }
   return versions;
+}
+
+/** Whether the request lowers the very count that applies to the version (`version-counts.ts`). */
+function lowersCountOf({ folder, before, after }: PlanRequest, { name }: FileRecord): boolean {
+  const applying = rulesContaining(after.rules, originalName(name) ?? name).findLast(({ replicas }) => replicas);
+  const previous = before.rules.find((rules) => rules.folder === folder);
+  return applying?.folder === folder && isLowering(previous?.replicas, applying.replicas);
 }
 
 function newVersionCount(

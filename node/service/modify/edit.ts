@@ -6,11 +6,12 @@
 import { DepositoError } from "../../base/errors.ts";
 import { type NodeId, parseReplicaCount, type ReplicaCount } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
-import { refuseByNewName, refuseMove, writeTargetOf } from "../../catalog/apply/prechecks.ts";
+import { refuseByNewName, refuseMove, refuseWeakening, writeTargetOf } from "../../catalog/apply/prechecks.ts";
 import type { CommandOf } from "../../catalog/commands/command-types.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import { rulesOf } from "../../catalog/folders/read-folders.ts";
 import { matchesMetadata } from "../../catalog/model/file-metadata.ts";
+import { hasFeature } from "../../catalog/model/level.ts";
 import { refuseByRecord } from "../../catalog/model/preconditions.ts";
 import type { FileRecord, Outcome } from "../../catalog/model/types.ts";
 import { readFile, readLevel } from "../../catalog/tables/read-rows.ts";
@@ -131,7 +132,9 @@ async function planAndPropose(
 /** Makes a move drop an explicit count that its key may not take to the new name. */
 function withinCountFloor({ replication: { catalog } }: ServiceOptions, request: EditRequest): EditRequest {
   const { grant, name, newName = name, metadata } = request;
-  if (newName === name || metadata.replicas !== undefined) return request;
+  // Below that level the command would be refused, and a node of the last release lets such a move pass anyway.
+  if (newName === name || metadata.replicas !== undefined || !hasFeature(readLevel(catalog), "countResets"))
+    return request;
   const source = readFile(catalog, grant.clientId, name);
   const target = { grant, name: newName, rules: rulesOf(catalog, { clientId: grant.clientId, name: newName }) };
   return source !== undefined && losesExplicitCount(source, target) ? { ...request, resetsCount: true } : request;
@@ -216,6 +219,8 @@ function prepareEdit(
   const { replicas } = stored ?? record;
   const at = options.clock.wallMs();
   const { grant, newName } = request;
+  const weakening = isDryRun ? refuseWeakening(record, { ...record, replicas }, { at }) : undefined;
+  if (weakening?.type === "refused") throw refusalError(weakening);
   if (newName === undefined || newName === record.name)
     return stored === undefined ? unchangedCount(record) : planCountChange(options, ledger, record, replicas);
   const loss = refuseUndecryptableSource(options, record, readFile(replication.catalog, record.clientId, newName));

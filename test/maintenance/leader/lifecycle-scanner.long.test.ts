@@ -121,6 +121,29 @@ test("Rules: earlier versions follow a lowered count as the dry run says, but no
   assert.deepEqual({ ...usual, replicas: 2, holders: before[1]?.holders }, before[1]);
 });
 
+test("Rules: earlier versions keep their replicas when their folder's count is removed, although the outer one is lower", async () => {
+  const harness = await LifecycleHarness.start();
+  const { cluster } = harness;
+  const { service, replication } = cluster.node(0);
+  await harness.rule("a/", { replicas: three, restorableMs: 30 * dayMs });
+  for (const text of ["1", "2"]) await cluster.deposit(0, "a/file", Buffer.from(text));
+  const countsAfterPass = async () => {
+    cluster.clock.advance(dayMs);
+    await harness.pass();
+    const range = fileRange(cluster.client, noncurrentPrefixOf("a/"), undefined);
+    return (await replication.catalog.range({ ...range, limit: 10 })).map((row) => fileOfRow(row).replicas);
+  };
+  await harness.rule("", { replicas: one });
+  assert.deepEqual(await countsAfterPass(), [3]);
+
+  const plan = await service.rules.plan(cluster.grant, "a/", { replicas: null });
+  assert.equal(plan.recounted.files, 1, "only the current file");
+  await harness.rule("a/", { replicas: null });
+  assert.deepEqual(await countsAfterPass(), [3]);
+  await harness.rule("", { replicas: one });
+  assert.deepEqual(await countsAfterPass(), [3], "a script that repeats the outer rule lowers nothing");
+});
+
 for (const { down, drained } of [{ down: 1 }, { down: 2 }, { down: 2, drained: 1 }, { down: 1, drained: 0 }]) {
   const besides = drained === undefined ? "" : `, while node ${drained} is drained,`;
   test(`Rules: lowering the replica count just after node ${down} went down${besides} leaves a readable replica`, async () => {

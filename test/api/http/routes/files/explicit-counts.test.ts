@@ -103,4 +103,5 @@ test("Counts: `auto` needs the right to write, and does not lower a locked file"
   const reader = new DepositoClient({ endpoints, clientId, secret });
   await assert.rejects(reader.edit("free/a", { replicas: "auto" }), { slug: "forbidden" });
   await assert.rejects(owner.edit("vault/a", { replicas: "auto" }), { message: /locked/ });
+  await assert.rejects(owner.planEdit("vault/a", { replicas: "auto" }), { message: /locked/ });
 });

@@ -1,0 +1,29 @@
+/**
+ * Decides whether a folder's replica count reaches its noncurrent versions. It does so only after a request has lowered
+ * it, because no rule ever raises a version's count again.
+ *
+ * Suppose that `/` has one replica and `ledger/` three. Deleting the bucket `ledger` removes its rule, so `/` then
+ * covers the files in its trash. Nobody has asked to destroy two of their replicas, so that removal ends the reach of `/`.
+ */
+
+import type { ClientId, ReplicaCount } from "../../base/ids.ts";
+import type { CatalogView } from "../model/types.ts";
+import type { Folder } from "./folder.ts";
+import { enclosingRows } from "./read-folders.ts";
+
+/** A folder's first count may be lower than the one that its files had. */
+export function isLowering(before: ReplicaCount | undefined, after: ReplicaCount | undefined): boolean {
+  return after !== undefined && (before === undefined || after < before);
+}
+
+/** Whether the count that applies to this name also applies to its noncurrent versions. */
+export function countReachesVersions(view: CatalogView, clientId: ClientId, name: string): boolean {
+  const rows = enclosingRows(view, clientId, name);
+  return rows.findLast(({ rules }) => rules?.replicas !== undefined)?.countsVersions === true;
+}
+
+/** The rows to write once the folder `prefix` has lost its count: its own, and those that enclose it. */
+export function withoutReach(view: CatalogView, clientId: ClientId, prefix: string): readonly Folder[] {
+  const reaching = enclosingRows(view, clientId, prefix).filter(({ countsVersions }) => countsVersions);
+  return reaching.map((row) => ({ ...row, countsVersions: undefined }));
+}
