@@ -365,6 +365,7 @@ export const english = {
     write: "anyone may write",
   },
   explicitCount: (count: number) => `${count} (explicit: no rule changes it)`,
+  followedCount: (count: number) => `${count} (follows the folder's rule, or else the default)`,
   notVerifiedYet: "at creation",
   roles: { leader: "leader", voter: "voter", storage: "storage", learner: "learner" },
   memberships: {

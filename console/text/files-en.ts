@@ -71,6 +71,9 @@ export const filesEn = {
     notVerified: "verified on write",
     wanted: "Replica count",
     explicit: "This count was chosen for this file, so no rule changes it.",
+    followed: "This count follows the folder's rule, or else the default.",
+    applyRule: (replicas: number) =>
+      `Follow the rule, with ${replicas === 1 ? "1 replica" : `${count(replicas)} replicas`}`,
     followRule: "Follow the folder's rule",
     fewer: "Fewer replicas",
     more: "More replicas",

@@ -76,6 +76,8 @@ export const filesPt: FilesText = {
     notVerified: "verificada na gravação",
     wanted: "Número de réplicas",
     explicit: "Este número foi escolhido para este arquivo, e nenhuma regra o altera.",
+    followed: "Este número segue a regra da pasta, ou então o padrão.",
+    applyRule: (replicas) => `Seguir a regra, com ${replicas === 1 ? "1 réplica" : `${count(replicas)} réplicas`}`,
     followRule: "Seguir a regra da pasta",
     fewer: "Menos réplicas",
     more: "Mais réplicas",

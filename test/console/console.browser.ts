@@ -86,7 +86,7 @@ test("Console: files are uploaded, changed, downloaded and deleted, and a node f
     const note = page.getByText("This count was chosen for this file");
     await note.waitFor();
     await page.getByRole("button", { name: "Follow the folder's rule" }).click();
-    await page.getByRole("button", { name: "Keep 2 replicas" }).click();
+    await page.getByRole("button", { name: "Follow the rule, with 2 replicas" }).click();
     await note.waitFor({ state: "detached" });
   });
 

@@ -4,6 +4,7 @@ import { type Command, InvalidArgumentError } from "commander";
 import type { FileFilter, FileRecordJson } from "../../../client/index.ts";
 import { clusterCommand } from "../../cluster-command.ts";
 import { integerParser, parseByteSize, toFolderPrefix } from "../../options/common-options.ts";
+import { DeletingPeriod } from "../../options/deleting-period.ts";
 import { parseTime } from "../../options/time.ts";
 import type { CommonOptions, Session } from "../../session.ts";
 import { fileLine } from "../../stored-files/file-line.ts";
@@ -37,7 +38,10 @@ export function addFind(program: Command): void {
       .option("--min-size <size>", "at least this large, such as 100MiB", parseByteSize)
       .option("--max-size <size>", "at most this large", parseByteSize)
       .option("--changed-since <time>", "changed at or after this time, such as yesterday or 2h", parseTime)
-      .option("--before <time>", "last changed before this time, such as 2026-01 or 90d", parseTime)
+      // People pass old files on to `rm`.
+      .addOption(
+        new DeletingPeriod("--before <time>", "last changed before this time, such as 2026-01 or 90d", parseTime),
+      )
       .option("--replicas <number>", "has exactly so many readable replicas now", integerParser(0))
       .option("--count <number>", "has this replica count, whether or not the replicas exist", integerParser(1))
       .option("--state <states>", `is in one of these states, separated by commas: ${stateChoices}`, parseStates)

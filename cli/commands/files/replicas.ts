@@ -1,6 +1,6 @@
 /** `deposito replicas`: changes the replica count of a file or of every file in a folder, or previews the change. */
 
-import type { Command } from "commander";
+import { type Command, InvalidArgumentError } from "commander";
 import { shellQuote } from "../../../client/display/shell-quote.ts";
 import { sizeText } from "../../../client/display/sizes.ts";
 import type { FileRecordJson } from "../../../client/index.ts";
@@ -29,15 +29,19 @@ interface ReplicasOptions extends CommonOptions, WaitOptions {
 /** `auto` drops a file's explicit count. */
 type Count = number | "auto";
 
+function parseCount(text: string): Count {
+  if (text === "auto") return text;
+  if (/^0*[1-9]\d*$/.test(text)) return integerParser(1)(text);
+  throw new InvalidArgumentError("It must be a whole number from 1, or auto.");
+}
+
 export function addReplicas(program: Command): void {
   clusterCommand(
     withWait(
       program
         .command("replicas")
         .argument("<name>", "a file, or a folder ending with /")
-        .argument("<count>", "the new number of replicas, or auto to follow the folder's rule again", (text) =>
-          text === "auto" ? text : integerParser(1)(text),
-        )
+        .argument("<count>", "the new number of replicas, or auto to follow the folder's rule again", parseCount)
         .summary("change the replica count of a file or a folder")
         .description(
           "Changes the replica count of a file, or of every file in a folder.\n" +

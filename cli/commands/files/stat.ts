@@ -48,7 +48,7 @@ async function describe({ output }: Session, record: FileRecordJson): Promise<re
     ...(author === undefined ? [] : [[authorLabels(texts.locale).madeBy, authorText(author, texts.locale)] as const]),
     [fields.created, timeText(record.createdAt)],
     [fields.updated, timeText(record.updatedAt)],
-    [fields.replicas, record.explicitReplicas ? texts.explicitCount(record.replicas) : String(record.replicas)],
+    [fields.replicas, (record.explicitReplicas ? texts.explicitCount : texts.followedCount)(record.replicas)],
     [fields.state, output.styled(record.state === "safe" ? "green" : "red", stateText(record, texts))],
   ] as const;
   const width = Math.max(...rows.map(([label]) => label.length));

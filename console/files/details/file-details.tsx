@@ -95,7 +95,7 @@ function RecordDetails({ record }: { readonly record: FileRecordJson }) {
             <strong>{fileStates[fileLabelKey(record)]}:</strong> {strings.remedies[remedyKey(record) ?? record.remedy]}
           </p>
         )}
-        {record.explicitReplicas && <p class="dim">{strings.explicit}</p>}
+        <p class="dim count-origin">{record.explicitReplicas ? strings.explicit : strings.followed}</p>
         {may("put", record.name) && (
           <ReplicaCountEditor key={`${record.replicas} ${record.explicitReplicas}`} record={record} />
         )}

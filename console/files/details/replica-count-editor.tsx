@@ -60,7 +60,7 @@ export function ReplicaCountEditor({ record }: { readonly record: FileRecordJson
             disabled={plan === undefined || !isKnown}
             onClick={() => (isCold ? setAsking(true) : void run(apply))}
           >
-            {strings.apply(shown)}
+            {wanted === "auto" ? strings.applyRule(shown) : strings.apply(shown)}
           </Button>
         </>
       )}
