@@ -365,7 +365,7 @@ export const english = {
     write: "anyone may write",
   },
   explicitCount: (count: number) => `${count} (explicit: no rule changes it)`,
-  followedCount: (count: number) => `${count} (follows the folder's rule, or else the default)`,
+  followedCount: (count: number) => `${count} (from a rule or the default; a rule can change it)`,
   notVerifiedYet: "at creation",
   roles: { leader: "leader", voter: "voter", storage: "storage", learner: "learner" },
   memberships: {

@@ -365,7 +365,7 @@ export const portuguese: Texts = {
     write: "qualquer pessoa pode gravar",
   },
   explicitCount: (count) => `${count} (explícito: nenhuma regra o altera)`,
-  followedCount: (count) => `${count} (segue a regra da pasta, ou então o padrão)`,
+  followedCount: (count) => `${count} (de uma regra ou do padrão; uma regra pode alterá-lo)`,
   notVerifiedYet: "na criação",
   roles: { leader: "líder", voter: "votante", storage: "armazenamento", learner: "aprendiz" },
   memberships: {

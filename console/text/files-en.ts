@@ -71,7 +71,7 @@ export const filesEn = {
     notVerified: "verified on write",
     wanted: "Replica count",
     explicit: "This count was chosen for this file, so no rule changes it.",
-    followed: "This count follows the folder's rule, or else the default.",
+    followed: "This count came from a rule or the default, and a rule can change it.",
     applyRule: (replicas: number) =>
       `Follow the rule, with ${replicas === 1 ? "1 replica" : `${count(replicas)} replicas`}`,
     followRule: "Follow the folder's rule",

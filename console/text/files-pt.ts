@@ -76,7 +76,7 @@ export const filesPt: FilesText = {
     notVerified: "verificada na gravação",
     wanted: "Número de réplicas",
     explicit: "Este número foi escolhido para este arquivo, e nenhuma regra o altera.",
-    followed: "Este número segue a regra da pasta, ou então o padrão.",
+    followed: "Este número veio de uma regra ou do padrão, e uma regra pode alterá-lo.",
     applyRule: (replicas) => `Seguir a regra, com ${replicas === 1 ? "1 réplica" : `${count(replicas)} réplicas`}`,
     followRule: "Seguir a regra da pasta",
     fewer: "Menos réplicas",

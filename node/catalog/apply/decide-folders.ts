@@ -174,7 +174,11 @@ function setRules(draft: Draft, before: Folder, command: CommandOf<"set-rules">)
   const startsVersioning = before.rules?.s3Versions === undefined && rules?.s3Versions !== undefined;
   const dated = startsVersioning && hasFeature(draft.cluster.level, "separatePeriods") && { versionedAt: command.at };
   const lowers =
-    isLowering(before.rules?.replicas, rules?.replicas) && hasFeature(draft.cluster.level, "versionCounts");
+    hasFeature(draft.cluster.level, "versionCounts") &&
+    isLowering(
+      rulesOf(draft, { clientId: command.clientId, name: command.folder as FileName }).replicas,
+      change.replicas ?? undefined,
+    );
   const row = { ...before, ...dated, ...(lowers && { countsVersions: lowers }) };
   return (
     refuseByRemote(draft, change.remote ?? undefined) ??

@@ -8,12 +8,21 @@
 
 import type { ClientId, ReplicaCount } from "../../base/ids.ts";
 import type { CatalogView } from "../model/types.ts";
+import type { Rules } from "../tables/rules.ts";
 import type { Folder } from "./folder.ts";
 import { enclosingRows } from "./read-folders.ts";
 
-/** A folder's first count may be lower than the one that its files had. */
+/** `before` is the count in force. Without one, the files had the cluster's default, which may be higher. */
 export function isLowering(before: ReplicaCount | undefined, after: ReplicaCount | undefined): boolean {
   return after !== undefined && (before === undefined || after < before);
+}
+
+/** Whether this change of a folder's rules removes something that has kept its versions at more replicas. */
+export function endsReach(before: Rules | undefined, after: Rules | undefined): boolean {
+  if (before?.replicas !== undefined && after?.replicas === undefined) return true;
+  // A version keeps its replicas while it waits for its upload to the remote.
+  if (before?.remote !== undefined && before.remote !== after?.remote) return true;
+  return before?.later?.replicas !== after?.later?.replicas && !isLowering(before?.replicas, after?.replicas);
 }
 
 /** Whether the count that applies to this name also applies to its noncurrent versions. */
@@ -22,7 +31,7 @@ export function countReachesVersions(view: CatalogView, clientId: ClientId, name
   return rows.findLast(({ rules }) => rules?.replicas !== undefined)?.countsVersions === true;
 }
 
-/** The rows to write once the folder `prefix` has lost its count: its own, and those that enclose it. */
+/** The rows to write after `endsReach` for the folder `prefix`: its own, and those that enclose it. */
 export function withoutReach(view: CatalogView, clientId: ClientId, prefix: string): readonly Folder[] {
   const reaching = enclosingRows(view, clientId, prefix).filter(({ countsVersions }) => countsVersions);
   return reaching.map((row) => ({ ...row, countsVersions: undefined }));

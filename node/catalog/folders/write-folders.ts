@@ -17,7 +17,7 @@ import { forgetBucket } from "./deleted-buckets.ts";
 import { bucketOf, encodeFolder, type Folder } from "./folder.ts";
 import { encodeKeptPeriods, type KeptPeriod } from "./kept-periods.ts";
 import { readFolderRow, readPrefixes } from "./read-folders.ts";
-import { withoutReach } from "./version-counts.ts";
+import { endsReach, withoutReach } from "./version-counts.ts";
 
 export function putFolder(draft: Draft, index: LogIndex, clientId: ClientId, folder: Folder): void {
   putFolders(draft, index, clientId, [folder]);
@@ -28,13 +28,17 @@ export function putFolders(draft: Draft, index: LogIndex, clientId: ClientId, fo
   const client = readClient(draft, clientId);
   if (client === undefined) return;
   const indexes = new Map<string, Set<string>>();
-  const losingCounts = folders.filter(
-    ({ prefix, rules }) =>
-      rules?.replicas === undefined && readFolderRow(draft, clientId, prefix)?.rules?.replicas !== undefined,
+  const losingCounts = folders.filter(({ prefix, rules }) =>
+    endsReach(readFolderRow(draft, clientId, prefix)?.rules, rules),
   );
   let count: number | undefined;
   for (const folder of folders) {
-    const added = putRow(draft, index, clientId, folder);
+    const added = putRow(
+      draft,
+      index,
+      clientId,
+      folder.rules?.replicas === undefined ? { ...folder, countsVersions: undefined } : folder,
+    );
     if (added === undefined) continue;
     count = (count ?? client.folders?.count ?? 0) + added;
     if (added === 0) continue;

@@ -175,7 +175,8 @@ function addPolicy(draft: Draft, { key, value }: Row): void {
 function addFolder(draft: Draft, { key, value }: Row, context: Context): void {
   const { clientId, bucket: prefix } = parseBucketKey(key);
   ensureClient(draft, clientId, context);
-  putFolder(draft, draft.index, clientId, decodeFolder(prefix, value));
+  // A subfolder's higher count may be among the lost rows.
+  putFolder(draft, draft.index, clientId, { ...decodeFolder(prefix, value), countsVersions: undefined });
 }
 
 /** The object is dead until a file refers to it. */

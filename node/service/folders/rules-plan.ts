@@ -175,8 +175,7 @@ async function planVersions(
 /** Whether the request lowers the very count that applies to the version (`version-counts.ts`). */
 function lowersCountOf({ folder, before, after }: PlanRequest, { name }: FileRecord): boolean {
   const applying = rulesContaining(after.rules, originalName(name) ?? name).findLast(({ replicas }) => replicas);
-  const previous = before.rules.find((rules) => rules.folder === folder);
-  return applying?.folder === folder && isLowering(previous?.replicas, applying.replicas);
+  return applying?.folder === folder && isLowering(rulesFor(before.rules, folder).replicas, applying.replicas);
 }
 
 function newVersionCount(

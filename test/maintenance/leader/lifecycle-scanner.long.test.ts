@@ -142,6 +142,28 @@ test("Rules: earlier versions keep their replicas when their folder's count is r
   assert.deepEqual(await countsAfterPass(), [3]);
   await harness.rule("", { replicas: one });
   assert.deepEqual(await countsAfterPass(), [3], "a script that repeats the outer rule lowers nothing");
+  await harness.rule("a/", { replicas: 2 as ReplicaCount });
+  assert.deepEqual(await countsAfterPass(), [3], "this raises the count in force");
+});
+
+test("Rules: earlier versions keep the replicas that a rule by age gave them when that rule is removed", async () => {
+  const harness = await LifecycleHarness.start();
+  const { cluster } = harness;
+  await harness.rule("a/", { later: { afterMs: dayMs, replicas: three }, restorableMs: 30 * dayMs });
+  await harness.rule("", { replicas: one });
+  await cluster.deposit(0, "a/file", Buffer.from("1"));
+  cluster.clock.advance(2 * dayMs);
+  await harness.pass();
+  await cluster.deposit(0, "a/file", Buffer.from("2"));
+  await harness.rule("a/", { later: null });
+  cluster.clock.advance(dayMs);
+  await harness.pass();
+  const range = fileRange(cluster.client, noncurrentPrefixOf("a/"), undefined);
+  const versions = await cluster.node(0).replication.catalog.range({ ...range, limit: 10 });
+  assert.deepEqual(
+    versions.map((row) => fileOfRow(row).replicas),
+    [3],
+  );
 });
 
 for (const { down, drained } of [{ down: 1 }, { down: 2 }, { down: 2, drained: 1 }, { down: 1, drained: 0 }]) {

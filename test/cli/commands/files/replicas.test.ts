@@ -34,7 +34,7 @@ test("Command line: ls and stat mark an explicit count, until `replicas NAME aut
     records.map(({ replicas, explicitReplicas }) => explicitReplicas ?? replicas),
     [2, 2, 2],
   );
-  assert.match((await run(["stat", "photos/a"])).stdout, /2 \(follows the folder's rule/);
+  assert.match((await run(["stat", "photos/a"])).stdout, /2 \(from a rule or the default/);
 });
 
 test("Command line: an impossible replica count is reported once, not for each file", async (t) => {
