@@ -140,6 +140,12 @@ function withinCountFloor({ replication: { catalog } }: ServiceOptions, request:
   return source !== undefined && losesExplicitCount(source, target) ? { ...request, resetsCount: true } : request;
 }
 
+/** The log refuses a lower count for a locked file, but a dry run never gets there. */
+function requireLockAllows(record: FileRecord, replicas: ReplicaCount, at: number, isDryRun: boolean): void {
+  const refusal = isDryRun ? refuseWeakening(record, { ...record, replicas }, { at }) : undefined;
+  if (refusal?.type === "refused") throw refusalError(refusal);
+}
+
 function requestedCount({ replication }: ServiceOptions, request: EditRequest): ReplicaCount | undefined {
   const { grant, name, newName = name, metadata } = request;
   return parseFileCount(metadata.replicas, replication, { grant, name: newName });
@@ -219,8 +225,7 @@ function prepareEdit(
   const { replicas } = stored ?? record;
   const at = options.clock.wallMs();
   const { grant, newName } = request;
-  const weakening = isDryRun ? refuseWeakening(record, { ...record, replicas }, { at }) : undefined;
-  if (weakening?.type === "refused") throw refusalError(weakening);
+  requireLockAllows(record, replicas, at, isDryRun);
   if (newName === undefined || newName === record.name)
     return stored === undefined ? unchangedCount(record) : planCountChange(options, ledger, record, replicas);
   const loss = refuseUndecryptableSource(options, record, readFile(replication.catalog, record.clientId, newName));
