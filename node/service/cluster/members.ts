@@ -147,7 +147,7 @@ function refusePartlyDown(options: ServiceOptions, machine: string, members: rea
   throw new DepositoError(
     "node-mismatch",
     `the machine ${machine} has nodes that are down (${down.join(", ")}) and nodes that run (${running.join(", ")}), which may ` +
-      `be their replacement: remove only those that are down, with ${command}; after that, the name stands for those that run`,
+      `be their replacement: do not repeat this command, but remove only those that are down, with ${command}`,
   );
 }
 
