@@ -270,6 +270,13 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
     matches: [],
   },
   {
+    reason: "A count that was once explicit never followed a rule again, and stayed below it unseen.",
+    changelog: "is a number or `auto`",
+    matches: [
+      /^request GET \/openapi\.json, [\w -]+: lost components\.schemas\.EditRequest\.properties\.replicas\.type$/,
+    ],
+  },
+  {
     reason: "A wide kind accepted losses that the operator had not seen.",
     changelog: "no longer takes `unsupported`",
     matches: [],
