@@ -42,6 +42,8 @@ export interface Environment {
   readonly blobCacheBytes: number;
   /** Overrides the size from which a multipart upload is completed by linking its parts. */
   readonly minLinkedBytes?: number | undefined;
+  /** Overrides the delay by which calls to peers are judged late, which is the election timeout. */
+  readonly normalDelayMs?: number;
   readonly segments: (minFreeBytes: number) => SegmentTuning;
   readonly observer: ReplicationObserver | undefined;
 }

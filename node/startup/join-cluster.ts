@@ -100,7 +100,7 @@ export async function joinCluster(
     ].flatMap((found) => found ?? []);
   const delays = new PeerDelays({
     clock,
-    electionTimeoutMs: config.raft.electionTimeoutMs,
+    electionTimeoutMs: environment.normalDelayMs ?? config.raft.electionTimeoutMs,
     comparablePeers: (peer) => comparablePeers(self.id, peer, replicated.members(), gossip),
     onSlow: (peer, kind) => {
       logger.warn({ peer, kind }, "a peer is much slower than the others");

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import type { ApiClient } from "../support/api-client.ts";
 import { type Cluster, startCluster } from "../support/cluster.ts";
+import { preloading } from "../support/preloads.ts";
 import { deleteReplica, replicasIn } from "../support/replicas-on-disk.ts";
 import { type CommandResult, runDeposito } from "../support/run-deposito.ts";
 
@@ -78,7 +79,7 @@ class Drill {
 }
 
 async function drill(t: Parameters<typeof startCluster>[0]): Promise<Drill> {
-  const cluster = await startCluster(t);
+  const cluster = await startCluster(t, { environment: preloading("no-late-calls") });
   return new Drill(cluster, await cluster.registerClient());
 }
 

@@ -8,6 +8,7 @@ import { type Cluster, startCluster } from "../support/cluster.ts";
 import type { ClusterMember } from "../support/cluster-member.ts";
 import { damage, flipBits, levelDbFiles, levelDbFolder } from "../support/disk-faults.ts";
 import { blockBytes, headerBytes } from "../support/encoded-replica.ts";
+import { preloading } from "../support/preloads.ts";
 import { deleteReplica, flipReplicaByte, locateByDigest } from "../support/replicas-on-disk.ts";
 import { seededRandom } from "../support/seeded-random.ts";
 import { sha256Of } from "../support/sha256.ts";
@@ -282,6 +283,7 @@ test("A full disk stops at most one node: the cluster keeps serving and loses no
   const diskOf = (id: string) => disks.get(id) ?? assert.fail(id);
   const cluster = await startCluster(t, {
     mapNodes: (nodes) => nodes.map((node) => ({ ...node, dataDir: disks.get(node.id)?.path ?? node.dataDir })),
+    environment: preloading("no-late-calls"),
   });
   t.after(() => Promise.all([...disks.values()].map((disk) => disk.close())));
   const client = await cluster.registerClient();

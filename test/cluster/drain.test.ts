@@ -3,12 +3,13 @@ import { randomBytes } from "node:crypto";
 import { test } from "node:test";
 import { startCluster } from "../support/cluster.ts";
 import { DepositLoad } from "../support/deposit-load.ts";
+import { preloading } from "../support/preloads.ts";
 import { startReadLoad } from "../support/read-load.ts";
 
 const coordinators = ["n1", "n2", "n3", "n4"];
 
 test("Drain", async (t) => {
-  const cluster = await startCluster(t, { nodes: 4 });
+  const cluster = await startCluster(t, { nodes: 4, environment: preloading("no-late-calls") });
   await cluster.waitConnected();
   const client = await cluster.registerClient();
   const files = new Map<string, string>();

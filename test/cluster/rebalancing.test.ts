@@ -21,7 +21,7 @@ async function madeBy(cluster: Cluster, node: string, lane: "repair" | "rebalanc
 }
 
 test("Cluster: replicas move to an added node, while no file becomes under-replicated and no read fails", async (t) => {
-  const cluster = await startCluster(t, { environment: preloading("small-capacity") });
+  const cluster = await startCluster(t, { environment: preloading("small-capacity", "no-late-calls") });
   await cluster.waitConnected();
   const client = await cluster.registerClient();
   const digests = new Map<string, string>();

@@ -5,6 +5,7 @@ import { isDeepStrictEqual } from "node:util";
 import { request } from "undici";
 import type { ApiClient, RecordBody } from "../support/api-client.ts";
 import { type Cluster, startCluster } from "../support/cluster.ts";
+import { preloading } from "../support/preloads.ts";
 
 const files = 20;
 const replicas = 2;
@@ -15,6 +16,7 @@ async function fiveNodes(t: Parameters<typeof startCluster>[0]) {
     nodes: 5,
     mapNodes: (nodes) => nodes.map((node) => ({ ...node, zone: zones[node.id] ?? "d" })),
     config: { repair: { graceMs: 5000 } },
+    environment: preloading("no-late-calls"),
   });
   await cluster.waitConnected();
   const client = await cluster.registerClient();

@@ -16,6 +16,7 @@ const entries = {
   main: "node/main.ts",
   "dial-through-proxies": "test/support/dial-through-proxies.ts",
   "quick-collection": "test/support/quick-collection.ts",
+  "no-late-calls": "test/support/no-late-calls.ts",
   "short-log": "test/support/short-log.ts",
   "moved-clock": "test/support/moved-clock.ts",
   "small-capacity": "test/support/small-capacity.ts",

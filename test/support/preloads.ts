@@ -3,16 +3,17 @@
 import { pathToFileURL } from "node:url";
 import { bundled } from "./node-bundle.ts";
 
-/** Returns the cluster `environment` that preloads `module`. */
-export function preloading(
-  module:
-    | "quick-collection"
-    | "short-log"
-    | "small-capacity"
-    | "older-release"
-    | "die-in-conversion"
-    | "moved-clock"
-    | "inputs-probe",
-): Readonly<Record<string, string>> {
-  return { NODE_OPTIONS: `--import=${pathToFileURL(bundled(module)).href}` };
+type Preload =
+  | "quick-collection"
+  | "no-late-calls"
+  | "short-log"
+  | "small-capacity"
+  | "older-release"
+  | "die-in-conversion"
+  | "moved-clock"
+  | "inputs-probe";
+
+/** Returns the cluster `environment` that preloads the modules. */
+export function preloading(...modules: readonly Preload[]): Readonly<Record<string, string>> {
+  return { NODE_OPTIONS: modules.map((module) => `--import=${pathToFileURL(bundled(module)).href}`).join(" ") };
 }
