@@ -43,10 +43,11 @@ export function untilText({ until, missingFiles }: MirrorStatusJson, output: Out
 
 function stateText(mirror: MirrorStatusJson, cluster: ClusterStatusJson, output: Output): string {
   const { mirrors: texts, remoteStatus: labels } = output.texts;
-  const { name, state, folder, overdue, promotion, emptying } = mirror;
+  const { name, state, folder, overdue, archived, promotion, emptying } = mirror;
   const parts = [
     stateLabel(labels, state, folder),
     overdue && texts.overdue,
+    archived && labels.archived,
     promotion && texts.promoting,
     emptying && texts.emptying,
   ];

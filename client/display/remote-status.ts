@@ -27,6 +27,7 @@ const en = {
   standby: { following: "standby", "handing-over": "standby, handing over" },
   rehearsal: "read-only rehearsal",
   draining: "draining",
+  archived: "archived",
   backupOverdue: "backup overdue",
   damaged: (files: number) => `${files.toLocaleString("en")} damaged`,
 };
@@ -56,6 +57,7 @@ const pt: RemoteStatusLabels = {
   standby: { following: "reserva", "handing-over": "reserva, em transferência" },
   rehearsal: "ensaio, somente leitura",
   draining: "esvaziando",
+  archived: "arquivado",
   backupOverdue: "backup atrasado",
   damaged: (files) => (files === 1 ? "1 danificado" : `${files.toLocaleString("pt")} danificados`),
 };

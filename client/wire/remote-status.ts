@@ -71,7 +71,7 @@ export const mirrorStatus = remoteStatus
   .extend({
     until: time.optional().meta({
       description:
-        "A restore from the mirror alone gives the state at this time. Omitted if it has no undamaged recovery point, or is `refused`, `foreign` or being emptied",
+        "A restore from the mirror alone gives the state at this time. Omitted if it has no undamaged recovery point, or is `refused`, `foreign`, archived or being emptied",
     }),
     missingFiles: count.optional().meta({
       description: "For operators: the files of that time that the backup lacks too. Omitted if there are none",
@@ -81,6 +81,9 @@ export const mirrorStatus = remoteStatus
       .meta({ description: "Since when the backup has had a newer point. Omitted otherwise" }),
     overdue: z.boolean().optional().meta({
       description: "True if it has been behind for longer than its `warnAfterSeconds`. Omitted otherwise",
+    }),
+    archived: z.boolean().optional().meta({
+      description: "True if it has objects in an archive class, where a restore cannot read them. Omitted otherwise",
     }),
     emptying: z
       .boolean()

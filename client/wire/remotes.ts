@@ -119,6 +119,9 @@ export const remoteEdit = z
       description: "After a restore or a rollback: become the owner, so that the previous cluster stops writing there",
     }),
     acceptDataLoss: onlyTrue.optional().meta({ description: "With `address`: accept that it lacks some objects" }),
+    acknowledgeLoss: onlyTrue
+      .optional()
+      .meta({ description: "End the warning `remote-history-lost` until the next loss" }),
     standby: z.boolean().optional().meta({ description: standby }),
     protect,
     handOver: z.boolean().optional().meta({

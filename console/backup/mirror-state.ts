@@ -5,11 +5,12 @@ import { stateLabel } from "../../client/display/remote-status.ts";
 import type { ClusterStatusJson, MirrorStatusJson } from "../../client/index.ts";
 import { text } from "../text/text.ts";
 
-export function mirrorStateText({ state, folder, overdue, emptying, promotion }: MirrorStatusJson): string {
+export function mirrorStateText({ state, folder, overdue, archived, emptying, promotion }: MirrorStatusJson): string {
   const { mirrors, remoteStatus } = text.value;
   return [
     stateLabel(remoteStatus, state, folder),
     overdue && mirrors.overdue,
+    archived && remoteStatus.archived,
     emptying && mirrors.emptying,
     promotion && mirrors.becoming[promotion.standby ? "standby" : "backup"],
   ]

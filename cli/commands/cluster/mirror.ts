@@ -100,6 +100,8 @@ export async function awaitCopy(session: Session, mirror: MirrorJson, { index = 
     const point = backups.findLast((each) => each.kind === "point" && each.index >= index);
     if (point?.hasDamage)
       throw new CommandError("unavailable", texts.damagedPoint(name), texts.verifyHint(mirror.mirrorOf));
+    if (point !== undefined && status.archived)
+      return output.warning({ warning: "mirror-archived", remote: name }, texts.hasArchived(name));
     if (point !== undefined && (status.until ?? "") >= at)
       return output.note(texts.has(name, untilText(status, output)));
   }

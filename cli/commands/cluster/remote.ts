@@ -63,6 +63,7 @@ interface SetOptions extends SettingOptions {
   readonly credentials?: true;
   readonly rotateKey?: true;
   readonly takeOver?: true;
+  readonly acknowledgeLoss?: true;
   readonly standby?: boolean;
   readonly acceptDataLoss?: true;
 }
@@ -139,6 +140,7 @@ export function addRemote(program: Command): void {
     .option("--rotate-key", "encrypt new objects with a new key, and print the new recovery key")
     .option("--standby", "make this backup a standby, with a point every 10 s")
     .option("--no-standby", "make it an ordinary backup again, with a point every 15 minutes")
+    .option("--acknowledge-loss", "end the warning about lost recovery points, until the next loss")
     .option("--take-over", "after a restore or a rollback: become the only cluster that writes and deletes there");
   clusterCommand(withSettings(set, ""), {
     ...settingRules,
@@ -150,6 +152,7 @@ export function addRemote(program: Command): void {
     "--standby": "always",
     "--no-standby": "always",
     "--take-over": "always",
+    "--acknowledge-loss": "always",
   }).run(change);
   clusterCommand(
     remote
@@ -276,6 +279,7 @@ async function change(session: Session, name: string, options: SetOptions): Prom
     credentials: options.credentials && readRemoteCredentials(process.env),
     rotateKey: options.rotateKey,
     takeOver: options.takeOver,
+    acknowledgeLoss: options.acknowledgeLoss,
     standby: options.standby,
     acceptDataLoss: options.acceptDataLoss,
   };

@@ -28,6 +28,7 @@ import type { Outcome, Refusal, WallMs } from "../model/types.ts";
 import { forgetBackupContents, putBackupContents } from "../remotes/backup-contents.ts";
 import { isRun, isUnreadable, mayRefer, overtakenBackups, runKeyNumber } from "../remotes/backups.ts";
 import { withDamage } from "../remotes/damage-marks.ts";
+import { hidesLoss } from "../remotes/lost-history.ts";
 import { afterWaits } from "../remotes/protection.ts";
 import { readObject, readRemotes } from "../remotes/read-remotes.ts";
 import { changeObject, putRemote } from "../remotes/write-remotes.ts";
@@ -85,6 +86,7 @@ export function decideNoteBackup(draft: Draft, index: LogIndex, remote: RemoteRe
       lost.map(({ id }) => id),
     ),
     backups,
+    ...lossAfter(draft, remote, expire),
     ...((note.inventoriedSince ?? -1) >= (remote.uncheckedSince ?? 0) && { uncheckedSince: undefined }),
     ...(hasPoints && (note.damaged ?? lostObject ?? checked?.damagedIn[0]) !== undefined && { damagedAt: index }),
   };
@@ -95,6 +97,11 @@ export function decideNoteBackup(draft: Draft, index: LogIndex, remote: RemoteRe
   if (checked !== undefined) markChecked(draft, checked);
   if (checked !== undefined && checked.intactIn.length > 0) noteHealed(draft, index, remote.id, checked.objectId);
   return { type: "done" };
+}
+
+function lossAfter(draft: Draft, { backups }: RemoteRecord, expire: readonly string[]): Partial<RemoteRecord> {
+  const isLost = hasFeature(draft.cluster.level, "acknowledgedLosses") && hidesLoss(backups, expire);
+  return isLost ? { hasLostPoints: true } : {};
 }
 
 function changedBackup(
@@ -108,7 +115,8 @@ function changedBackup(
     const finishedAtIndex = run === undefined ? backup.finishedAtIndex : logIndex(Math.min(run.lastIndex + 1, index));
     return { ...backup, ...finish, finishedAtIndex, summary, ...(summary.isPoint && { isAwaited: undefined }) };
   }
-  if (backup.id === damaged) return { ...backup, sizeBytes: undefined, isAwaited: undefined };
+  if (backup.id === damaged)
+    return { ...backup, sizeBytes: undefined, isAwaited: undefined, isAcknowledged: undefined };
   return backup.id === givenUp ? { ...backup, isAwaited: undefined } : backup;
 }
 

@@ -86,13 +86,18 @@ function setMirror(draft: Draft, index: LogIndex, found: FoundMirror, command: C
     );
   if (before.state === "emptying" || backup.state !== "active" || backup.standby === "handing-over")
     return refuse("forbidden", `a removal or a hand-over is under way: cancel it before you promote ${before.name}`);
+  if (before.isArchived)
+    return refuse(
+      "forbidden",
+      `${before.name} has objects in an archive class: make them readable before you promote it`,
+    );
   if (request === "switch-now") return switchPlaces(draft, index, { backup, mirror }, promotion, { isInDoubt: true });
   return put({ state: before.state === "active" ? "promoting" : before.state, promotion });
 }
 
 function noteMirror(draft: Draft, index: LogIndex, found: FoundMirror, note: CommandOf<"note-mirror">): Outcome {
   const { backup } = found;
-  const before = afterCheck(draft, index, found, note);
+  const before = withArchive(afterCheck(draft, index, found, note), note);
   const { begun = [], copied = [], deleted = [], step } = note;
   // One that has expired meanwhile may lack objects, and stays pending until it is deleted.
   const added = backup.backups
@@ -152,6 +157,12 @@ function afterCheck(
   return { ...mirror, backups, suspects: undefined };
 }
 
+function withArchive(mirror: MirrorRecord, { isArchived }: CommandOf<"note-mirror">): MirrorRecord {
+  if (isArchived === undefined) return mirror;
+  if (!isArchived) return { ...mirror, isArchived: undefined };
+  return { ...mirror, isArchived, ...(mirror.promotion && { state: "active", promotion: undefined }) };
+}
+
 function withSuspect(mirror: MirrorRecord, id: ObjectId, index: LogIndex): MirrorRecord {
   const { first = id, last = id } = mirror.suspects?.objects ?? {};
   return { ...mirror, suspects: { objects: { first: id < first ? id : first, last: id > last ? id : last }, index } };
@@ -202,7 +213,7 @@ function switchPlaces(
 /** The marks of damage that only the mirror's copy of this backup has. */
 function marksOn({ backups }: MirrorRecord, backup: RemoteBackup): Partial<RemoteBackup> {
   const { hasDamage, damagedObjects } = backups.find(({ id }) => id === backup.id) ?? {};
-  return hasDamage && !backup.hasDamage ? { hasDamage, damagedObjects } : {};
+  return hasDamage && !backup.hasDamage ? { hasDamage, damagedObjects, isAcknowledged: undefined } : {};
 }
 
 function putMirror(draft: Draft, backup: RemoteRecord, id: MirrorId, mirror: MirrorRecord | undefined): Outcome {

@@ -24,6 +24,7 @@ import {
 } from "../model/stored-refusals.ts";
 import type { Outcome } from "../model/types.ts";
 import { defaultHistoryMs, defaultKeepBackups } from "../remotes/backups.ts";
+import { withLossAcknowledged } from "../remotes/lost-history.ts";
 import { isSwitching, readMirrorByName } from "../remotes/mirrors.ts";
 import { isDetaching, keptBy, withInheritedProtection, withProtection } from "../remotes/protection.ts";
 import {
@@ -226,7 +227,7 @@ function setRemote(draft: Draft, index: LogIndex, before: RemoteRecord, change: 
   if (change.seen !== undefined && change.seen !== before.changedBy) return refuseChangedRemote(before.name);
   if (before.state === "lost") return refuseLostRemote(before.name);
   const { type: _, remoteId: __, seen: ___, storesResponse: ____, settings: _____, ...given } = change;
-  const { caCertificate, standby, isProtected, at: _at, ...fields } = given;
+  const { caCertificate, standby, isProtected, at: _at, acknowledgesLoss: _acknowledges, ...fields } = given;
   const { state = before.state } = change;
   if (isProtected && !before.isBackup) return refuseProtection();
   // Its points may be going already.
@@ -238,7 +239,7 @@ function setRemote(draft: Draft, index: LogIndex, before: RemoteRecord, change: 
       "forbidden",
       `${before.name} has mirrors. To keep the history, run deposito remote promote ${mirror.name}, and then remove ${before.name}. Otherwise remove the mirrors first`,
     );
-  const patched = applyPatch(withoutEarlierRemoval(before, change), fields) ?? before;
+  const patched = applyPatch(withoutEnded(before, change), fields) ?? before;
   // A copy may lack objects or the newest backup, even if no loss was accepted: the comparison before it is partial.
   const isInDoubt = !isSamePlace(before, patched) && hasFeature(draft.cluster.level, "backupContents");
   const changed: RemoteRecord = {
@@ -257,7 +258,8 @@ function setRemote(draft: Draft, index: LogIndex, before: RemoteRecord, change: 
 }
 
 /** The latest request decides whether a removal deletes. */
-function withoutEarlierRemoval(remote: RemoteRecord, { state }: CommandOf<"set-remote">): RemoteRecord {
+function withoutEnded(before: RemoteRecord, { state, acknowledgesLoss }: CommandOf<"set-remote">): RemoteRecord {
+  const remote = acknowledgesLoss ? withLossAcknowledged(before) : before;
   return state === undefined ? remote : { ...remote, isDetaching: undefined };
 }
 

@@ -2,7 +2,7 @@
 
 import type { LogIndex } from "../../base/ids.ts";
 import { flagOf } from "../codec/fields.ts";
-import { choice, type Field, integer, logIndex, repeated, rowOf, verbatim } from "../codec/layouts.ts";
+import { bool, choice, type Field, integer, logIndex, repeated, rowOf, verbatim } from "../codec/layouts.ts";
 import { featureLevels } from "../model/level.ts";
 import type { MirrorId, MirrorSettings, ObjectId, Promotion, StorePlace } from "../model/remote-types.ts";
 import type { WallMs } from "../model/types.ts";
@@ -53,6 +53,8 @@ export type MirrorCommand =
       readonly damagedCover?: string | undefined;
       /** The `index` of the `suspects` that are now no worse there than in the backup. */
       readonly rechecked?: LogIndex | undefined;
+      /** True also ends a promotion. */
+      readonly isArchived?: boolean | undefined;
       readonly begun?: readonly string[] | undefined;
       readonly copied?: readonly string[] | undefined;
       readonly deleted?: readonly string[] | undefined;
@@ -99,6 +101,7 @@ export const mirrorCommandLayouts = {
       damagedObject: extra(8, objectIdField),
       damagedCover: extra(9, remoteText),
       rechecked: extra(10, logIndex),
+      isArchived: { number: 25, level: featureLevels.archivedMirrors, ...bool },
     },
   },
 } as const;

@@ -129,6 +129,7 @@ export type RemoteCommand =
       /** With `draining`: nothing is deleted on the remote. */
       readonly isDetaching?: true | undefined;
       readonly isProtected?: boolean | undefined;
+      readonly acknowledgesLoss?: true | undefined;
       /** The time from which a change of a protected backup waits. */
       readonly at?: WallMs | undefined;
     } & OfRemote &
@@ -296,6 +297,7 @@ export const remoteCommandLayouts = {
       isProtected: protectionExtra(17, bool),
       at: protectionExtra(18, at),
       isDetaching: removalExtra(19, verbatim(flagOf)),
+      acknowledgesLoss: { number: 25, level: featureLevels.acknowledgedLosses, ...verbatim(flagOf) },
     },
   },
   "forget-remote": {

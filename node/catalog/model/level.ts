@@ -266,6 +266,10 @@ export const featureLevels = {
   deletedBuckets: 11,
   /** An edit can drop a file's explicit replica count. */
   countResets: 11,
+  /** A remote remembers lost history until an operator acknowledges it (`remotes/lost-history.ts`). */
+  acknowledgedLosses: 11,
+  /** A mirror's row says whether it has objects in an archive class. */
+  archivedMirrors: 11,
   /** A rule lowers the replica count of noncurrent versions too (`dueVersionCount`). */
   versionCounts: 11,
 } as const satisfies Readonly<Record<string, number>>;

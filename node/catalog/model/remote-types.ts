@@ -89,6 +89,8 @@ export interface RemoteBackup {
   readonly hasDamage?: true | undefined;
   /** Those objects. Undefined below level 10, and if they are too many: `hasDamage` then stays for good. */
   readonly damagedObjects?: readonly ObjectId[] | undefined;
+  /** An operator has acknowledged the damage that it has. */
+  readonly isAcknowledged?: true | undefined;
   /** The remote's `agedMs` when the backup began. Undefined below level 10. */
   readonly agedMs?: number | undefined;
   /** When a client last read files from it, to within an hour. */
@@ -185,6 +187,8 @@ export interface RemoteEvidence {
   readonly uncheckedSince?: LogIndex | undefined;
   /** The last log entry that reported a replica lost, from level 8 on. Earlier backups may refer to that replica. */
   readonly damagedAt?: LogIndex | undefined;
+  /** From level 11 on, a damaged point has expired, and no operator has acknowledged that loss. */
+  readonly hasLostPoints?: true | undefined;
   readonly unknown?: UnknownContent | undefined;
   /** Unknown backups on this remote may need the objects, on any remote, that were stored up to this log entry. */
   readonly heldUpTo?: LogIndex | undefined;
@@ -274,6 +278,8 @@ export interface MirrorRecord extends StorePlace {
   /** How many covers there are in neither list. While there are any, nothing is deleted there. */
   readonly unknownBackups?: number | undefined;
   readonly suspects?: Suspects | undefined;
+  /** The last comparison found objects there in an archive class, where a restore cannot read them. */
+  readonly isArchived?: true | undefined;
   /** Since when the backup has had a newer point. */
   readonly behindSince?: number | undefined;
   readonly promotion?: Promotion | undefined;

@@ -12,5 +12,5 @@ export function withDamage(draft: Draft, backup: RemoteBackup, objectId: ObjectI
   const all = known && [...new Set([...known, objectId])];
   const isKept =
     hasFeature(draft.cluster.level, "checkedHistory") && all !== undefined && all.length <= maxDamagedObjects;
-  return { ...backup, hasDamage: true, damagedObjects: isKept ? all : undefined };
+  return { ...backup, hasDamage: true, damagedObjects: isKept ? all : undefined, isAcknowledged: undefined };
 }

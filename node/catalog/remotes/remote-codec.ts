@@ -136,7 +136,7 @@ const protectionField = rowOf<Protection>({
 
 type BackupExtras = Pick<
   RemoteBackup,
-  "summary" | "isAwaited" | "hasDamage" | "damagedObjects" | "agedMs" | "lastRead"
+  "summary" | "isAwaited" | "hasDamage" | "damagedObjects" | "agedMs" | "lastRead" | "isAcknowledged"
 >;
 const backupLayout: Layout<Omit<RemoteBackup, keyof BackupExtras>> = {
   id: remoteText,
@@ -153,6 +153,7 @@ const backupExtras = new OptionalFields<BackupExtras>({
   agedMs: { number: 4, level: featureLevels.historyEvidence, ...integer },
   lastRead: { number: 5, level: featureLevels.historyEvidence, ...momentField },
   damagedObjects: { number: 6, level: featureLevels.checkedHistory, ...repeated(objectIdField) },
+  isAcknowledged: { number: 25, level: featureLevels.acknowledgedLosses, ...verbatim(flagOf) },
 });
 
 export const markField = rowOf<RemoteMark>({
@@ -193,7 +194,7 @@ const suspectsField = rowOf<Suspects>({
 
 type MirrorExtras = Pick<
   MirrorRecord,
-  "unclaimedAt" | "unknownBackups" | "suspects" | "behindSince" | "promotion" | "isOnOwnMachine"
+  "unclaimedAt" | "unknownBackups" | "suspects" | "behindSince" | "promotion" | "isOnOwnMachine" | "isArchived"
 >;
 const mirrorField = rowWithExtras<Omit<MirrorRecord, keyof MirrorExtras>, MirrorExtras>(
   {
@@ -213,6 +214,7 @@ const mirrorField = rowWithExtras<Omit<MirrorRecord, keyof MirrorExtras>, Mirror
     promotion: { number: 4, level: featureLevels.mirrors, ...promotionField },
     isOnOwnMachine: { number: 5, level: featureLevels.mirrors, ...verbatim(flagOf) },
     suspects: { number: 6, level: featureLevels.mirrors, ...suspectsField },
+    isArchived: { number: 25, level: featureLevels.archivedMirrors, ...verbatim(flagOf) },
   }),
 );
 
@@ -251,6 +253,7 @@ const remoteExtras = new OptionalFields<RemoteExtras>({
   protection: { number: 19, level: featureLevels.protection, ...protectionField },
   uncheckedSince: { number: 20, level: featureLevels.mirrors, ...logIndex },
   isDetaching: { number: 21, level: featureLevels.harmlessRemovals, ...verbatim(flagOf) },
+  hasLostPoints: { number: 25, level: featureLevels.acknowledgedLosses, ...verbatim(flagOf) },
 });
 
 export const remotesRow = repeated<RemoteRecord>(rowWithExtras(remoteLayout, remoteExtras));

@@ -63,8 +63,9 @@ export async function checkBackup(
     const stays = reasonsToKeep(context.record(), context.clock.wallMs())
       .entries()
       .some(([each, reasons]) => each.id === id && each.summary && reasons.some((reason) => reason !== "recent"));
+    // In a note of its own, because only a point that expires as unreadable counts as lost history.
+    await context.propose({ ...note, damaged: id });
     if (isGone && !stays) await context.propose({ ...note, damaged: id, expire: [id] });
-    else await context.propose({ ...note, damaged: id });
     return false;
   }
 }

@@ -44,7 +44,15 @@ export async function changeRemote(
   context: MembershipContext,
 ): ReturnType<RemoteOperations["set"]> {
   const { replication, remotes, clock, logger } = options;
-  const { settings: _, isStandby: __, isHandingOver: ___, historyMs, isProtected, ...others } = change;
+  const {
+    settings: _,
+    isStandby: __,
+    isHandingOver: ___,
+    historyMs,
+    isProtected,
+    acknowledgesLoss,
+    ...others
+  } = change;
   const { credentials, rotateKey, takeOver } = others;
   const fingerprint = ["set-remote", name, { ...change, credentials: credentials !== undefined }];
   const earlier = await changeOnce(replication, context, fingerprint, async () => {
@@ -57,7 +65,15 @@ export async function changeRemote(
     const { consequences = [], ...tried } = needsTrial ? await tryChange(options, before, change) : {};
     const shortened = shortenedReach(before, { ...standby.settings, historyMs }, clock.wallMs());
     requireConsent(context.consent, [...consequences, ...shortened]);
-    return { type: "set-remote", remoteId: before.id, ...standby, ...protection, historyMs, ...tried };
+    return {
+      type: "set-remote",
+      remoteId: before.id,
+      ...standby,
+      ...protection,
+      historyMs,
+      acknowledgesLoss,
+      ...tried,
+    };
   });
   const record = findRemote(replication.catalog, name);
   const summary = summaryOf(replication.catalog, record);

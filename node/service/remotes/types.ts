@@ -47,6 +47,7 @@ export interface RemoteChange extends ConnectionChange {
   readonly isProtected?: boolean;
   /** Starts or cancels a hand-over. */
   readonly isHandingOver?: boolean;
+  readonly acknowledgesLoss?: true;
   readonly historyMs?: number;
   readonly settings?: SettingsChange;
 }

@@ -57,7 +57,7 @@ test("Remotes: every command about remotes, and every rule that names one, needs
   for (const command of [...samples.flat(), ...rules])
     assert.equal(
       levelOfCommand(command),
-      "isDetaching" in command || "folders" in command
+      ["isDetaching", "folders", "acknowledgesLoss", "isArchived"].some((field) => field in command)
         ? 11
         : ["agedByMs", "read", "checked", "isProtected", "waitedUntil"].some((field) => field in command) ||
             command.type.endsWith("-mirror") ||

@@ -84,6 +84,7 @@ export const remoteCommands: readonly fc.Arbitrary<Command>[] = [
       historyMs: integer,
       isProtected: fc.boolean(),
       isDetaching: fc.constant(true),
+      acknowledgesLoss: fc.constant(true),
       at: integer,
       standby: fc.constantFrom("none", "following", "handing-over"),
       caCertificate: text,
@@ -195,6 +196,7 @@ export const remoteCommands: readonly fc.Arbitrary<Command>[] = [
     {
       isClaimed: fc.constant(true),
       hasLoss: fc.constant(true),
+      isArchived: fc.boolean(),
       begun: few(text),
       copied: few(text),
       deleted: few(text),

@@ -271,6 +271,7 @@ const remotes = [
           takeOver: optional(true),
           acceptDataLoss: optional(true),
           handOver: optional(true),
+          acknowledgeLoss: optional(true),
         },
         remoteParams(),
       ),

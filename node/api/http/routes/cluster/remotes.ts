@@ -152,6 +152,7 @@ export function remoteRoutes({ service, config }: ApiOptions): readonly Route[] 
           ...(body.standby !== undefined && { isStandby: body.standby }),
           ...(body.protect !== undefined && { isProtected: body.protect }),
           ...(body.handOver !== undefined && { isHandingOver: body.handOver }),
+          ...(body.acknowledgeLoss && { acknowledgesLoss: body.acknowledgeLoss }),
         };
         const remote = await service.remotes.set(remoteName, change, { ...membershipContextOf(exchange), consent });
         audit(exchange, rotateKey ? "rotate-remote-key" : "set-remote", remote.record.name);

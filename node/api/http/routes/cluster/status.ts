@@ -165,6 +165,7 @@ function mirrorJson(mirror: MirrorStatus, isOperator: boolean): MirrorStatusJson
     ...(isOperator && missingFiles > 0 && { missingFiles }),
     ...(behindSince !== undefined && { behindSince: isoTime(behindSince) }),
     ...(isOverdue && { overdue: true }),
+    ...(record.isArchived && { archived: true }),
     ...(state === "emptying" && { emptying: true }),
     ...(promotion && {
       promotion: { since: isoTime(promotion.at), standby: promotion.isStandby, switching: state === "switching" },
