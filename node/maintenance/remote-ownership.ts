@@ -1,5 +1,5 @@
 /**
- * Answers whether this cluster may write and delete on a remote, from the catalog and the remote's owner and marks.
+ * Answers whether this cluster may write and delete on a store, from the catalog and the store's owner and marks.
  *
  * The newest mark is enough to write. But a copy that starts beside a quiet original gets the newest mark, so deleting
  * needs a proof too. It holds for one Raft term, because a copy starts with an election. The proof is either
@@ -13,10 +13,12 @@
 import { DepositoError } from "../base/errors.ts";
 import { unlessAborted } from "../base/flow/abort.ts";
 import type { RemoteId, RemoteRecord } from "../catalog/model/remote-types.ts";
-import { readRemote, readRemotes } from "../catalog/remotes/read-remotes.ts";
+import { readMirror, readStore, readStores } from "../catalog/remotes/mirrors.ts";
 import { isStandby } from "../catalog/remotes/standby.ts";
+import { readLineage } from "../catalog/tables/lineage.ts";
 import { eraOf, type MarkCause, type MarkLog } from "../remote/marks.ts";
 import type { OpenRemote } from "../remote/open-remote.ts";
+import type { Owner } from "../remote/owner.ts";
 import type { MaintenanceOptions } from "./options.ts";
 
 type Options = Pick<MaintenanceOptions, "replication" | "remotes">;
@@ -59,12 +61,14 @@ export async function takeOwnership(
 ): Promise<void> {
   const record = requireRemote(options, id);
   const remote = await options.remotes.open(record);
-  await remote.takeOver(markLogOf(options, record, signal), signal, cause);
+  const log = markLogOf(options, record, signal);
+  const mirror = log.mirror && (() => ({ mirrorId: id, accepts: () => true }));
+  await remote.takeOver({ ...log, mirror }, signal, cause);
 }
 
 /** @throws {DepositoError} `precondition-failed` if the remote has been removed */
 export function requireRemote({ replication }: Pick<Options, "replication">, id: RemoteId): RemoteRecord {
-  const record = readRemote(replication.catalog, id);
+  const record = readStore(replication.catalog, id);
   if (record === undefined) throw new DepositoError("precondition-failed", "the remote has been removed");
   return record;
 }
@@ -104,6 +108,13 @@ export function requireUnshared(options: Pick<Options, "replication">, id: Remot
   );
 }
 
+/** A store is known by the id in its `owner`. A former backup has none yet. */
+function isOwnMirror({ replication: { catalog } }: Options, id: RemoteId, owner: Owner): boolean {
+  const isUnclaimed = readMirror(catalog, id)?.mirror.unclaimedAt !== undefined;
+  const isSameStore = owner.mirrorId === id || (isUnclaimed && owner.mirrorId === undefined);
+  return isSameStore && readLineage(catalog).some(({ clusterId }) => clusterId === owner.clusterId);
+}
+
 function markLogOf(options: Options, { id: remoteId, name }: RemoteRecord, signal: AbortSignal): MarkLog {
   const { replication } = options;
   const record = () => {
@@ -112,10 +123,16 @@ function markLogOf(options: Options, { id: remoteId, name }: RemoteRecord, signa
     if (current.name !== name) throw new DepositoError("node-busy", "a mirror has just become the backup: try again");
     return current;
   };
+  const found = readMirror(replication.catalog, remoteId);
   return {
+    ...(found && {
+      mirror: () => ({ mirrorId: remoteId, accepts: (owner) => isOwnMirror(options, remoteId, owner) }),
+      // A copy starts with an election, and so has no proof.
+      isOriginal: () => !lacksProof(options, remoteId) && record().isForeign === undefined,
+    }),
     isReadOnly: () => record().isReadOnly === true,
     wasForeign: () => record().isForeign === true,
-    isStandby: () => isStandby(record()),
+    isStandby: () => isStandby(found?.backup ?? record()),
     async noteForeign(isForeign) {
       if (isForeign !== (record().isForeign === true))
         await unlessAborted(signal, replication.propose({ type: "note-owner", remoteId, isForeign }));
@@ -132,7 +149,7 @@ function markLogOf(options: Options, { id: remoteId, name }: RemoteRecord, signa
     hasChanged() {
       // The marks of other remotes are no change, or two remotes would keep each other busy.
       const since = record().markedAt ?? 0;
-      const later = readRemotes(replication.catalog).filter(({ markedAt = 0 }) => markedAt > since);
+      const later = readStores(replication.catalog).filter(({ markedAt = 0 }) => markedAt > since);
       return replication.applied - since > later.length;
     },
     barrier: () => unlessAborted(signal, replication.barrier()),

@@ -19,7 +19,9 @@
 import { DepositoError } from "../base/errors.ts";
 import type { ClusterId } from "../base/ids.ts";
 import type { RandomSource } from "../base/random-source.ts";
+import { sequenceDigits, sequenceOf } from "../catalog/remotes/backups.ts";
 import { listObjects, marksPrefix } from "./layout.ts";
+import type { MirrorClaim } from "./owner.ts";
 import { usingReserve } from "./reserve-objects.ts";
 import type { RemoteStore } from "./types.ts";
 
@@ -36,6 +38,10 @@ export type MarkCause = "change" | "loss" | "take-over";
 
 /** What the cluster's log says about one remote. */
 export interface MarkLog {
+  /** Set if the store is a mirror. */
+  readonly mirror?: (() => MirrorClaim) | undefined;
+  /** Whether a later mark in the same era must be that of a copy, which gives way. */
+  readonly isOriginal?: (() => boolean) | undefined;
   isReadOnly(): boolean;
   wasForeign(): boolean;
   /** Whether this cluster steps aside for one that has taken over the remote. */
@@ -70,7 +76,6 @@ export interface Marks {
   readonly hasObjection: boolean;
 }
 
-const sequenceDigits = 15;
 const markPattern = /^\d{15}-[0-9a-f-]{36}$/;
 /** One mark a second takes 31 years to reach the next era. */
 const marksPerEra = 1e9;
@@ -79,10 +84,6 @@ const successorStep = 1000;
 const maxAttempts = 5;
 const maxListedPages = 10;
 const noBytes = new Uint8Array(0);
-
-export function sequenceOf(name: string | undefined): number {
-  return Number(name?.slice(0, sequenceDigits) ?? 0);
-}
 
 export function eraOf(name: string | undefined): number {
   return Math.floor(sequenceOf(name) / marksPerEra);
@@ -121,14 +122,18 @@ export function hasOwnMark({ clusterId }: MarkContext, { own, listed }: Marks): 
   return newest !== undefined && own?.clusterId === clusterId && [own.name, own.previous].includes(newest);
 }
 
-/** Leaves an objection if a copy or a successor has the newest mark, and no operator has said so. @throws the errors of `RemoteStore` */
+/** Whether a copy or a successor has the newest mark, and no operator has said so. */
+export function hasCopysMark(context: MarkContext, marks: Marks): boolean {
+  const { own, listed } = marks;
+  const isRestored = own !== undefined && own.clusterId !== context.clusterId;
+  return listed.length > 0 && !hasOwnMark(context, marks) && !isRestored && eraOf(listed.at(-1)) === eraOf(own?.name);
+}
+
+/** @throws the errors of `RemoteStore` */
 export async function objectToCopy(context: MarkContext, marks: Marks): Promise<void> {
-  const { store, clusterId, signal } = context;
-  const { own, listed, hasObjection } = marks;
-  const isRestored = own !== undefined && own.clusterId !== clusterId;
-  if (listed.length === 0 || hasOwnMark(context, marks) || hasObjection || isRestored) return;
-  if (eraOf(listed.at(-1)) === eraOf(own?.name))
-    await usingReserve(store, signal, () => store.put(objectionKey(own), noBytes, signal));
+  const { store, signal } = context;
+  if (hasCopysMark(context, marks) && !marks.hasObjection)
+    await usingReserve(store, signal, () => store.put(objectionKey(marks.own), noBytes, signal));
 }
 
 /** @throws {DepositoError} `remote-foreign` if the newest mark is not this cluster's */

@@ -17,6 +17,7 @@ import {
 } from "./format/sealed-blob.ts";
 import {
   advanceMark,
+  hasCopysMark,
   hasOwnMark,
   type MarkCause,
   type MarkContext,
@@ -27,7 +28,6 @@ import {
   succeedMark,
   takeOverMark,
 } from "./marks.ts";
-import { claimMirror, type MirrorClaim } from "./mirror-owner.ts";
 import {
   type Claimant,
   claimOwner,
@@ -156,41 +156,51 @@ export class OpenRemote {
     return this.#check(log, signal, async (context) => {
       const found = await this.#findOwnerOrObject(context);
       const owner = found === "damaged" ? undefined : found;
-      const { clusterId, takeOverFrom = noPreviousOwner } = this.#options;
-      const keepsOwner = owner !== undefined && isCurrentOwner(owner, this.#claimant);
+      const keepsOwner = owner !== undefined && isCurrentOwner(owner, this.#claimant(log));
       // The mark comes first. Once `owner` names this cluster, a foreign mark is that of a copy.
-      if (takeOverFrom !== noPreviousOwner && owner?.clusterId !== clusterId) await succeedMark(context);
+      if (this.#isSuccessor(log, owner)) await succeedMark(context);
       else await this.#advanceMark(context, found, listsOnce && keepsOwner);
       await this.#claim(context, found);
     });
   }
 
+  #isSuccessor(log: MarkLog, owner: Owner | undefined): boolean {
+    const { clusterId, takeOverFrom = noPreviousOwner } = this.#options;
+    if (owner?.clusterId === clusterId) return false;
+    // Only once, or a predecessor that has taken its mirror back would lose it again.
+    if (log.mirror !== undefined) return owner !== undefined && log.current()?.clusterId !== clusterId;
+    return takeOverFrom !== noPreviousOwner;
+  }
+
   /** Like `requireOwner`, but also replaces a copy of this cluster as the owner. */
   takeOver(log: MarkLog, signal: AbortSignal, cause?: MarkCause): Promise<void> {
     return this.#check(log, signal, async (context) => {
-      const found = await this.findOwner(signal);
+      const found = await this.findOwner(signal, log).catch((error: unknown) => {
+        if (log.mirror === undefined || !hasCode(error, "remote-damaged")) throw error;
+        return "damaged" as const;
+      });
       await this.#claim(context, found);
       await takeOverMark(context, cause);
     });
   }
 
   /** Only reads. @throws {DepositoError} like `findOwner` in `owner.ts` */
-  async findOwner(signal: AbortSignal): Promise<Owner | undefined> {
-    const found = await findOwner(this.store, this.#claimant, signal);
+  async findOwner(signal: AbortSignal, log?: MarkLog): Promise<Owner | undefined> {
+    const found = await findOwner(this.store, this.#claimant(log), signal);
     this.isOwnerless = found === undefined;
     return found;
   }
 
   async #findOwnerOrObject(context: MarkContext): Promise<Owner | "damaged" | undefined> {
     try {
-      return await this.findOwner(context.signal);
+      return await this.findOwner(context.signal, context.log);
     } catch (error) {
       // A cluster that was restored from this one's backup has taken it for dead.
       if (
         hasCode(error, "remote-foreign") &&
         context.log.current() !== undefined &&
         !context.log.isStandby() &&
-        (await relatedOwner(this.store, this.keys, context.signal)) !== undefined
+        ![undefined, context.clusterId].includes((await relatedOwner(this.store, this.keys, context.signal))?.clusterId)
       )
         await objectToCopy(context, await readMarks(context));
       // A damaged `owner` may be another cluster's, unless the newest mark says otherwise.
@@ -211,6 +221,7 @@ export class OpenRemote {
         "remote-foreign",
         "another cluster owned the remote last, and may have removed it: to use it again, run deposito remote set NAME --take-over",
       );
+    if (log.isOriginal?.() && hasCopysMark(context, marks)) return await takeOverMark(context);
     await objectToCopy(context, marks);
     requireOwnMark(context, marks);
     if (marks.hasObjection) await log.noteObjection(marks.own);
@@ -220,7 +231,7 @@ export class OpenRemote {
   }
 
   async #claim(context: MarkContext, found: Owner | "damaged" | undefined): Promise<void> {
-    await claimOwner(this.store, { self: this.#claimant, found }, context.random, context.signal);
+    await claimOwner(this.store, { self: this.#claimant(context.log), found }, context.random, context.signal);
     this.isOwnerless = false;
   }
 
@@ -250,31 +261,21 @@ export class OpenRemote {
     }
   }
 
-  /**
-   * Call this before writing or deleting on a mirror. Returns whether the store had lost its `owner`.
-   * @throws {DepositoError} as `claimMirror`
-   */
-  async requireMirror(claim: MirrorClaim, signal: AbortSignal): Promise<{ readonly wasOwnerless: boolean }> {
-    const { traffic, random } = this.#options;
-    try {
-      const result = await claimMirror(this.store, { ...claim, keys: this.keys }, random, signal);
-      traffic.noteSuccess("own");
-      return result;
-    } catch (error) {
-      if (!hasCode(error, "remote-unreachable")) traffic.noteError("own", error);
-      throw error;
-    }
+  /** Makes the status show a refusal that no check of the marks has found. */
+  noteForeign(error: DepositoError): DepositoError {
+    this.#options.traffic.noteError("own", error);
+    return error;
   }
 
   /** Deletes `owner` and the marks, unless it names another cluster. */
   releaseOwner(signal: AbortSignal): Promise<void> {
     this.#ownedAtMs = Number.NEGATIVE_INFINITY;
-    return releaseOwner(this.store, this.#claimant, signal);
+    return releaseOwner(this.store, this.#claimant(), signal);
   }
 
-  get #claimant(): Claimant {
+  #claimant(log?: MarkLog): Claimant {
     const { clusterId, keys, takeOverFrom } = this.#options;
-    return { clusterId, keys, takeOverFrom };
+    return { clusterId, keys, takeOverFrom, ...log?.mirror?.() };
   }
 
   #key(keyNumber: number): Uint8Array {

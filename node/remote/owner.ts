@@ -38,7 +38,14 @@ export interface Owner {
  */
 export const noPreviousOwner = "00000000-0000-4000-8000-000000000000" as ClusterId;
 
-export interface Claimant extends Owner {
+/** What a cluster knows of a store that it has as a mirror. */
+export interface MirrorClaim {
+  readonly mirrorId: number;
+  /** Whether it may write there, if the marks agree. */
+  readonly accepts: (owner: Owner) => boolean;
+}
+
+export interface Claimant extends Owner, Partial<Omit<MirrorClaim, "mirrorId">> {
   /** The cluster from whose backup this one was restored, and which it replaces as the owner. */
   readonly takeOverFrom?: ClusterId | undefined;
 }
@@ -61,7 +68,7 @@ export async function findOwner(store: RemoteStore, self: Claimant, signal: Abor
   const sealed = await fetchOwner(store, signal);
   if (sealed === undefined) return undefined;
   const owner = await decodeOwner(sealed, self.keys);
-  if (owner !== undefined && [self.clusterId, self.takeOverFrom].includes(owner.clusterId)) return owner;
+  if (owner && (self.accepts?.(owner) ?? [self.clusterId, self.takeOverFrom].includes(owner.clusterId))) return owner;
   throw new DepositoError(
     "remote-foreign",
     `${owner === undefined ? "another cluster" : `cluster ${owner.clusterId}`} owns the remote, so this cluster does not write or delete there: remove the remote from one of them, or run deposito remote set NAME --take-over if that one is gone for good`,

@@ -86,6 +86,7 @@ export function decideNoteBackup(draft: Draft, index: LogIndex, remote: RemoteRe
       lost.map(({ id }) => id),
     ),
     backups,
+    ...(note.minRank !== undefined && { minRank: Math.max(note.minRank, remote.minRank ?? 0) }),
     ...lossAfter(draft, remote, expire),
     ...((note.inventoriedSince ?? -1) >= (remote.uncheckedSince ?? 0) && { uncheckedSince: undefined }),
     ...(hasPoints && (note.damaged ?? lostObject ?? checked?.damagedIn[0]) !== undefined && { damagedAt: index }),

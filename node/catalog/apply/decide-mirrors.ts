@@ -3,8 +3,10 @@
 import type { LogIndex } from "../../base/ids.ts";
 import type { CommandOf } from "../commands/command-types.ts";
 import type { MirrorCommand } from "../commands/mirror-commands.ts";
+import { hasFeature } from "../model/level.ts";
 import { refuse } from "../model/preconditions.ts";
 import {
+  evidenceOf,
   type MirrorId,
   type MirrorRecord,
   maxMirrors,
@@ -14,6 +16,7 @@ import {
   type RemoteBackup,
   type RemoteId,
   type RemoteRecord,
+  type StoreEvidence,
   type StorePlace,
 } from "../model/remote-types.ts";
 import {
@@ -23,7 +26,7 @@ import {
   refuseTakenRemotePrefix,
 } from "../model/stored-refusals.ts";
 import type { Outcome } from "../model/types.ts";
-import { isFinished, mayRefer, stateOf } from "../remotes/backups.ts";
+import { isFinished, mayRefer, rankOf, stateOf } from "../remotes/backups.ts";
 import { withDamage } from "../remotes/damage-marks.ts";
 import { type FoundMirror, readMirror, readMirrorByName, withLag } from "../remotes/mirrors.ts";
 import { refuseIfProtected } from "../remotes/protection.ts";
@@ -116,6 +119,7 @@ function noteMirror(draft: Draft, index: LogIndex, found: FoundMirror, note: Com
     ),
     ...(note.isClaimed && { unclaimedAt: undefined }),
     ...(note.unknownBackups !== undefined && { unknownBackups: note.unknownBackups || undefined }),
+    ...(note.isOutranked !== undefined && { isOutranked: note.isOutranked || undefined }),
   };
   const { state, promotion } = mirror;
   if (step === "forget" && state === "emptying") return putMirror(draft, backup, mirror.id, undefined);
@@ -175,6 +179,12 @@ export function noteHealed(draft: Draft, index: LogIndex, remoteId: RemoteId, ob
   putRemote(draft, remoteId, { ...backup, mirrors: backup.mirrors.map((each) => withSuspect(each, objectId, index)) });
 }
 
+/** Whoever had the mirror in between may have left later points there. */
+export function putMirrorEvidence(draft: Draft, { backup, mirror }: FoundMirror, evidence: StoreEvidence): Outcome {
+  const isOutranked = evidence.doubtedAt !== undefined || mirror.isOutranked;
+  return putMirror(draft, backup, mirror.id, { ...mirror, ...evidence, isOutranked });
+}
+
 /** The remote keeps its id, so no file record changes. */
 function switchPlaces(
   draft: Draft,
@@ -185,9 +195,12 @@ function switchPlaces(
 ): Outcome {
   // These would finish in the former place.
   const backups = backup.backups.filter((each) => stateOf(each) !== "writing");
+  // A store keeps its marks. The new backup's may be lower than the ranks of its points.
+  const keepsMarks = hasFeature(draft.cluster.level, "oneKindOfStore");
   const former: MirrorRecord = {
     ...newMirror(backup, index, at),
     ...placeOf(backup),
+    ...(keepsMarks && evidenceOf(backup)),
     settings: { ...formerSettings, maxBytesPerSecond: backup.settings.maxBytesPerSecond },
     isOnOwnMachine: backup.isOnOwnMachine,
     backups: backups.filter((each) => isFinished(each) && !each.isAwaited),
@@ -196,6 +209,7 @@ function switchPlaces(
   putRemote(draft, backup.id, {
     ...backup,
     ...placeOf(mirror),
+    ...(keepsMarks && { ...evidenceOf(mirror), doubtedAt: backup.doubtedAt, minRank: rankOf(backup) }),
     settings: { ...backup.settings, backupEveryMs, maxBytesPerSecond: mirror.settings.maxBytesPerSecond },
     standby: isStandby ? "following" : undefined,
     isOnOwnMachine: mirror.isOnOwnMachine,

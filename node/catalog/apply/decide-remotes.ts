@@ -10,7 +10,7 @@ import { pausedWebhooks } from "../events/pause-webhooks.ts";
 import { applyPatch } from "../folders/folder.ts";
 import { type Feature, hasFeature } from "../model/level.ts";
 import { refuse } from "../model/preconditions.ts";
-import { maxRemotes, type RemoteId, type RemoteRecord } from "../model/remote-types.ts";
+import { maxRemotes, type RemoteId, type RemoteRecord, type StoreEvidence } from "../model/remote-types.ts";
 import {
   refuseChangedRemote,
   refuseInactiveRemote,
@@ -25,7 +25,7 @@ import {
 import type { Outcome } from "../model/types.ts";
 import { defaultHistoryMs, defaultKeepBackups } from "../remotes/backups.ts";
 import { withLossAcknowledged } from "../remotes/lost-history.ts";
-import { isSwitching, readMirrorByName } from "../remotes/mirrors.ts";
+import { isSwitching, readMirror, readMirrorByName } from "../remotes/mirrors.ts";
 import { isDetaching, keptBy, withInheritedProtection, withProtection } from "../remotes/protection.ts";
 import {
   countRemoteFiles,
@@ -42,7 +42,7 @@ import { webhooksKey } from "../tables/event-keys.ts";
 import { migrationKey } from "../tables/keys.ts";
 import { readLevel } from "../tables/read-rows.ts";
 import { decideNoteBackup, markDamage } from "./decide-backups.ts";
-import { noteHealed } from "./decide-mirrors.ts";
+import { noteHealed, putMirrorEvidence } from "./decide-mirrors.ts";
 import {
   decideAssignRemote,
   decideBeginObject,
@@ -61,7 +61,7 @@ export function decideRemotes(draft: Draft, index: LogIndex, command: RemoteComm
     return { type: "done" };
   }
   const remote = readRemote(draft, command.remoteId);
-  if (remote === undefined) return command.type === "forget-remote" ? { type: "done" } : refuseRemovedRemote();
+  if (remote === undefined) return decideWithoutRemote(draft, index, command);
   if (isSwitching(remote) && addsToRemote(command))
     return refuse("node-busy", "a mirror is taking the place of the backup: try again in a moment");
   switch (command.type) {
@@ -94,6 +94,23 @@ export function decideRemotes(draft: Draft, index: LogIndex, command: RemoteComm
     case "forget-objects":
       return decideForgetObjects(draft, remote, command);
   }
+}
+
+/** The commands about a store's owner and scrub take a mirror's id too. */
+function decideWithoutRemote(
+  draft: Draft,
+  index: LogIndex,
+  command: Extract<RemoteCommand, { readonly remoteId: RemoteId }>,
+): Outcome {
+  if (command.type === "forget-remote") return { type: "done" };
+  const found = hasFeature(draft.cluster.level, "oneKindOfStore") ? readMirror(draft, command.remoteId) : undefined;
+  if (found === undefined) return refuseRemovedRemote();
+  if (command.type === "note-scrub") return putMirrorEvidence(draft, found, { scrub: command.position });
+  if (command.type === "note-owner") return putMirrorEvidence(draft, found, ownership(index, found.mirror, command));
+  if (command.type !== "mark-remote") return refuseRemovedRemote();
+  if (command.after !== found.mirror.mark?.name) return { type: "done" };
+  const doubt = command.cause !== "change" && { doubtedAt: index };
+  return putMirrorEvidence(draft, found, { ...newMark(index, command), ...doubt });
 }
 
 /** Gives an existing backup what a new one gets, once the level has been raised from `before`. */
@@ -139,19 +156,17 @@ function inDoubt(draft: Draft, index: LogIndex, { id }: RemoteRecord): Partial<R
   return { doubtedAt: index, ...(waits && { uncheckedSince: index }) };
 }
 
-function markRemote(
-  draft: Draft,
-  index: LogIndex,
-  remote: RemoteRecord,
-  { mark, after, cause }: CommandOf<"mark-remote">,
-): Outcome {
+function newMark(index: LogIndex, { mark, cause }: CommandOf<"mark-remote">): StoreEvidence {
+  return { mark, markedAt: index, ...(cause === "take-over" && { contestedAt: undefined }) };
+}
+
+function markRemote(draft: Draft, index: LogIndex, remote: RemoteRecord, command: CommandOf<"mark-remote">): Outcome {
+  const { after, cause } = command;
   if (after !== remote.mark?.name) return { type: "done" };
   putRemote(draft, remote.id, {
     ...remote,
-    mark,
-    markedAt: index,
+    ...newMark(index, command),
     ...(cause === "loss" && inDoubt(draft, index, remote)),
-    ...(cause === "take-over" && { contestedAt: undefined }),
   });
   // The previous owner may have written backups to every remote.
   if (cause === "take-over")
@@ -160,16 +175,19 @@ function markRemote(
   return { type: "done" };
 }
 
-function noteOwner(
-  draft: Draft,
+function ownership(
   index: LogIndex,
-  remote: RemoteRecord,
-  { isForeign, isContested, provenInTerm = remote.provenInTerm }: CommandOf<"note-owner">,
-): Outcome {
+  before: StoreEvidence,
+  { isForeign, isContested, provenInTerm = before.provenInTerm }: CommandOf<"note-owner">,
+): StoreEvidence {
   // Each term may be a new copy's. Its original finds an objection there already, which must then speak for it too.
-  const movesUp = remote.contestedAt === undefined ? isContested : provenInTerm !== remote.provenInTerm;
-  const contestedAt = movesUp ? index : remote.contestedAt;
-  putRemote(draft, remote.id, { ...remote, isForeign: isForeign || undefined, provenInTerm, contestedAt });
+  const movesUp = before.contestedAt === undefined ? isContested : provenInTerm !== before.provenInTerm;
+  return { isForeign: isForeign || undefined, provenInTerm, contestedAt: movesUp ? index : before.contestedAt };
+}
+
+function noteOwner(draft: Draft, index: LogIndex, remote: RemoteRecord, command: CommandOf<"note-owner">): Outcome {
+  const { isForeign } = command;
+  putRemote(draft, remote.id, { ...remote, ...ownership(index, remote, command) });
   // Another store writes to the remote, so this one may be a copy.
   const webhooks = isForeign && remote.isForeign !== true ? pausedWebhooks(draft, "copied") : undefined;
   if (webhooks !== undefined) draft.write(webhooksKey, webhooks);

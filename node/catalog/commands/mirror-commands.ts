@@ -59,6 +59,7 @@ export type MirrorCommand =
       readonly copied?: readonly string[] | undefined;
       readonly deleted?: readonly string[] | undefined;
       readonly unknownBackups?: number | undefined;
+      readonly isOutranked?: boolean | undefined;
       readonly step?: (typeof steps)[number] | undefined;
     };
 
@@ -101,6 +102,7 @@ export const mirrorCommandLayouts = {
       damagedObject: extra(8, objectIdField),
       damagedCover: extra(9, remoteText),
       rechecked: extra(10, logIndex),
+      isOutranked: { number: 11, level: featureLevels.oneKindOfStore, ...bool },
       isArchived: { number: 25, level: featureLevels.archivedMirrors, ...bool },
     },
   },

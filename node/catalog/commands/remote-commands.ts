@@ -209,6 +209,8 @@ export type RemoteCommand =
       readonly damaged?: string | undefined;
       /** An inventory that began at this log entry has ended. */
       readonly inventoriedSince?: LogIndex | undefined;
+      /** Raises `RemoteRecord.minRank`. */
+      readonly minRank?: number | undefined;
       /** Adds to the remote's `agedMs`. */
       readonly agedByMs?: number | undefined;
       /** The leader's time, once it finds that a change of a protected backup has waited long enough. */
@@ -363,6 +365,7 @@ export const remoteCommandLayouts = {
       },
       waitedUntil: protectionExtra(15, at),
       inventoriedSince: { number: 16, level: featureLevels.mirrors, ...logIndex },
+      minRank: { number: 17, level: featureLevels.oneKindOfStore, ...integer },
     },
   },
 } as const;

@@ -272,6 +272,8 @@ export const featureLevels = {
   archivedMirrors: 11,
   /** A rule lowers the replica count of noncurrent versions too (`dueVersionCount`). */
   versionCounts: 11,
+  /** A mirror has marks and a scrub as the backup does, and the backup has a least rank for its points. */
+  oneKindOfStore: 11,
 } as const satisfies Readonly<Record<string, number>>;
 
 export type Feature = keyof typeof featureLevels;

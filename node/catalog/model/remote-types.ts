@@ -168,6 +168,18 @@ export interface ScrubPosition {
   readonly since: number;
 }
 
+/** What the cluster has learnt about any store. A mirror has it from level 11 on. */
+export type StoreEvidence = Pick<
+  RemoteEvidence,
+  "mark" | "markedAt" | "isForeign" | "doubtedAt" | "scrub" | "provenInTerm" | "contestedAt"
+>;
+
+/** Has every field, so that it replaces all of another store's. */
+export function evidenceOf(record: StoreEvidence): StoreEvidence {
+  const { mark, markedAt, isForeign, doubtedAt, scrub, provenInTerm, contestedAt } = record;
+  return { mark, markedAt, isForeign, doubtedAt, scrub, provenInTerm, contestedAt };
+}
+
 /** What the cluster has learnt about a remote. From level 5 on, and after a restore. */
 export interface RemoteEvidence {
   readonly mark?: RemoteMark | undefined;
@@ -226,6 +238,8 @@ export interface RemoteRecord extends RemoteInfo, RemoteEvidence {
   /** How far the history may have aged, whatever the clock says. It grows only while a leader runs, at most twice as fast. */
   readonly agedMs?: number | undefined;
   readonly protection?: Protection | undefined;
+  /** New points have at least this rank, whatever the mark is, so that a restore takes them on every store. */
+  readonly minRank?: number | undefined;
   readonly standby?: StandbyState | undefined;
   /** The store has taken over on the machine that holds this remote. A new address ends that. */
   readonly isOnOwnMachine?: true | undefined;
@@ -263,7 +277,7 @@ export interface Promotion {
 }
 
 /** A copy of the backup's objects in another store (`remotes/mirrors.ts`). */
-export interface MirrorRecord extends StorePlace {
+export interface MirrorRecord extends StorePlace, StoreEvidence {
   readonly id: MirrorId;
   readonly state: (typeof mirrorStates)[number];
   readonly changedBy: LogIndex;
@@ -275,8 +289,10 @@ export interface MirrorRecord extends StorePlace {
   readonly backups: readonly RemoteBackup[];
   /** The other backups whose covers may be there. The last one is being copied. */
   readonly pendingIds: readonly string[];
-  /** How many covers there are in neither list. While there are any, nothing is deleted there. */
+  /** How many covers there are in neither list. */
   readonly unknownBackups?: number | undefined;
+  /** A restore from it may take a point that `backups` lacks. */
+  readonly isOutranked?: true | undefined;
   readonly suspects?: Suspects | undefined;
   /** The last comparison found objects there in an archive class, where a restore cannot read them. */
   readonly isArchived?: true | undefined;

@@ -62,6 +62,18 @@ export function listedBackups({ backups }: Pick<RemoteRecord, "backups">): reado
   return backups.map(listed).filter(isFinished);
 }
 
+/** A mark's name begins with its sequence, in this many digits. */
+export const sequenceDigits = 15;
+
+export function sequenceOf(markName: string | undefined): number {
+  return Number(markName?.slice(0, sequenceDigits) ?? 0);
+}
+
+/** The rank of the next point. A restore takes the point with the highest rank, and then the highest log index. */
+export function rankOf({ mark, minRank = 0 }: Pick<RemoteRecord, "mark" | "minRank">): number {
+  return Math.max(sequenceOf(mark?.name), minRank);
+}
+
 export function isPoint({ summary }: Summarized): boolean {
   return summary?.isPoint === true;
 }

@@ -12,15 +12,17 @@
  */
 
 import {
+  evidenceOf,
   type MirrorId,
   type MirrorRecord,
   placeOf,
   type RemoteBackup,
+  type RemoteId,
   type RemoteRecord,
 } from "../model/remote-types.ts";
 import type { CatalogView } from "../model/types.ts";
 import { isFinished, isWhole } from "./backups.ts";
-import { readRemotes } from "./read-remotes.ts";
+import { readRemote, readRemotes } from "./read-remotes.ts";
 
 export interface FoundMirror {
   readonly backup: RemoteRecord;
@@ -40,13 +42,25 @@ export function readMirrorByName(view: CatalogView, name: string): FoundMirror |
   return readMirrors(view).find(({ mirror }) => mirror.name.toLowerCase() === name.toLowerCase());
 }
 
-/** The mirror as a remote without files, for the code that opens a remote or reads its backups. */
+/** The backup, cold storage and the mirrors. */
+export function readStores(view: CatalogView): readonly RemoteRecord[] {
+  return [...readRemotes(view), ...readMirrors(view).map(mirrorAsRemote)];
+}
+
+export function readStore(view: CatalogView, id: RemoteId): RemoteRecord | undefined {
+  const found = readMirror(view, id);
+  return found ? mirrorAsRemote(found) : readRemote(view, id);
+}
+
+/** The mirror as a remote without files, for the code that serves any store. */
 export function mirrorAsRemote({ backup, mirror }: FoundMirror): RemoteRecord {
-  const { sealedKeys, keyCheck, historyMs, agedMs } = backup;
+  const { sealedKeys, keyCheck, historyMs, agedMs, isReadOnly } = backup;
   const { id, changedBy, backups } = mirror;
   const settings = { ...backup.settings, maxBytesPerSecond: mirror.settings.maxBytesPerSecond };
   return {
     ...placeOf(mirror),
+    ...evidenceOf(mirror),
+    isReadOnly,
     id,
     state: "active",
     changedBy,

@@ -55,6 +55,7 @@ import {
   remoteStates,
   type SavedCopy,
   type ScrubPosition,
+  type StoreEvidence,
   type StorePlace,
   type Suspects,
   standbyStates,
@@ -194,8 +195,17 @@ const suspectsField = rowOf<Suspects>({
 
 type MirrorExtras = Pick<
   MirrorRecord,
-  "unclaimedAt" | "unknownBackups" | "suspects" | "behindSince" | "promotion" | "isOnOwnMachine" | "isArchived"
->;
+  | "unclaimedAt"
+  | "unknownBackups"
+  | "suspects"
+  | "behindSince"
+  | "promotion"
+  | "isOnOwnMachine"
+  | "isOutranked"
+  | "isArchived"
+> &
+  StoreEvidence;
+const { oneKindOfStore } = featureLevels;
 const mirrorField = rowWithExtras<Omit<MirrorRecord, keyof MirrorExtras>, MirrorExtras>(
   {
     id: remoteIdField,
@@ -214,6 +224,14 @@ const mirrorField = rowWithExtras<Omit<MirrorRecord, keyof MirrorExtras>, Mirror
     promotion: { number: 4, level: featureLevels.mirrors, ...promotionField },
     isOnOwnMachine: { number: 5, level: featureLevels.mirrors, ...verbatim(flagOf) },
     suspects: { number: 6, level: featureLevels.mirrors, ...suspectsField },
+    mark: { number: 7, level: oneKindOfStore, ...markField },
+    markedAt: { number: 8, level: oneKindOfStore, ...logIndex },
+    isForeign: { number: 9, level: oneKindOfStore, ...verbatim(flagOf) },
+    doubtedAt: { number: 10, level: oneKindOfStore, ...logIndex },
+    scrub: { number: 11, level: oneKindOfStore, ...scrubField },
+    provenInTerm: { number: 12, level: oneKindOfStore, ...integer },
+    contestedAt: { number: 13, level: oneKindOfStore, ...logIndex },
+    isOutranked: { number: 14, level: oneKindOfStore, ...verbatim(flagOf) },
     isArchived: { number: 25, level: featureLevels.archivedMirrors, ...verbatim(flagOf) },
   }),
 );
@@ -221,7 +239,15 @@ const mirrorField = rowWithExtras<Omit<MirrorRecord, keyof MirrorExtras>, Mirror
 type RemoteExtras = RemoteEvidence &
   Pick<
     RemoteRecord,
-    "isBackup" | "historyMs" | "agedMs" | "standby" | "isOnOwnMachine" | "mirrors" | "protection" | "isDetaching"
+    | "isBackup"
+    | "historyMs"
+    | "agedMs"
+    | "standby"
+    | "isOnOwnMachine"
+    | "mirrors"
+    | "protection"
+    | "isDetaching"
+    | "minRank"
   >;
 const remoteLayout: Layout<Omit<RemoteRecord, keyof RemoteExtras>> = {
   id: remoteIdField,
@@ -253,6 +279,7 @@ const remoteExtras = new OptionalFields<RemoteExtras>({
   protection: { number: 19, level: featureLevels.protection, ...protectionField },
   uncheckedSince: { number: 20, level: featureLevels.mirrors, ...logIndex },
   isDetaching: { number: 21, level: featureLevels.harmlessRemovals, ...verbatim(flagOf) },
+  minRank: { number: 22, level: oneKindOfStore, ...integer },
   hasLostPoints: { number: 25, level: featureLevels.acknowledgedLosses, ...verbatim(flagOf) },
 });
 

@@ -1,71 +1,68 @@
 /**
  * The leader's job for one mirror (decision 73). In this order, the mirror is a whole backup at every moment:
  *
- *   find surplus objects ─► choose the backups ─► copy objects ─► copy covers ─► delete covers ─► delete the surplus
+ *   choose the backups ─► copy objects ─► copy covers ─► delete covers ─► delete the surplus objects
  *
  * Each round first lists the covers, which shows a mirror that was emptied or rolled back. Listing the objects, for what
- * is absent and for the surplus, is left to one round a day.
+ * is absent and for the surplus, is left to one round a day. The job only reads the backup.
  */
 
+import { setMaxListeners } from "node:events";
 import { asExpectedError, hasCode } from "../../base/errors.ts";
 import { waitForAbort } from "../../base/flow/abort.ts";
-import type { MirrorId, ObjectId, RemoteBackup } from "../../catalog/model/remote-types.ts";
-import { isFinished, isPoint } from "../../catalog/remotes/backups.ts";
-import { type FoundMirror, uncopiedBackups } from "../../catalog/remotes/mirrors.ts";
+import type { JobDefinition } from "../../base/flow/job.ts";
+import type { MirrorId, RemoteBackup } from "../../catalog/model/remote-types.ts";
+import { isFinished, isPoint, isWhole } from "../../catalog/remotes/backups.ts";
+import { type FoundMirror, mirrorAsRemote, uncopiedBackups } from "../../catalog/remotes/mirrors.ts";
 import { isBackupDamage, isReadable } from "../../remote/backups/backup-object.ts";
 import { copyCover } from "../../remote/backups/copy-backup.ts";
 import { openRemoteBackup } from "../../remote/backups/open-backup.ts";
 import { ownerKey } from "../../remote/layout.ts";
 import type { OpenRemote } from "../../remote/open-remote.ts";
-import { maxSuspects } from "../confirm-unused.ts";
 import type { MaintenanceOptions } from "../options.ts";
 import { checkBackup } from "../remote/check-backup.ts";
 import { RemoteContext } from "../remote/context.ts";
+import { BackupReserve } from "../remote-backup/reserve.ts";
 import { sharedUpTo } from "../remote-ownership.ts";
 import { ObjectCopier } from "./object-copier.ts";
-import { noteMirror, openMirror, openOwnedMirror, requireMirror } from "./open-mirror.ts";
-import {
-  abortAbandoned,
-  deleteFreed,
-  emptyMirror,
-  expiredIds,
-  findSurplus,
-  mayPrune,
-  surveyCovers,
-} from "./prune-mirror.ts";
+import { noteMirror, openMirror, openOwnedMirror, requireMirror, whyNoCopying } from "./open-mirror.ts";
+import { emptyMirror, hasLastingPoint, MirrorPruner } from "./prune-mirror.ts";
+import { expiredIds, MirrorSurveyor } from "./survey-mirror.ts";
+import { maxPauseRetries, pollsWhileAway, probeStep } from "./watch-mirror.ts";
 
-/** Resolves once `signal` has aborted and the job has ended. */
+/** Resolves once `signal` has aborted and its jobs have ended. */
 export async function runMirror(options: MaintenanceOptions, found: FoundMirror, signal: AbortSignal): Promise<void> {
   if (signal.aborted) return;
+  // Every job and every request in flight listens to it.
+  setMaxListeners(0, signal);
   const { id, name } = found.mirror;
   const context = new RemoteContext(options, { ...found.backup, name }, signal);
   const mirror = new MirrorJob(context, id);
   const { retryMs, maxRetryMs } = context.tuning;
   const backoff = () => ({ firstMs: retryMs, maxMs: maxRetryMs, random: options.random.random });
-  const job = options.jobs.add({ name: "mirror", remote: name, step: () => mirror.step(), backoff, until: signal });
-  job.wake();
+  const definitions: readonly JobDefinition[] = [
+    { name: "owner-check", step: probeStep(context, id) },
+    { name: "mirror", step: () => mirror.step() },
+  ];
+  const jobs = definitions.map((job) => options.jobs.add({ ...job, remote: name, backoff, until: signal }));
+  for (const job of jobs) job.wake();
   await waitForAbort(signal);
-  await job.close();
+  await Promise.all(jobs.map((job) => job.close()));
   mirror.close();
 }
-
-/** How many polls pass between two looks for a mirror that is away. */
-const pollsWhileAway = 10;
-/** A round is long if it takes this many times the longest wait for a retry, so an hour. */
-const longRoundRetries = 60;
 
 class MirrorJob {
   readonly #context: RemoteContext;
   readonly #id: MirrorId;
   readonly #copier: ObjectCopier;
-  /** No clone of this machine knows a backup that was begun after this log entry. */
-  readonly #startIndex: number;
+  readonly #surveyor: MirrorSurveyor;
+  readonly #pruner: MirrorPruner;
+  readonly #reserve: BackupReserve;
+  /** The mirror's `doubtedAt` at the last comparison. It changes when the mirror may have lost anything. */
+  #doubtedAt: number | undefined;
   #roundMs = Number.NEGATIVE_INFINITY;
   #comparedMs = Number.NEGATIVE_INFINITY;
   #lastRoundTookMs = Number.POSITIVE_INFINITY;
-  #needsCollection = true;
-  /** The surplus that is confirmed and not yet deleted. A retry takes it, and so needs no new check of the catalog. */
-  #surplus: readonly ObjectId[] = [];
   #hasFailed = true;
   /** The backup has returned the cover of a point from before its late uploads, and may go on doing so. */
   #hasStaleCover = false;
@@ -73,7 +70,9 @@ class MirrorJob {
   constructor(context: RemoteContext, id: MirrorId) {
     this.#context = context;
     this.#id = id;
-    this.#startIndex = context.options.replication.applied;
+    this.#surveyor = new MirrorSurveyor(context, id);
+    this.#pruner = new MirrorPruner(context, id, this.#surveyor);
+    this.#reserve = new BackupReserve(context.options);
     this.#copier = new ObjectCopier(context, id);
   }
 
@@ -104,10 +103,9 @@ class MirrorJob {
     return requireMirror(this.#context, this.#id);
   }
 
-  /** Until a new leader knows that no copy uses the backup, it could not delete what the backup must not inherit. */
+  /** Until a new leader knows that no copy uses the mirror, it could not delete what the backup must not inherit. */
   get #isPromoting(): boolean {
-    const { options, id } = this.#context;
-    return this.#found.mirror.promotion !== undefined && sharedUpTo(options, id) === undefined;
+    return this.#found.mirror.promotion !== undefined && sharedUpTo(this.#context.options, this.#id) === undefined;
   }
 
   #isDue(): boolean {
@@ -115,10 +113,11 @@ class MirrorJob {
     const { clock, tuning } = context;
     const found = this.#found;
     const { backup, mirror } = found;
-    if (backup.isReadOnly || backup.isForeign) return false;
-    if (mirror.state === "emptying") return sharedUpTo(context.options, context.id) === undefined;
+    if (whyNoCopying(context.options.replication.catalog, backup) !== undefined || mirror.isForeign) return false;
+    if (mirror.state === "emptying") return sharedUpTo(context.options, this.#id) === undefined;
+    if (mirror.unclaimedAt !== undefined) return false;
     const nowMs = clock.monotonicMs();
-    if (nowMs - this.#comparedMs >= tuning.listEveryMs) this.#copier.forget();
+    if (nowMs - this.#comparedMs >= tuning.listEveryMs || mirror.doubtedAt !== this.#doubtedAt) this.#copier.forget();
     if (this.#hasFailed || this.#copier.needsComparison || this.#isPromoting) return true;
     if (mirror.suspects !== undefined) return true;
     const { copyEveryMs } = mirror.settings;
@@ -126,7 +125,7 @@ class MirrorJob {
     const { backupEveryMs } = backup.settings;
     const isSlowerThanBackup = backupEveryMs > 0 && backupEveryMs < copyEveryMs;
     if (uncopiedBackups(found).length > 0 && (hasPaused || !isSlowerThanBackup)) return true;
-    return hasPaused && (this.#needsCollection || expiredIds(found).length > 0) && mayPrune(context, this.#id);
+    return hasPaused && this.#pruner.isDue;
   }
 
   async #answers(): Promise<boolean> {
@@ -151,11 +150,11 @@ class MirrorJob {
     const isPromoting = this.#isPromoting;
     // The former backup may be removed right after the switch, so the last listing is not enough.
     if (isPromoting) this.#copier.forget();
-    const isWhole = await this.#round({ collects: isPromoting });
-    if (!isWhole || !isPromoting || this.#hasStaleCover || this.#isCatchingUp()) return;
+    if (!(await this.#round()) || !isPromoting || this.#hasStaleCover || this.#isCatchingUp()) return;
     await noteMirror(context, this.#id, { step: "pause" });
     // From here on the backup stands still, so one more round leaves nothing out.
-    if (this.#found.mirror.state !== "switching" || !(await this.#round({ collects: true }))) return;
+    this.#pruner.collectSoon();
+    if (this.#found.mirror.state !== "switching" || !(await this.#round())) return;
     // Applying the command stops this job, so the outcome is awaited without its signal.
     const outcome = await context.options.replication.propose({
       type: "note-mirror",
@@ -171,79 +170,83 @@ class MirrorJob {
     const tookMs = clock.monotonicMs() - this.#roundMs;
     const isCatchingUp = tookMs > tuning.maxRetryMs && tookMs < this.#lastRoundTookMs / 2;
     this.#lastRoundTookMs = isCatchingUp ? tookMs : Number.POSITIVE_INFINITY;
-    return isCatchingUp || tookMs > longRoundRetries * tuning.maxRetryMs;
+    return isCatchingUp || tookMs > maxPauseRetries * tuning.maxRetryMs;
   }
 
   /** Returns whether it has left nothing to do. */
-  async #round({ collects }: { readonly collects: boolean }): Promise<boolean> {
+  async #round(): Promise<boolean> {
     const context = this.#context;
-    const { remote: target, wasOwnerless } = await openOwnedMirror(context, this.#id);
+    const target = await openOwnedMirror(context, this.#id);
     this.#roundMs = context.clock.monotonicMs();
-    if (wasOwnerless) this.#copier.forget();
+    if (this.#found.mirror.doubtedAt !== this.#doubtedAt) this.#copier.forget();
+    this.#doubtedAt = this.#found.mirror.doubtedAt;
     try {
       await this.#findLoss(target);
-      if (this.#copier.needsComparison) await this.#compare(target);
-      const isCollecting = (collects || this.#needsCollection) && mayPrune(context, this.#id);
-      if (collects) this.#surplus = [];
-      const surplus = isCollecting ? await this.#findSurplus(target) : [];
-      const ids = expiredIds(this.#found);
-      if (!(await this.#copyBackups(target))) return false;
-      if (!(await this.#deleteFreed(ids, surplus))) return true;
-      if (isCollecting) await abortAbandoned(context, target.store);
-      if (isCollecting) this.#needsCollection = surplus.length >= maxSuspects;
-      return !this.#needsCollection;
+      await this.#keepRoomForMarks(target);
+      const first = this.#copier.needsComparison ? this.#firstPoint() : undefined;
+      const wanted = first ? [first] : undefined;
+      if (first) await noteMirror(context, this.#id, { begun: [first.id] });
+      if (this.#copier.needsComparison) await this.#compare(target, first);
+      const isCopied = await this.#copyBackups(target, wanted).finally(() => first && this.#copier.forget());
+      if (isCopied) await this.#pruner.prune({ isFull: false });
+      return isCopied && first === undefined && !this.#pruner.isDue;
     } catch (error) {
-      if (hasCode(error, "remote-full")) await this.#makeRoom(target).catch(asExpectedError);
+      if (hasCode(error, "remote-full")) await this.#pruner.prune({ isFull: true }).catch(asExpectedError);
       throw error;
     }
   }
 
+  /**
+   * A mirror that returns after the whole history has passed may have no room for both histories. So it gets the newest
+   * point by itself, which then frees the old ones.
+   */
+  #firstPoint(): RemoteBackup | undefined {
+    const found = this.#found;
+    const lacking = uncopiedBackups(found).filter((each) => isWhole(each) && !each.hasDamage);
+    const isOutdated = !hasLastingPoint(found) && expiredIds(found).length > 0 && found.mirror.suspects === undefined;
+    return isOutdated && lacking.length > 1 ? lacking.at(-1) : undefined;
+  }
+
+  /** Without a new mark, a full mirror could not be freed. */
+  #keepRoomForMarks(target: OpenRemote): Promise<void> {
+    const store = mirrorAsRemote(this.#found);
+    const withoutBackups = { ...store, backups: [], settings: { ...store.settings, backupEveryMs: 0 } };
+    return this.#reserve.require(target, withoutBackups, this.#context.signal);
+  }
+
   async #findLoss(target: OpenRemote): Promise<void> {
-    const { absentIds } = await surveyCovers(this.#context, this.#id, target.store);
+    const { absentIds } = await this.#surveyor.survey(target);
     if (absentIds.length === 0) return;
     this.#copier.forget();
     const deleted = expiredIds(this.#found).filter((id) => absentIds.includes(id));
     await noteMirror(this.#context, this.#id, { deleted, ...(absentIds.length > deleted.length && { hasLoss: true }) });
   }
 
-  async #compare(target: OpenRemote): Promise<void> {
+  async #compare(target: OpenRemote, only: RemoteBackup | undefined): Promise<void> {
     const startedMs = this.#context.clock.monotonicMs();
-    await this.#copier.compare(target);
+    await this.#copier.compare(target, only);
     this.#comparedMs = startedMs;
-    this.#needsCollection = true;
-    this.#surplus = [];
+    this.#pruner.collectSoon();
   }
 
-  async #findSurplus(target: OpenRemote): Promise<readonly ObjectId[]> {
-    if (this.#surplus.length === 0) this.#surplus = await findSurplus(this.#context, target.store);
-    return this.#surplus;
-  }
-
-  async #deleteFreed(ids: readonly string[], surplus: readonly ObjectId[]): Promise<boolean> {
-    const isDeleted = await deleteFreed(this.#context, this.#id, { ids, surplus });
-    if (isDeleted) this.#surplus = [];
-    return isDeleted;
-  }
-
-  /** Deletes before the new backups are there, so the mirror falls back to an older one for a while. */
-  async #makeRoom(target: OpenRemote): Promise<void> {
-    if (!mayPrune(this.#context, this.#id)) return;
-    const surplus = await this.#findSurplus(target);
-    await this.#deleteFreed(expiredIds(this.#found), surplus);
-  }
-
-  async #copyBackups(target: OpenRemote): Promise<boolean> {
+  async #copyBackups(
+    target: OpenRemote,
+    wanted: readonly RemoteBackup[] = uncopiedBackups(this.#found),
+  ): Promise<boolean> {
     const context = this.#context;
-    const wanted = uncopiedBackups(this.#found);
     if (wanted.length > 0) await noteMirror(context, this.#id, { begun: wanted.map(({ id }) => id) });
     if (!(await this.#copier.catchUp(target))) return false;
     await this.#recheck(target);
+    // The objects may have taken long, and a cover changes what a restore gives.
+    await openOwnedMirror(context, this.#id, context.tuning.probeEveryMs);
+    if (this.#found.mirror.doubtedAt !== this.#doubtedAt) return false;
     const copied: string[] = [];
     try {
       for (const backup of wanted.toReversed()) if (await this.#copyCover(target, backup)) copied.push(backup.id);
     } finally {
-      if (copied.length > 0 && !context.signal.aborted) await this.#count(target, copied);
+      if (copied.length > 0 && !context.signal.aborted) await noteMirror(context, this.#id, { copied });
     }
+    if (this.#found.mirror.isOutranked) await this.#surveyor.survey(target);
     return true;
   }
 
@@ -264,15 +267,6 @@ class MirrorJob {
       if (!expiredIds(this.#found).includes(backup.id)) await noteMirror(context, this.#id, { hasLoss: true });
     }
     await noteMirror(context, this.#id, { rechecked: suspects.index });
-  }
-
-  /**
-   * A clone of this machine and of its backup's disk takes this job's new objects for surplus, until the mirror has a
-   * cover that the clone does not know. So up to the first such cover, the objects are listed again after the covers.
-   */
-  async #count(target: OpenRemote, copied: readonly string[]): Promise<void> {
-    if (this.#found.mirror.backups.every(({ index }) => index <= this.#startIndex)) await this.#copier.compare(target);
-    await noteMirror(this.#context, this.#id, { copied });
   }
 
   async #copyCover(target: OpenRemote, { id }: RemoteBackup): Promise<boolean> {

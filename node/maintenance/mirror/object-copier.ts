@@ -4,7 +4,7 @@
  */
 
 import { asExpectedError, DepositoError } from "../../base/errors.ts";
-import type { MirrorId, ObjectId, RemoteObject, Suspects } from "../../catalog/model/remote-types.ts";
+import type { MirrorId, ObjectId, RemoteBackup, RemoteObject, Suspects } from "../../catalog/model/remote-types.ts";
 import { isFinished, isNeededByBackup, isRun, mayRefer } from "../../catalog/remotes/backups.ts";
 import { isSwitching } from "../../catalog/remotes/mirrors.ts";
 import { table } from "../../catalog/tables/key-space.ts";
@@ -37,6 +37,7 @@ export class ObjectCopier {
   readonly #unverified = new Set<ObjectId>();
   /** Where a check of the suspects with this index goes on after a failure. */
   #recheck: { readonly index: number; readonly next: ObjectId } | undefined;
+  #only: RemoteBackup | undefined;
 
   constructor(context: RemoteContext, id: MirrorId) {
     this.#context = context;
@@ -61,8 +62,12 @@ export class ObjectCopier {
     this.#unsubscribe();
   }
 
-  /** Copies what the listing lacks. @throws the errors of both stores and of `propose` */
-  async compare(target: OpenRemote): Promise<void> {
+  /**
+   * Copies what the listing lacks. With `only`, it leaves out the rest of the history until the next comparison.
+   * @throws the errors of both stores and of `propose`
+   */
+  async compare(target: OpenRemote, only?: RemoteBackup): Promise<void> {
+    this.#only = only;
     const context = this.#context;
     const history = new HistoryReader(context);
     this.#waiting = new Set(this.#unverified);
@@ -150,6 +155,7 @@ export class ObjectCopier {
     const context = this.#context;
     const { state, liveBlobs, liveBytes, sizeBytes, storedAtIndex = 0 } = object;
     if (state !== "stored") return state === "uploading" ? "later" : "never";
+    if (liveBlobs === 0 && this.#only !== undefined && !mayRefer(this.#only, object)) return "never";
     if (isRun(object)) return isKeptRun(context, object) ? "now" : "later";
     if (liveBlobs === 0 && !isNeededByBackup(context.options.replication.catalog, object)) return "never";
     const record = context.record();

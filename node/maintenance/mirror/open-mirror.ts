@@ -1,14 +1,22 @@
-/** Opens a mirror for writing and deleting. Only the cluster that owns the backup may do that. */
+/** Opens a mirror, and makes this cluster its owner. From then on, `../remote-ownership.ts` treats it like any store. */
 
-import { DepositoError } from "../../base/errors.ts";
+import { DepositoError, hasCode } from "../../base/errors.ts";
 import type { CommandOf } from "../../catalog/commands/command-types.ts";
-import type { MirrorId } from "../../catalog/model/remote-types.ts";
+import { hasFeature } from "../../catalog/model/level.ts";
+import type { MirrorId, RemoteRecord } from "../../catalog/model/remote-types.ts";
+import type { CatalogView } from "../../catalog/model/types.ts";
 import { type FoundMirror, mirrorAsRemote, readMirror } from "../../catalog/remotes/mirrors.ts";
 import { readLineage } from "../../catalog/tables/lineage.ts";
-import { listObjects, marksPrefix, newestPointKey } from "../../remote/layout.ts";
+import { readLevel } from "../../catalog/tables/read-rows.ts";
+import { marksPrefix, newestPointKey, ownerKey } from "../../remote/layout.ts";
+import { hasLaterMark } from "../../remote/marks.ts";
 import type { OpenRemote } from "../../remote/open-remote.ts";
+import { type Owner, relatedOwner } from "../../remote/owner.ts";
 import { freeReserve } from "../../remote/reserve-objects.ts";
-import type { RemoteContext } from "../remote/context.ts";
+import type { MaintenanceOptions } from "../options.ts";
+import { RemoteContext } from "../remote/context.ts";
+import { isAbsent } from "../remote/rehearsal.ts";
+import { openOwned, takeOwnership } from "../remote-ownership.ts";
 
 export type MirrorNote = Omit<CommandOf<"note-mirror">, "type" | "mirrorId">;
 
@@ -27,36 +35,97 @@ export function noteMirror(context: RemoteContext, mirrorId: MirrorId, note: Mir
   return context.propose({ type: "note-mirror", mirrorId, ...note });
 }
 
-/**
- * `wasOwnerless` means that the store is new, or may have lost anything.
- * @throws {DepositoError} `remote-foreign`; the errors of both stores and of `propose`
- */
-export async function openOwnedMirror(
-  context: RemoteContext,
-  id: MirrorId,
-): Promise<{ readonly remote: OpenRemote; readonly wasOwnerless: boolean }> {
+/** Why this cluster writes on none of the backup's mirrors, if there is a reason. */
+export function whyNoCopying(view: CatalogView, backup: RemoteRecord): string | undefined {
+  if (!hasFeature(readLevel(view), "oneKindOfStore"))
+    return "mirrors wait for the end of the upgrade: run deposito node raise-level";
+  // A restored cluster has its predecessor's mark until it has taken the backup over.
+  if (backup.isReadOnly || backup.isForeign || backup.mark?.clusterId !== readLineage(view)[0].clusterId)
+    return `this cluster does not own ${backup.name}: if its owner is gone for good, first run deposito remote set ${backup.name} --take-over`;
+  return undefined;
+}
+
+/** Opens a mirror for writing and deleting. @throws {DepositoError} as `openOwned` */
+export async function openOwnedMirror(context: RemoteContext, id: MirrorId, maxAgeMs = 0): Promise<OpenRemote> {
+  await claimIfNew(context, id);
+  return await openOwned(context.options, id, context.signal, maxAgeMs);
+}
+
+/** Makes an added store or a former backup a mirror. Adding a store is an operator's word. @throws like `openOwnedMirror` */
+export async function claimIfNew(context: RemoteContext, id: MirrorId): Promise<void> {
   const { options, signal } = context;
-  await context.openForDeleting();
-  // A node that is behind could take a promoted mirror for one whose `owner` is wrong.
-  await context.barrier();
-  const { backup, mirror } = requireMirror(context, id);
+  const { backup, mirror } = requireCopied(context, id);
+  if (mirror.unclaimedAt === undefined) return;
   const remote = await openMirror(context, id);
-  const [{ clusterId }, ...ancestors] = readLineage(options.replication.catalog);
-  const { wasOwnerless } = await remote.requireMirror(
-    {
-      clusterIds: [clusterId, ...ancestors.map((each) => each.clusterId)],
-      mirrorId: id,
-      otherMirrorIds: (backup.mirrors ?? []).flatMap((each) => (each.id === id ? [] : each.id)),
-      unclaimedAt: mirror.unclaimedAt,
-    },
-    signal,
-  );
-  if (mirror.unclaimedAt !== undefined) {
-    // What a former backup has, and a mirror does not.
-    for await (const marks of listObjects(remote.store, marksPrefix, signal))
-      await remote.store.delete([...marks.map(({ key }) => key), newestPointKey], signal);
-    await freeReserve(remote.store, signal);
-    await noteMirror(context, id, { isClaimed: true });
+  if (mirror.mark !== undefined) await openOwned(options, id, signal);
+  else {
+    const owner = await findOwner(context, remote);
+    const lineage = readLineage(options.replication.catalog).map(({ clusterId }) => clusterId);
+    // Only a new mark tells the backup itself from a copy that somebody has made by hand.
+    if (owner !== undefined && owner.mirrorId === undefined) await context.openForDeleting();
+    const isBackup = owner?.mirrorId === undefined && (await hasLaterMark(remote.store, mirror.unclaimedAt, signal));
+    if (isBackup || isOtherMirror({ backup, mirror }, owner) || (owner && !lineage.includes(owner.clusterId)))
+      throw remote.noteForeign(otherStore());
+    await takeOwnership(options, id, signal, "change");
   }
-  return { remote, wasOwnerless };
+  await finishClaim(context, id, remote);
+}
+
+/** Takes a mirror from whichever cluster has it, for `remote set --take-over`. @throws like `openOwnedMirror` */
+export async function takeOverMirror(
+  options: MaintenanceOptions,
+  { backup: { id: backupId }, mirror: { id, name } }: FoundMirror,
+  signal: AbortSignal,
+): Promise<void> {
+  const context = new RemoteContext(options, { id: backupId, name }, signal);
+  const found = requireCopied(context, id);
+  const remote = await openMirror(context, id);
+  const owner = await findOwner(context, remote);
+  const { mark } = found.backup;
+  let isBackup = false;
+  for (const own of owner?.mirrorId === undefined ? [mark?.name, mark?.previous] : [])
+    isBackup ||=
+      own !== undefined &&
+      own !== found.mirror.mark?.name &&
+      !(await isAbsent(remote.store, marksPrefix + own, signal));
+  if (isBackup || isOtherMirror(found, owner)) throw otherStore();
+  await takeOwnership(options, id, signal);
+  await finishClaim(context, id, remote);
+}
+
+function requireCopied(context: RemoteContext, id: MirrorId): FoundMirror {
+  const found = requireMirror(context, id);
+  const reason = whyNoCopying(context.options.replication.catalog, found.backup);
+  if (reason !== undefined) throw new DepositoError("precondition-failed", reason);
+  return found;
+}
+
+/** Undefined if `owner` is absent or damaged. @throws {DepositoError} `remote-foreign` if it has other keys */
+async function findOwner({ signal }: RemoteContext, remote: OpenRemote): Promise<Owner | undefined> {
+  try {
+    const owner = await relatedOwner(remote.store, remote.keys, signal);
+    if (owner !== undefined || (await isAbsent(remote.store, ownerKey, signal))) return owner;
+  } catch (error) {
+    if (hasCode(error, "remote-damaged")) return undefined;
+    throw error;
+  }
+  throw remote.noteForeign(otherStore());
+}
+
+function isOtherMirror({ backup, mirror }: FoundMirror, owner: Owner | undefined): boolean {
+  return backup.mirrors?.some(({ id }) => id !== mirror.id && id === owner?.mirrorId) === true;
+}
+
+/** Deletes what a former backup has, and a mirror does not need. */
+async function finishClaim(context: RemoteContext, id: MirrorId, { store }: OpenRemote): Promise<void> {
+  await store.delete([newestPointKey], context.signal);
+  await freeReserve(store, context.signal);
+  await noteMirror(context, id, { isClaimed: true });
+}
+
+function otherStore(): DepositoError {
+  return new DepositoError(
+    "remote-foreign",
+    "this store is a backup or another mirror, so nothing is copied there: remove this mirror, which deletes nothing",
+  );
 }

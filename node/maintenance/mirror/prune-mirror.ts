@@ -1,9 +1,8 @@
 /**
  * Deletes on a mirror what the backup's log has freed: first covers, then objects.
  *
- * The log frees an object only after every backup that needs it. So once a mirror has no cover but those that the
- * backup still lists, an object without a row is of no use there. A cover that the mirror's row does not list may be
- * the work of this cluster's predecessor or future, and may need any object. Nothing goes while there is one.
+ * The log frees an object only after every backup that it lists and that needs it. The mirror's other points say
+ * themselves which objects they need. An object without a row that none of them needs is *surplus*.
  */
 
 import { unthrottled } from "../../base/flow/background-throttle.ts";
@@ -11,110 +10,139 @@ import type { MirrorId, ObjectId } from "../../catalog/model/remote-types.ts";
 import { isWhole } from "../../catalog/remotes/backups.ts";
 import { type FoundMirror, readMirror } from "../../catalog/remotes/mirrors.ts";
 import { readObject } from "../../catalog/remotes/read-remotes.ts";
-import { backupKey, listBackupObjects, type StoredBackup } from "../../remote/backups/backup-object.ts";
-import { dataKey, dataPrefix, keyChainKey, listObjects, ownerKey } from "../../remote/layout.ts";
+import { backupKey, type StoredBackup } from "../../remote/backups/backup-object.ts";
+import { defaultPoint } from "../../remote/backups/stored-points.ts";
+import { dataKey, dataPrefix, listObjects } from "../../remote/layout.ts";
+import type { OpenRemote } from "../../remote/open-remote.ts";
+import { freeReserve } from "../../remote/reserve-objects.ts";
 import type { RemoteStore } from "../../remote/types.ts";
 import { listUploads } from "../../remote/upload-stream.ts";
 import { maxSuspects } from "../confirm-unused.ts";
 import type { MaintenanceOptions } from "../options.ts";
 import { RemoteContext } from "../remote/context.ts";
-import { type PrunedPage, type PruneRequest, timeOf } from "../remote/prune.ts";
+import type { PrunedPage, PruneRequest } from "../remote/prune.ts";
 import { idInKey } from "../remote/unknown.ts";
+import { agedOut, NeededObjects } from "../remote/unknown-points.ts";
 import { requireUnshared, sharedUpTo } from "../remote-ownership.ts";
 import { differences } from "./compare.ts";
 import { noteMirror, openOwnedMirror, requireMirror } from "./open-mirror.ts";
+import { expiredIds, knownIds, MirrorSurveyor } from "./survey-mirror.ts";
 
-function knownIds({ mirror }: FoundMirror): readonly string[] {
-  return [...mirror.backups.map(({ id }) => id), ...mirror.pendingIds];
-}
-
-/** The covers that the mirror may have, and that the backup has expired. */
-export function expiredIds(found: FoundMirror): readonly string[] {
-  const listed = new Set(found.backup.backups.map(({ id }) => id));
-  return knownIds(found).filter((id) => !listed.has(id));
-}
-
-/** The mirror keeps its whole backups until it has one that stays, and its undamaged ones likewise. */
-export function mayPrune(context: RemoteContext, id: MirrorId): boolean {
-  const found = requireMirror(context, id);
+/** Whether the mirror has a whole point that the backup keeps, and an undamaged one likewise, or waits for none. */
+export function hasLastingPoint(found: FoundMirror): boolean {
   const whole = found.mirror.backups.filter(isWhole);
   const expired = expiredIds(found);
   const keepsOne = (backups: typeof whole) => backups.length === 0 || backups.some(({ id }) => !expired.includes(id));
-  return (
-    sharedUpTo(context.options, context.id) === undefined &&
-    found.mirror.unknownBackups === undefined &&
-    keepsOne(whole) &&
-    keepsOne(whole.filter(({ hasDamage }) => !hasDamage))
-  );
+  if (whole.length === 0) return !found.backup.backups.some(isWhole);
+  return keepsOne(whole) && keepsOne(whole.filter(({ hasDamage }) => !hasDamage));
 }
 
-interface Survey {
-  readonly stored: readonly StoredBackup[];
-  readonly unknown: readonly StoredBackup[];
-  /** The backups that count as copied, and are not there. Objects may have gone with them. */
-  readonly absentIds: readonly string[];
+export class MirrorPruner {
+  readonly #context: RemoteContext;
+  readonly #id: MirrorId;
+  readonly #surveyor: MirrorSurveyor;
+  #needsCollection = true;
+  /** The surplus that is confirmed and not yet deleted. A retry takes it, and so needs no new check of the catalog. */
+  #surplus: readonly ObjectId[] = [];
+
+  constructor(context: RemoteContext, id: MirrorId, surveyor: MirrorSurveyor) {
+    this.#context = context;
+    this.#id = id;
+    this.#surveyor = surveyor;
+  }
+
+  get isDue(): boolean {
+    const found = requireMirror(this.#context, this.#id);
+    return (this.#needsCollection || expiredIds(found).length > 0) && hasLastingPoint(found) && this.#isUnshared;
+  }
+
+  get #isUnshared(): boolean {
+    return sharedUpTo(this.#context.options, this.#id) === undefined;
+  }
+
+  /** Makes the next pass list the objects. */
+  collectSoon(): void {
+    this.#needsCollection = true;
+    this.#surplus = [];
+  }
+
+  /**
+   * A full mirror does not wait for a lasting point. It keeps the point that a restore takes, and frees the rest.
+   * @throws the errors of `RemoteStore` and of `propose`
+   */
+  async prune({ isFull }: { readonly isFull: boolean }): Promise<void> {
+    const context = this.#context;
+    const { signal } = context;
+    if (!(isFull ? this.#isUnshared : this.isDue)) return;
+    const isCollecting = this.#needsCollection || isFull;
+    const needed = new NeededObjects();
+    if (isCollecting && this.#surplus.length === 0) {
+      const remote = await openOwnedMirror(context, this.#id);
+      if (await needed.add(remote, (await this.#divide(remote, isFull)).kept, signal))
+        this.#surplus = await findSurplus(context, remote.store, needed.ids);
+    }
+    // Both again, because the listing may have taken long.
+    const remote = await openOwnedMirror(context, this.#id);
+    const { freedIds, kept, hasOneLeft } = await this.#divide(remote, isFull);
+    const knowsNeeds = (this.#surplus.length > 0 || hasOneLeft) && (await needed.add(remote, kept, signal));
+    if (!this.#isUnshared || (hasOneLeft && !knowsNeeds)) return;
+    if (freedIds.length > 0) {
+      await remote.store.delete(freedIds.map(backupKey), signal);
+      await noteMirror(context, this.#id, { deleted: freedIds });
+      if (requireMirror(context, this.#id).mirror.unknownBackups !== undefined) await this.#surveyor.survey(remote);
+    }
+    if (knowsNeeds) await remote.store.delete(this.#surplus.filter((id) => !needed.ids.has(id)).map(dataKey), signal);
+    if (isCollecting) await abortAbandoned(context, remote.store);
+    if (isCollecting) this.#needsCollection = hasOneLeft || (knowsNeeds && this.#surplus.length >= maxSuspects);
+    this.#surplus = [];
+  }
+
+  /** Divides the covers that the backup does not list. */
+  async #divide(
+    remote: OpenRemote,
+    isFull: boolean,
+  ): Promise<{
+    readonly freedIds: readonly string[];
+    readonly kept: readonly StoredBackup[];
+    readonly hasOneLeft: boolean;
+  }> {
+    const context = this.#context;
+    const { stored, unknownPoints } = await this.#surveyor.survey(remote);
+    const found = requireMirror(context, this.#id);
+    const ids = [...expiredIds(found), ...agedOut(context, unknownPoints).map(({ id }) => id)];
+    const hasOneLeft = isFull && !hasLastingPoint(found);
+    const spared = hasOneLeft
+      ? [
+          defaultPoint(await this.#surveyor.points(remote, stored))?.id,
+          found.mirror.backups.findLast((each) => isWhole(each) && !each.hasDamage)?.id,
+        ]
+      : hasLastingPoint(found)
+        ? []
+        : ids;
+    const freedIds = ids.filter((id) => !spared.includes(id));
+    const kept = stored.filter(
+      ({ id }) => !freedIds.includes(id) && found.backup.backups.every((each) => each.id !== id),
+    );
+    return { freedIds, kept, hasOneLeft };
+  }
 }
 
-/** The covers that neither the mirror's row nor the backup's lists. */
-export function unknownCovers(found: FoundMirror, stored: readonly StoredBackup[]): readonly StoredBackup[] {
-  const known = new Set([...knownIds(found), ...found.backup.backups.map((each) => each.id)]);
-  return stored.filter((each) => !known.has(each.id));
-}
-
-/** Compares the covers with the mirror's row, and records the extra ones. Only the job that copies may record a loss. */
-export async function surveyCovers(context: RemoteContext, id: MirrorId, store: RemoteStore): Promise<Survey> {
-  const { backups: expected } = requireMirror(context, id).mirror;
-  const stored = await listBackupObjects(store, context.signal);
-  await context.barrier();
-  const found = requireMirror(context, id);
-  const unknown = unknownCovers(found, stored);
-  // A restored catalog does not know of the last rounds, and the backup may expire those covers before they are sent again.
-  const begun = stored
-    .filter((each) => !unknown.includes(each) && !knownIds(found).includes(each.id))
-    .map((each) => each.id);
-  const absent = expected.filter((each) => !stored.some((cover) => cover.id === each.id && !cover.isArchived));
-  if (begun.length > 0 || unknown.length !== (found.mirror.unknownBackups ?? 0))
-    await noteMirror(context, id, { begun, unknownBackups: unknown.length });
-  return { stored, unknown, absentIds: absent.map((each) => each.id) };
-}
-
-/** Lists the first objects that have no row, and confirms that. No backup that is listed from now on needs them. */
-export async function findSurplus(context: RemoteContext, store: RemoteStore): Promise<readonly ObjectId[]> {
+/** Lists the first objects that have no row and are not `needed`, and confirms that. */
+async function findSurplus(
+  context: RemoteContext,
+  store: RemoteStore,
+  needed: ReadonlySet<ObjectId>,
+): Promise<readonly ObjectId[]> {
   const suspects: ObjectId[] = [];
-  for await (const difference of differences(context, store))
-    if (difference.type === "surplus" && suspects.push(difference.objectId) >= maxSuspects) break;
+  for await (const difference of differences(context, store)) {
+    if (difference.type !== "surplus" || needed.has(difference.objectId)) continue;
+    if (suspects.push(difference.objectId) >= maxSuspects) break;
+  }
   return await context.confirmUnused(suspects, (view, id) => readObject(view, context.id, id) === undefined);
 }
 
-/**
- * Deletes the covers `ids`, and then `surplus`, which was found before those had expired or with them. Returns false if
- * it may not. @throws the errors of both stores and of `propose`
- */
-export async function deleteFreed(
-  context: RemoteContext,
-  id: MirrorId,
-  { ids, surplus }: { readonly ids: readonly string[]; readonly surplus: readonly ObjectId[] },
-): Promise<boolean> {
-  const { signal } = context;
-  if (!mayPrune(context, id)) return false;
-  if (ids.length + surplus.length === 0) return true;
-  const { store } = (await openOwnedMirror(context, id)).remote;
-  const { stored } = await surveyCovers(context, id, store);
-  if (!mayPrune(context, id)) return false;
-  // After a loss no backup counts, but those that are there are still the best that the mirror has.
-  const { backup, mirror } = requireMirror(context, id);
-  const awaitsPoint = backup.backups.some(isWhole) && !mirror.backups.some(isWhole);
-  if (awaitsPoint && stored.some((cover) => ids.includes(cover.id))) return false;
-  if (ids.length > 0) {
-    await store.delete(ids.map(backupKey), signal);
-    await noteMirror(context, id, { deleted: ids });
-  }
-  await store.delete(surplus.map(dataKey), signal);
-  return true;
-}
-
 /** Aborts the uploads of objects that the log has freed, and those that a former backup had under way. */
-export async function abortAbandoned(context: RemoteContext, store: RemoteStore): Promise<void> {
+async function abortAbandoned(context: RemoteContext, store: RemoteStore): Promise<void> {
   for (const { key, uploadId } of await listUploads(store, dataPrefix, context.signal)) {
     const objectId = idInKey(dataPrefix, key);
     if (objectId !== undefined && context.object(objectId)?.state !== "stored")
@@ -125,9 +153,10 @@ export async function abortAbandoned(context: RemoteContext, store: RemoteStore)
 /** Deletes all that this cluster has put there, for `remote remove --delete`. Unknown backups stay, with all objects. */
 export async function emptyMirror(context: RemoteContext, id: MirrorId): Promise<void> {
   const { signal } = context;
-  const { store } = (await openOwnedMirror(context, id)).remote;
-  requireUnshared(context.options, context.id);
-  const { unknown } = await surveyCovers(context, id, store);
+  const remote = await openOwnedMirror(context, id);
+  const { store } = remote;
+  requireUnshared(context.options, id);
+  const { unknown } = await new MirrorSurveyor(context, id).survey(remote);
   const isEmptying = () => readMirror(context.options.replication.catalog, id)?.mirror.state === "emptying";
   if (!isEmptying()) return;
   const ids = knownIds(requireMirror(context, id));
@@ -142,7 +171,8 @@ export async function emptyMirror(context: RemoteContext, id: MirrorId): Promise
   }
   for (const { key, uploadId } of await listUploads(store, dataPrefix, signal))
     await store.abortUpload(key, uploadId, signal);
-  if (unknown.length === 0) await store.delete([ownerKey, keyChainKey], signal);
+  await freeReserve(store, signal);
+  if (unknown.length === 0) await remote.releaseOwner(signal);
   // Applying the command stops this job, so the outcome is awaited without its signal.
   await context.options.replication.propose({ type: "note-mirror", mirrorId: id, step: "forget" });
 }
@@ -154,12 +184,15 @@ export async function pruneMirror(
   { isDryRun, signal }: PruneRequest,
 ): Promise<PrunedPage> {
   const context = new RemoteContext(options, { ...backup, name }, signal);
-  const { remote } = await openOwnedMirror(context, id);
-  const { unknown } = await surveyCovers(context, id, remote.store);
-  const backups = [];
-  for (const each of unknown) backups.push({ ...each, at: await timeOf(remote, each.id, signal) });
+  const remote = await openOwnedMirror(context, id);
+  const surveyor = new MirrorSurveyor(context, id);
+  const { unknown, unknownPoints } = await surveyor.survey(remote);
+  const backups = unknown.map((each) => ({
+    ...each,
+    at: unknownPoints.find((point) => point.id === each.id)?.cover.at,
+  }));
   if (!isDryRun && unknown.length > 0) {
-    requireUnshared(context.options, context.id);
+    requireUnshared(options, id);
     const confirmed = await context.confirmUnused(
       unknown,
       (view, cover) => {
@@ -172,7 +205,7 @@ export async function pruneMirror(
       confirmed.map(({ key }) => key),
       signal,
     );
-    await surveyCovers(context, id, remote.store);
+    await surveyor.survey(remote);
   }
   return { backups, objects: 0, bytes: 0, keptFor: [], next: undefined };
 }

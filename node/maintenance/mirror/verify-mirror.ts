@@ -127,7 +127,7 @@ async function repair<Result>(
   write: (target: OpenRemote) => Promise<Result>,
 ): Promise<Result | undefined> {
   try {
-    return await write((await openOwnedMirror(context, id)).remote);
+    return await write(await openOwnedMirror(context, id));
   } catch (error) {
     context.signal.throwIfAborted();
     context.logger.warn({ err: asExpectedError(error) }, "could not repair a damaged object of a mirror");

@@ -1,5 +1,5 @@
 /**
- * Stands for the level and the keys under which a backup is made. When they change, a new backup follows at once, and
+ * Stands for the level, the keys and the least rank under which a backup is made. When they change, a new backup follows at once, and
  * shares no run with earlier ones: those hold the rows that a rotation or an encryption is meant to leave behind.
  */
 
@@ -10,8 +10,8 @@ import { readClusterKeys } from "../../catalog/tables/cluster-keys.ts";
 import { readEncryptionRun } from "../../catalog/tables/encryption-run.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
 
-export function fingerprintOf(view: CatalogView, { keyCheck }: RemoteRecord): string {
+export function fingerprintOf(view: CatalogView, { keyCheck, minRank }: RemoteRecord): string {
   const run = readEncryptionRun(view);
   const facts = [readLevel(view), keyCheck, readClusterKeys(view).revision, run?.since, run?.isRunning];
-  return hash("sha256", facts.join()).slice(0, 12);
+  return hash("sha256", facts.concat(minRank ?? []).join()).slice(0, 12);
 }

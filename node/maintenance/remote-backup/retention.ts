@@ -112,6 +112,19 @@ export function supersededBackups(
   return record.backups.filter((backup) => !reasons.has(backup));
 }
 
+/**
+ * Whether a point that the catalog does not list has left the history. No other point replaces it, because it may have
+ * the only copy of a file. It has aged at least as far as the first listed backup after it.
+ */
+export function hasAgedOut(point: Pick<RemoteBackup, "at" | "summary">, record: RemoteRecord, nowMs: WallMs): boolean {
+  const { historyMs, protection } = policyOf(record);
+  const periodMs = Math.max(historyMs, protection?.historyMs ?? 0);
+  const later = record.backups.find(({ at }) => at >= point.at);
+  if (periodMs === 0 || later === undefined) return false;
+  const row = [{ ...later, at: point.at, summary: point.summary, sizeBytes: 0 }];
+  return Object.values(historyOf(row, periodMs, { at: nowMs, agedMs: record.agedMs ?? 0 })).flat().length === 0;
+}
+
 /** By how much the clock is ahead of the evidence, among the periods that still lack some. Undefined if none does. */
 export function unprovenMs(record: RemoteRecord, nowMs: WallMs): number | undefined {
   const { backups, agedMs = 0 } = record;

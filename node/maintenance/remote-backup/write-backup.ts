@@ -7,7 +7,7 @@ import { DepositoError, hasCode } from "../../base/errors.ts";
 import { Pacer } from "../../base/flow/pacer.ts";
 import type { BackupSummary, RemoteBackup, RemoteId, RemoteRecord } from "../../catalog/model/remote-types.ts";
 import type { CatalogReader, CatalogView, Write } from "../../catalog/model/types.ts";
-import { isPoint, policyOf } from "../../catalog/remotes/backups.ts";
+import { isPoint, policyOf, rankOf } from "../../catalog/remotes/backups.ts";
 import { isDrained, readRemote, readRemotes } from "../../catalog/remotes/read-remotes.ts";
 import { readClusterKeys } from "../../catalog/tables/cluster-keys.ts";
 import { allRowsRange, levelKey } from "../../catalog/tables/keys.ts";
@@ -22,7 +22,6 @@ import {
 import { openRemoteBackup } from "../../remote/backups/open-backup.ts";
 import { copiesOf, type Run, RunReader, runWriter, verifyCopy } from "../../remote/backups/runs.ts";
 import { dataKey } from "../../remote/layout.ts";
-import { sequenceOf } from "../../remote/marks.ts";
 import type { OpenRemote } from "../../remote/open-remote.ts";
 import { freeReserve } from "../../remote/reserve-objects.ts";
 import { abortUploads } from "../../remote/upload-stream.ts";
@@ -62,7 +61,7 @@ export async function coverOf(
     remoteId,
     index: applied.index,
     at,
-    mark: sequenceOf(readRemote(view, remoteId)?.mark?.name),
+    mark: rankOf(readRemote(view, remoteId) ?? {}),
     drainedRemotes: readRemotes(view).flatMap((each) => (isDrained(view, each) ? each.id : [])),
     // Read after the snapshot, so that they open whatever it holds.
     sealingKeys: {

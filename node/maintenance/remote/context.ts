@@ -71,7 +71,7 @@ export class RemoteContext {
 
   constructor(
     options: MaintenanceOptions,
-    { id, name }: RemoteRecord,
+    { id, name }: Pick<RemoteRecord, "id" | "name">,
     signal: AbortSignal,
     awaited: ReadonlySet<AwaitedBlobs> = new Set(),
   ) {

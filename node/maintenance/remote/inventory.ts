@@ -1,6 +1,6 @@
 /**
  * Compares a remote's listing with the catalog, in both directions. What the listing lacks is read, and reported lost
- * if that fails, so that it is uploaded again. What the catalog lacks is only counted.
+ * if that fails, so that it is uploaded again. What the catalog lacks is counted, and its points age.
  */
 
 import { isDeepStrictEqual } from "node:util";
@@ -16,7 +16,8 @@ import { checkBackup, checkRun, isKeptRun, retryUnreadable } from "./check-backu
 import { checkObject, liveBlobsOf } from "./check-object.ts";
 import type { RemoteContext } from "./context.ts";
 import { backupsNeeding, HistoryReader } from "./history-reader.ts";
-import { type DataPage, readDataPage, unknownBackups, unknownUploads } from "./unknown.ts";
+import { type DataPage, readDataPage, unknownUploads } from "./unknown.ts";
+import { ageUnknownPoints } from "./unknown-points.ts";
 
 /** A hostile store can invent keys forever. */
 const maxPages = 100_000;
@@ -72,7 +73,7 @@ async function takeInventory(context: RemoteContext): Promise<boolean> {
     const found = listed.find(({ id }) => id === backup.id);
     if (found?.sizeBytes !== backup.sizeBytes || found.isArchived) await checkBackup(context, backup);
   }
-  const backups = (await unknownBackups(context, store)).length;
+  const backups = await ageUnknownPoints(context);
   if (isOutdated()) return false;
   // The objects that those backups may need must be held before the long part begins.
   if (backups > 0) await noteUnknown(context, since, { objects: 0, bytes: 0, ...context.record().unknown, backups });

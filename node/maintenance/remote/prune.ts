@@ -5,9 +5,7 @@ import { sleep } from "../../base/flow/abort.ts";
 import { unthrottled } from "../../base/flow/background-throttle.ts";
 import { logIndex } from "../../base/ids.ts";
 import type { RemoteRecord } from "../../catalog/model/remote-types.ts";
-import type { CatalogView } from "../../catalog/model/types.ts";
-import { readObject, readRemote } from "../../catalog/remotes/read-remotes.ts";
-import { backupKey, isBackupDamage, readBackupObject } from "../../remote/backups/backup-object.ts";
+import { isBackupDamage, readBackupObject } from "../../remote/backups/backup-object.ts";
 import { dataPrefix } from "../../remote/layout.ts";
 import type { OpenRemote } from "../../remote/open-remote.ts";
 import type { RemoteStore } from "../../remote/types.ts";
@@ -16,7 +14,7 @@ import type { MaintenanceOptions } from "../options.ts";
 import { lacksProof } from "../remote-ownership.ts";
 import { RemoteContext } from "./context.ts";
 import { noteUnknown } from "./inventory.ts";
-import { currentHolds, type DataPage, idInKey, readDataPage, unknownBackups, unknownUploads } from "./unknown.ts";
+import { currentHolds, type DataPage, isUnknownKey, readDataPage, unknownBackups, unknownUploads } from "./unknown.ts";
 
 /** Ends a request, also on a store that invents keys. */
 const maxListings = 256;
@@ -52,7 +50,9 @@ export async function pruneRemote(
   const remote = await context.openForDeleting();
   const since = logIndex(options.replication.applied);
   const confirm = async <Listed extends { readonly key: string }>(unknown: readonly Listed[]) =>
-    isDryRun ? [] : await context.confirmUnused(unknown, (view, { key }) => isUnknown(view, record, key), unthrottled);
+    isDryRun
+      ? []
+      : await context.confirmUnused(unknown, (view, { key }) => isUnknownKey(view, record.id, key), unthrottled);
   // Ownership is checked again after each listing, so what it shows is not the work of a cluster that has taken over.
   const remove = async (unknown: readonly { readonly key: string }[]) => {
     const keys = (await confirm(unknown)).map(({ key }) => key);
@@ -98,12 +98,6 @@ async function gatherUnknown(
   }
 }
 
-function isUnknown(view: CatalogView, { id }: RemoteRecord, key: string): boolean {
-  const objectId = idInKey(dataPrefix, key);
-  if (objectId !== undefined) return readObject(view, id, objectId) === undefined;
-  return readRemote(view, id)?.backups.every((backup) => backupKey(backup.id) !== key) === true;
-}
-
 /** Soon after an election, the request waits for the leader's proof. */
 async function openOnceProven(context: RemoteContext): Promise<OpenRemote> {
   const { options, id, clock, tuning, signal } = context;
@@ -112,11 +106,7 @@ async function openOnceProven(context: RemoteContext): Promise<OpenRemote> {
   return await context.openForEmptying();
 }
 
-export async function timeOf(
-  { store, keys }: OpenRemote,
-  id: string,
-  signal: AbortSignal,
-): Promise<number | undefined> {
+async function timeOf({ store, keys }: OpenRemote, id: string, signal: AbortSignal): Promise<number | undefined> {
   try {
     return await readBackupObject({ store, keys, id }, signal, async ({ at }) => at);
   } catch (error) {

@@ -1,6 +1,7 @@
 /**
  * Finds what lies on a remote without being in the catalog. Nothing is deleted for that reason: it may be the work of a
- * copy of this cluster, of its predecessor, or of its own future before a rollback. Only `prune.ts` deletes it.
+ * copy of this cluster, of its predecessor, or of its own future before a rollback. Only `prune.ts` deletes it,
+ * or `unknown-points.ts` once the history has passed.
  *
  * A name is committed before its first byte is sent, and forgotten after its deletion. So it is unknown if the catalog
  * lacks it after a read barrier, and the remote still lists it after that.
@@ -8,9 +9,10 @@
 
 import { DepositoError } from "../../base/errors.ts";
 import { parseBlobId } from "../../base/ids.ts";
-import type { ObjectId, RemoteObject } from "../../catalog/model/remote-types.ts";
-import { readRemotes } from "../../catalog/remotes/read-remotes.ts";
-import { listBackupObjects, type StoredBackup } from "../../remote/backups/backup-object.ts";
+import type { ObjectId, RemoteId, RemoteObject } from "../../catalog/model/remote-types.ts";
+import type { CatalogView } from "../../catalog/model/types.ts";
+import { readObject, readRemote, readRemotes } from "../../catalog/remotes/read-remotes.ts";
+import { backupKey, listBackupObjects, type StoredBackup } from "../../remote/backups/backup-object.ts";
 import { dataPrefix } from "../../remote/layout.ts";
 import type { ListedUpload, ObjectPage, RemoteStore } from "../../remote/types.ts";
 import { listUploads } from "../../remote/upload-stream.ts";
@@ -90,6 +92,13 @@ export async function currentHolds({ options, signal }: RemoteContext): Promise<
 
 export function isHeld(holds: readonly Hold[], { storedAtIndex }: Pick<RemoteObject, "storedAtIndex">): boolean {
   return holds.some(({ upTo }) => (storedAtIndex ?? 0) <= upTo);
+}
+
+/** Whether the key is of an object or a backup that has no row in this remote. */
+export function isUnknownKey(view: CatalogView, id: RemoteId, key: string): boolean {
+  const objectId = idInKey(dataPrefix, key);
+  if (objectId !== undefined) return readObject(view, id, objectId) === undefined;
+  return readRemote(view, id)?.backups.every((backup) => backupKey(backup.id) !== key) === true;
 }
 
 function lacksRow(context: RemoteContext, key: string): boolean {

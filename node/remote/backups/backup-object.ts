@@ -31,7 +31,7 @@ const coverSchema = z.object({
   /** The last log entry in the backup. */
   index: z.int(),
   at: z.int(),
-  /** The sequence of the cluster's mark. It orders backups across take-overs and rollbacks. Absent before level 5. */
+  /** See `rankOf`. It orders backups across take-overs and rollbacks. Absent before level 5. */
   mark: z.int().optional(),
   /** The remotes whose objects are about to be deleted, although older backups refer to them. */
   drainedRemotes: z.array(z.int()).optional(),

@@ -24,18 +24,12 @@ import { keyNumberOf } from "../format/sealed-stream.ts";
 import { readKeyChain } from "../key-chain.ts";
 import { type Owner, readOwner } from "../owner.ts";
 import type { RemoteStore } from "../types.ts";
-import {
-  type BackupCover,
-  isBackupDamage,
-  listBackupObjects,
-  readBackupObject,
-  readTwice,
-  type StoredBackup,
-} from "./backup-object.ts";
+import { type BackupCover, isBackupDamage, listBackupObjects, readTwice, type StoredBackup } from "./backup-object.ts";
 import { type LaterRevocations, withLaterRevocations } from "./later-revocations.ts";
 import { findNewerFiles, type NewerFiles } from "./newer-files.ts";
 import { openRemoteBackup } from "./open-backup.ts";
 import { encryptedRemoteKeys, openSecrets, type RowChanges, restoredRows } from "./restored-rows.ts";
+import { defaultPoint, readStoredPoints, type StoredPoint } from "./stored-points.ts";
 
 export interface RestoreRequest
   extends Pick<
@@ -106,7 +100,7 @@ export interface RestorePlan {
 }
 
 type BackupChoice = Omit<RestoreRequest, "sealingKeys">;
-type Candidate = StoredBackup & { readonly cover: BackupCover };
+type Candidate = StoredPoint;
 
 /** What the remote holds. The backups are sorted from newest to oldest. */
 interface Survey {
@@ -166,7 +160,7 @@ function* byPreference(
     const covers = ofCluster.map((each) => each.cover);
     const whole = covers.filter((each) => !isPartial(each));
     const point = asOfMs === undefined ? undefined : choosePoint(whole, { asOfMs });
-    const fallback = defaultBackup(covers.toReversed());
+    const fallback = defaultPoint(left)?.cover;
     // Only where the point has no file to give, a partial backup is better than nothing.
     const isWorse = point?.summary?.files === 0 && fallback !== undefined && isPartial(fallback);
     const cover = point === undefined || isWorse ? fallback : point;
@@ -207,38 +201,28 @@ async function surveyRemote({
       )
     );
   const keys = owner?.keys ?? (await readKeyChain(store, recoveryKey, signal));
-  const candidates: Candidate[] = [];
-  const damaged: (readonly [string, DepositoError])[] = [];
-  let closed = 0;
+  const opened: StoredBackup[] = [];
   for (const backup of stored) {
-    try {
-      if (keyRefusal && (await keyNumberOf(store.get(backup.key, undefined, signal))) > recoveryKey.number) {
-        closed++;
-        continue;
-      }
-      const cover = await readTwice(() =>
-        readBackupObject({ store, keys, id: backup.id }, signal, async (read) => read),
-      );
-      candidates.push({ ...backup, cover });
-    } catch (error) {
-      if (!isBackupDamage(error)) throw error;
-      // A running cluster may have expired it since the listing.
-      if ((await store.list(backup.key, undefined, signal)).objects.length > 0) damaged.push([backup.id, error]);
-    }
+    const keyNumber = keyRefusal && (await keyNumberOf(store.get(backup.key, undefined, signal)).catch(ignoreDamage));
+    if ((keyNumber ?? 0) <= recoveryKey.number) opened.push(backup);
   }
+  const closed = stored.length - opened.length;
+  const reading = { ownerId: owner?.clusterId, stored: opened };
+  const { points: candidates, damaged } = await readStoredPoints({ store, keys }, signal, reading);
   // To the key of another remote, every backup looks damaged.
   if (candidates.length === 0 && keyRefusal !== undefined) throw keyRefusal;
-  for (const [id, error] of damaged) onDamaged(`${id} of unknown age`, error);
+  for (const { id, error } of damaged) onDamaged(`${id} of unknown age`, error);
   if (candidates.length === 0) throw noIntactBackup(undefined);
-  // A predecessor may have gone on counting after the take-over, and a rollback repeats log indexes.
-  const isOwners = ({ cover }: Candidate) => Number(cover.clusterId === owner?.clusterId);
-  candidates.sort(
-    (a, b) => isOwners(b) - isOwners(a) || (b.cover.mark ?? 0) - (a.cover.mark ?? 0) || b.cover.index - a.cover.index,
-  );
   const replacedKey =
     keyRefusal &&
     `a key rotation has replaced this recovery key, and the remote has ${closed} newer ${closed === 1 ? "backup" : "backups"} that it does not open`;
   return { owner, keys, candidates, replacedKey };
+}
+
+/** The reading of the cover reports it. */
+function ignoreDamage(error: unknown): undefined {
+  if (!isBackupDamage(error)) throw error;
+  return undefined;
 }
 
 function requireConsent({ ownership, nowMs, asOfMs, backupId }: BackupChoice, survey: Survey): void {

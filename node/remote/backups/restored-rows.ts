@@ -149,6 +149,7 @@ function restoredMirrors(
     )
     // The old cluster may have promoted one since, and only the mirror's own `owner` shows that it has not.
     .map((each): MirrorRecord => ({ ...each, state: "active", promotion: undefined, unclaimedAt: undefined }))
+    .map((each) => ({ ...each, isForeign: undefined, provenInTerm: undefined }))
     // The new cluster may run on any machine.
     .map((each) => ({ ...each, isOnOwnMachine: undefined }));
   const ordinary = {

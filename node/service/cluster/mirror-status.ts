@@ -2,7 +2,7 @@
 
 import { type Metrics, meterOf } from "../../base/telemetry/metrics.ts";
 import type { WallMs } from "../../catalog/model/types.ts";
-import { isWhole } from "../../catalog/remotes/backups.ts";
+import { defaultBackup, isWhole } from "../../catalog/remotes/backups.ts";
 import { currentUntil, type MirrorView, type RemoteView } from "../../maintenance/health/remote-state.ts";
 
 export interface MirrorStatus extends MirrorView {
@@ -17,8 +17,13 @@ export interface MirrorStatus extends MirrorView {
 export function mirrorStatus(backup: RemoteView, mirror: MirrorView, nowMs: WallMs): MirrorStatus {
   const { record, condition } = mirror;
   // Silence is no evidence of loss, but these are.
-  const isReliable = record.state !== "emptying" && condition !== "foreign" && condition !== "refused";
-  const point = isReliable ? record.backups.findLast((each) => isWhole(each) && !each.hasDamage) : undefined;
+  const isReliable =
+    record.state !== "emptying" &&
+    condition !== "foreign" &&
+    condition !== "refused" &&
+    !(record.isForeign ?? record.isOutranked);
+  const restored = isReliable ? defaultBackup(record.backups) : undefined;
+  const point = restored && isWhole(restored) && !restored.hasDamage ? restored : undefined;
   const lagMs = Math.max(0, nowMs - (record.behindSince ?? nowMs));
   return {
     ...mirror,

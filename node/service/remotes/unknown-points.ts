@@ -3,7 +3,7 @@
 import type { RemoteRecord } from "../../catalog/model/remote-types.ts";
 import { isPartial } from "../../catalog/remotes/backups.ts";
 import { type FoundMirror, mirrorAsRemote } from "../../catalog/remotes/mirrors.ts";
-import { unknownCovers } from "../../maintenance/mirror/prune-mirror.ts";
+import { unknownCovers } from "../../maintenance/mirror/survey-mirror.ts";
 import { RemoteContext } from "../../maintenance/remote/context.ts";
 import { unknownBackups } from "../../maintenance/remote/unknown.ts";
 import { isBackupDamage, listBackupObjects, readBackupObject, readTwice } from "../../remote/backups/backup-object.ts";

@@ -166,9 +166,7 @@ test("Mirror: a full one keeps its last point, although a loss has put that in d
   const first = await far.save({ one: 10 });
   await far.addMirror("cloud");
   await far.untilMirrored("cloud");
-  store("cloud").beforeCall = ({ method }) => {
-    if (method === "put") throw new DepositoError("remote-full", "no space");
-  };
+  store("cloud").faults.set("nearly-full", 1);
   const mirrorId = mirror("cloud")?.id ?? assert.fail();
 
   await far.settle(far.replication.propose({ type: "note-mirror", mirrorId, hasLoss: true }));

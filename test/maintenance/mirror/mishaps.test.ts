@@ -148,39 +148,6 @@ test("Mirror: a cover that stays behind in the backup is not fetched again and a
   assert.deepEqual([...states], ["promoting"]);
 });
 
-test("Mirror: objects that a clone deletes as surplus before their cover arrives are copied again", async (t) => {
-  const { store, save, dataKeys, untilMirrored, assertRestores } = await start(t);
-  const [cloud, shared] = [store("cloud"), dataKeys("cloud")];
-  cloud.beforeCall = ({ method, key }) => {
-    if (method !== "put" || !key.startsWith("backups/")) return;
-    for (const each of dataKeys("cloud")) if (!shared.includes(each)) cloud.objects.delete(each);
-    cloud.beforeCall = undefined;
-  };
-
-  await save({ second: 10 });
-
-  await untilMirrored("cloud");
-  await assertRestores("cloud");
-});
-
-test("Mirror: a clone's cover that arrives during a round keeps that round from deleting", async (t) => {
-  const { store, save, cluster, mirror, coverIds, untilMirrored } = await start(t);
-  const shared = await save({ second: 10 });
-  await untilMirrored("cloud");
-  const cloud = store("cloud");
-  cloud.faults.set("down", 1);
-  await save({ third: 10 });
-  await cluster.until(() => !coverIds("usb").includes(shared), "the backup has expired the point");
-  cloud.beforeCall = ({ method, key }) => {
-    if (method === "put" && key.startsWith("backups/")) cloud.objects.set(`backups/${randomUUID()}`, Buffer.alloc(1));
-  };
-  cloud.faults.clear();
-
-  await cluster.until(() => mirror("cloud")?.unknownBackups !== undefined, "the cover is found");
-
-  assert.ok(coverIds("cloud").includes(shared));
-});
-
 test("Mirror: a new recovery key opens it, or the rotation says to keep the old one", async (t) => {
   const { store, settle, remotes } = await start(t);
   const rotate = async () => (await settle(remotes.set("usb", { rotateKey: true }))).rotation ?? assert.fail();

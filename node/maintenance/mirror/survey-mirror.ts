@@ -1,0 +1,85 @@
+/** Compares the covers on a mirror with its row, and records what the row lacks. */
+
+import type { MirrorId } from "../../catalog/model/remote-types.ts";
+import type { FoundMirror } from "../../catalog/remotes/mirrors.ts";
+import { readMeta } from "../../catalog/tables/meta.ts";
+import { listBackupObjects, type StoredBackup } from "../../remote/backups/backup-object.ts";
+import {
+  defaultPoint,
+  readStoredPoints,
+  type StoredPoint,
+  type StoredPoints,
+} from "../../remote/backups/stored-points.ts";
+import type { OpenRemote } from "../../remote/open-remote.ts";
+import type { RemoteContext } from "../remote/context.ts";
+import { outrank } from "../remote/unknown-points.ts";
+import { noteMirror, requireMirror } from "./open-mirror.ts";
+
+export function knownIds({ mirror }: FoundMirror): readonly string[] {
+  return [...mirror.backups.map(({ id }) => id), ...mirror.pendingIds];
+}
+
+/** The covers that the mirror may have, and that the backup has expired. */
+export function expiredIds(found: FoundMirror): readonly string[] {
+  const listed = new Set(found.backup.backups.map(({ id }) => id));
+  return knownIds(found).filter((id) => !listed.has(id));
+}
+
+/** The covers that neither the mirror's row nor the backup's lists. */
+export function unknownCovers(found: FoundMirror, stored: readonly StoredBackup[]): readonly StoredBackup[] {
+  const known = new Set([...knownIds(found), ...found.backup.backups.map((each) => each.id)]);
+  return stored.filter((each) => !known.has(each.id));
+}
+
+export interface Survey {
+  readonly stored: readonly StoredBackup[];
+  readonly unknown: readonly StoredBackup[];
+  /** Those of `unknown` that can be read. */
+  readonly unknownPoints: readonly StoredPoint[];
+  /** The backups that count as copied, and are not there. Objects may have gone with them. */
+  readonly absentIds: readonly string[];
+}
+
+/** Only the mirror's owner may use it. It reads each cover once, and none while all are known. */
+export class MirrorSurveyor {
+  readonly #context: RemoteContext;
+  readonly #id: MirrorId;
+  #earlier: StoredPoints | undefined;
+
+  constructor(context: RemoteContext, id: MirrorId) {
+    this.#context = context;
+    this.#id = id;
+  }
+
+  /** @throws the errors of `RemoteStore` and of `propose` */
+  async survey(remote: OpenRemote): Promise<Survey> {
+    const context = this.#context;
+    const { backups: expected } = requireMirror(context, this.#id).mirror;
+    const stored = await listBackupObjects(remote.store, context.signal);
+    await context.barrier();
+    const found = requireMirror(context, this.#id);
+    const unknown = unknownCovers(found, stored);
+    const points = unknown.length === 0 ? [] : await this.points(remote, stored);
+    const unknownPoints = points.filter(({ id }) => unknown.some((each) => each.id === id));
+    const restored = defaultPoint(points);
+    const isOutranked = restored !== undefined && unknownPoints.includes(restored);
+    // A restored catalog does not know of the last rounds, and the backup may expire those covers before they are sent again.
+    const begun = stored
+      .filter((each) => !unknown.includes(each) && !knownIds(found).includes(each.id))
+      .map((each) => each.id);
+    const { unknownBackups = 0, isOutranked: wasOutranked = false } = found.mirror;
+    if (begun.length > 0 || unknown.length !== unknownBackups || isOutranked !== wasOutranked)
+      await noteMirror(context, this.#id, { begun, unknownBackups: unknown.length, isOutranked });
+    if (isOutranked) await outrank(context, restored);
+    const absent = expected.filter((each) => !stored.some((cover) => cover.id === each.id && !cover.isArchived));
+    return { stored, unknown, unknownPoints, absentIds: absent.map((each) => each.id) };
+  }
+
+  /** From the newest to the oldest. @throws the errors of `RemoteStore` */
+  async points(remote: OpenRemote, stored: readonly StoredBackup[]): Promise<readonly StoredPoint[]> {
+    const { options, signal } = this.#context;
+    const ownerId = readMeta(options.replication.catalog).clusterId;
+    this.#earlier = await readStoredPoints(remote, signal, { ownerId, stored, earlier: this.#earlier });
+    return this.#earlier.points;
+  }
+}

@@ -1,0 +1,105 @@
+/**
+ * Handles the points on a store that the catalog does not list: those of a predecessor, of a copy, or of this cluster's
+ * future before a rollback. New points must outrank them, and they age out with the history (decision 80).
+ */
+
+import { hasCode } from "../../base/errors.ts";
+import { hasFeature } from "../../catalog/model/level.ts";
+import type { ObjectId } from "../../catalog/model/remote-types.ts";
+import { rankOf } from "../../catalog/remotes/backups.ts";
+import { readMeta } from "../../catalog/tables/meta.ts";
+import { readLevel } from "../../catalog/tables/read-rows.ts";
+import { isReadable, type StoredBackup } from "../../remote/backups/backup-object.ts";
+import { objectsOfPoint, readStoredPoints, type StoredPoint } from "../../remote/backups/stored-points.ts";
+import { dataKey } from "../../remote/layout.ts";
+import type { OpenRemote } from "../../remote/open-remote.ts";
+import { hasAgedOut } from "../remote-backup/retention.ts";
+import { sharedUpTo } from "../remote-ownership.ts";
+import type { RemoteContext } from "./context.ts";
+import { currentHolds, isUnknownKey, unknownBackups } from "./unknown.ts";
+
+/** The objects that some points need, as those points say themselves. */
+export class NeededObjects {
+  readonly ids: Set<ObjectId> = new Set();
+  readonly #read = new Set<string>();
+
+  /** Returns false if a point cannot be read, and so may need any object. @throws the errors of `RemoteStore` */
+  async add(
+    { store, keys }: OpenRemote,
+    points: readonly Pick<StoredBackup, "id">[],
+    signal: AbortSignal,
+  ): Promise<boolean> {
+    for (const { id } of points.filter((each) => !this.#read.has(each.id))) {
+      const read = async () => {
+        for await (const { objectId } of objectsOfPoint({ store, keys, id }, signal)) this.ids.add(objectId);
+      };
+      if (!(await isReadable(read))) return false;
+      this.#read.add(id);
+    }
+    return true;
+  }
+}
+
+export function agedOut(context: RemoteContext, unknown: readonly StoredPoint[]): readonly StoredPoint[] {
+  return unknown.filter(({ cover }) => hasAgedOut(cover, context.record(), context.clock.wallMs()));
+}
+
+/** Makes the next point of the backup rank above `point`, which a restore would take now. */
+export async function outrank(context: RemoteContext, { cover }: StoredPoint): Promise<void> {
+  const { catalog } = context.options.replication;
+  const minRank = (cover.mark ?? 0) + 1;
+  // The owner's points come before another cluster's anyway.
+  const isNeeded = cover.clusterId === readMeta(catalog).clusterId && minRank > (context.record().minRank ?? 0);
+  if (isNeeded && hasFeature(readLevel(catalog), "oneKindOfStore"))
+    await context.propose({ type: "note-backup", remoteId: context.id, minRank });
+}
+
+/** Does both for a remote, and returns how many unknown covers are left. @throws the errors of `RemoteStore` and of `propose` */
+export async function ageUnknownPoints(context: RemoteContext): Promise<number> {
+  const { options, id, signal } = context;
+  const remote = await context.open();
+  const stored = await unknownBackups(context, remote.store);
+  const { isForeign, isReadOnly } = context.record();
+  if (isForeign || isReadOnly) return stored.length;
+  const { points } = await readStoredPoints(remote, signal, { stored });
+  try {
+    for (const point of points.filter(({ cover }) => (cover.mark ?? 0) >= rankOf(context.record()))) {
+      await context.openForDeleting();
+      await outrank(context, point);
+    }
+    const aged = sharedUpTo(options, id) === undefined ? agedOut(context, points) : [];
+    if (aged.length > 0)
+      await deletePoints(
+        context,
+        aged,
+        stored.filter((each) => aged.every((point) => point.id !== each.id)),
+      );
+    return stored.length - aged.length;
+  } catch (error) {
+    if (!hasCode(error, "remote-foreign")) throw error;
+    return stored.length;
+  }
+}
+
+/** Also deletes the unknown objects that only they need. Those of no point stay, for `remote prune`. */
+async function deletePoints(
+  context: RemoteContext,
+  points: readonly StoredBackup[],
+  kept: readonly StoredBackup[],
+): Promise<void> {
+  const { options, id, signal } = context;
+  const remote = await context.open();
+  const remove = async (keys: readonly string[]) => {
+    const unknown = await context.confirmUnused(keys, (view, key) => isUnknownKey(view, id, key));
+    if (unknown.length > 0) await (await context.openForEmptying()).store.delete(unknown, signal);
+  };
+  const [freed, needed] = [new NeededObjects(), new NeededObjects()];
+  await freed.add(remote, points, signal);
+  const isKnown = await needed.add(remote, kept, signal);
+  await remove(points.map(({ key }) => key));
+  // The unknown points of another remote may need cold files here.
+  const isHeld = (await currentHolds(context)).some(({ name }) => name !== context.record().name);
+  const keys = [...freed.ids.difference(needed.ids)].map(dataKey);
+  if (isKnown && !isHeld) await remove(keys.filter((key) => isUnknownKey(options.replication.catalog, id, key)));
+  context.logger.info({ points: points.length }, "unknown recovery points have aged out");
+}

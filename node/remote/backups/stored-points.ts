@@ -1,0 +1,88 @@
+/** Reads which points a store holds, which of them a restore takes, and which objects they need. It uses no catalog. */
+
+import type { DepositoError } from "../../base/errors.ts";
+import type { ClusterId } from "../../base/ids.ts";
+import type { ObjectId, RemoteId, RemoteObject } from "../../catalog/model/remote-types.ts";
+import { defaultBackup } from "../../catalog/remotes/backups.ts";
+import { objectOfRow } from "../../catalog/remotes/read-remotes.ts";
+import { objectRange } from "../../catalog/tables/remote-keys.ts";
+import {
+  type BackupCover,
+  type BackupObject,
+  isBackupDamage,
+  listBackupObjects,
+  type ReadableBackup,
+  readBackupObject,
+  readTwice,
+  type StoredBackup,
+} from "./backup-object.ts";
+import { openRemoteBackup } from "./open-backup.ts";
+import { copiesOf } from "./runs.ts";
+
+export type StoredPoint = StoredBackup & { readonly cover: BackupCover };
+
+export interface StoredPoints {
+  /** From the newest to the oldest. */
+  readonly points: readonly StoredPoint[];
+  /** The covers that these keys cannot read. */
+  readonly damaged: readonly (StoredBackup & { readonly error: DepositoError })[];
+}
+
+interface Reading {
+  /** The cluster that the store's `owner` names. */
+  readonly ownerId?: ClusterId | undefined;
+  /** The covers to read. Default: all. */
+  readonly stored?: readonly StoredBackup[];
+  /** An earlier result. Its covers are not read again, unless their size has changed. */
+  readonly earlier?: StoredPoints | undefined;
+}
+
+/** @throws the errors of `RemoteStore` */
+export async function readStoredPoints(
+  { store, keys }: Omit<BackupObject, "id">,
+  signal: AbortSignal,
+  { ownerId, stored, earlier }: Reading = {},
+): Promise<StoredPoints> {
+  const points: StoredPoint[] = [];
+  const damaged: StoredPoints["damaged"][number][] = [];
+  for (const backup of stored ?? (await listBackupObjects(store, signal))) {
+    const { id, key, sizeBytes } = backup;
+    const known = earlier?.points.find((each) => each.id === id && each.sizeBytes === sizeBytes);
+    try {
+      const read = () => readBackupObject({ store, keys, id }, signal, async (cover) => cover);
+      points.push({ ...backup, cover: known?.cover ?? (await readTwice(read)) });
+    } catch (error) {
+      if (!isBackupDamage(error)) throw error;
+      // A running cluster may have expired it since the listing.
+      if ((await store.list(key, undefined, signal)).objects.length > 0) damaged.push({ ...backup, error });
+    }
+  }
+  // A predecessor may have gone on counting after the take-over, and a rollback repeats log indexes.
+  const isOwners = ({ cover }: StoredPoint) => Number(cover.clusterId === ownerId);
+  points.sort(
+    (a, b) => isOwners(b) - isOwners(a) || (b.cover.mark ?? 0) - (a.cover.mark ?? 0) || b.cover.index - a.cover.index,
+  );
+  return { points, damaged };
+}
+
+/** The one that a restore takes, unless it is asked for another. A predecessor's points do not count beside its successor's. */
+export function defaultPoint(newestFirst: readonly StoredPoint[]): StoredPoint | undefined {
+  const ofCluster = newestFirst.filter(({ cover }) => cover.clusterId === newestFirst[0]?.cover.clusterId);
+  const cover = defaultBackup(ofCluster.map((each) => each.cover).toReversed());
+  return ofCluster.find((each) => each.cover === cover);
+}
+
+/**
+ * Yields, by id, the objects in this store that the point's files and runs are in. The rows are those of the point's own
+ * time, so its newest run has the size 0. @throws {DepositoError} as `openRemoteBackup`
+ */
+export async function* objectsOfPoint(
+  backup: ReadableBackup,
+  signal: AbortSignal,
+  after?: ObjectId,
+): AsyncGenerator<RemoteObject, void> {
+  const { cover, rowsIn } = await openRemoteBackup(backup, signal);
+  const runs = new Set(cover.runs?.flatMap(({ id }) => copiesOf(id)));
+  for await (const rows of rowsIn(objectRange(cover.remoteId as RemoteId, after)))
+    yield* rows.map(objectOfRow).filter(({ objectId, liveBlobs }) => liveBlobs > 0 || runs.has(objectId));
+}

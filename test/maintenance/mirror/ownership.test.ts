@@ -1,0 +1,181 @@
+/** Every store has marks, names its own points, and lets unknown ones age (decision 80). */
+
+import assert from "node:assert/strict";
+import { randomUUID } from "node:crypto";
+import { type TestContext, test } from "node:test";
+import { DepositoError } from "../../../node/base/errors.ts";
+import { term } from "../../../node/base/ids.ts";
+import { systemRandom } from "../../../node/base/random-source.ts";
+import { readStore } from "../../../node/catalog/remotes/mirrors.ts";
+import { readMeta } from "../../../node/catalog/tables/meta.ts";
+import { type BackupCover, readBackupObject, writeBackupObject } from "../../../node/remote/backups/backup-object.ts";
+import { defaultPoint, readStoredPoints } from "../../../node/remote/backups/stored-points.ts";
+import { mirrorStatus } from "../../../node/service/cluster/mirror-status.ts";
+import { MemoryMarkLog } from "../../remote/support/ownership.ts";
+import { createTestRemotes } from "../../remote/support/test-remotes.ts";
+import { signal } from "../remote/support/remote-cluster.ts";
+import { largeBytes, startWithBackup } from "./support.ts";
+
+const dayMs = 86_400_000;
+
+async function start(t: TestContext) {
+  const far = await startWithBackup(t);
+  const { replication, store, secrets, backup } = far;
+  const first = await far.save({ first: 100 });
+  await far.addMirror("cloud");
+  await far.untilMirrored("cloud");
+  const mirror = () => far.mirror("cloud") ?? assert.fail();
+  const source = (name: string) => ({ store: store(name), keys: [secrets.recoveryKey] as const });
+  return {
+    ...far,
+    first,
+    cloud: mirror,
+    namesTime: () => {
+      const view = { condition: "up", lastError: undefined } as const;
+      return mirrorStatus({ ...view, record: backup() }, { ...view, record: mirror() }, 0).until !== undefined;
+    },
+    restoredId: async (name: string) => defaultPoint((await readStoredPoints(source(name), signal)).points)?.id,
+    /** Stores a point again under a new id, as if a copy of the cluster had made it. */
+    addUnknown: (name: string, id: string, change: (cover: BackupCover) => Partial<BackupCover>) =>
+      readBackupObject({ ...source(name), id }, signal, async (cover, file) => {
+        const unknown = { ...source(name), id: randomUUID() };
+        await writeBackupObject(unknown, { cover: { ...cover, ...change(cover) }, file }, systemRandom, signal);
+        return unknown.id;
+      }),
+    /** Returns the check of the owner by a copy of the cluster as it is now. */
+    clone: async () => {
+      const { clusterId } = readMeta(replication.catalog);
+      const record = readStore(replication.catalog, mirror().id) ?? assert.fail();
+      const remote = await createTestRemotes({ connect: async () => store("cloud"), clusterId: () => clusterId }).open(
+        record,
+      );
+      const claim = () => ({ mirrorId: record.id, accepts: () => true });
+      const log = Object.assign(new MemoryMarkLog(), { mark: record.mark, isChanged: true, mirror: claim });
+      return () => remote.requireOwner(log, signal);
+    },
+    elect: () => {
+      const raft = replication.raft.bind(replication);
+      t.mock.method(replication, "raft", () => ({ ...raft(), term: term(2) }));
+    },
+    age: (agedByMs: number) =>
+      far.settle(replication.propose({ type: "note-backup", remoteId: backup().id, agedByMs })),
+  };
+}
+
+test("Mirror: a running original takes it back from a clone, and outranks the clone's point", async (t) => {
+  const { cluster, clone, addUnknown, first, restoredId, backup, save, untilMirrored, namesTime, assertRestores } =
+    await start(t);
+  const checkByClone = await clone();
+  await checkByClone();
+  const clones = await addUnknown("cloud", first, ({ mark = 0 }) => ({ mark: mark + 1000 }));
+
+  await cluster.until(() => backup().minRank !== undefined, "the clone's point is found");
+  assert.deepEqual([await restoredId("cloud"), namesTime()], [clones, false]);
+  await assert.rejects(checkByClone(), { code: "remote-foreign" });
+
+  const own = await save({ second: 10 });
+  await untilMirrored("cloud");
+  await cluster.until(namesTime, "the status names a time");
+  assert.equal(await restoredId("cloud"), own);
+  await assertRestores("cloud", [clones, own]);
+});
+
+test("Mirror: a server that was rolled back leaves it alone, and names no time, until it is taken over", async (t) => {
+  const { cluster, clone, elect, cloud, store, save, namesTime } = await start(t);
+  await (await clone())();
+  elect();
+  const stored = () => [...store("cloud").objects.keys()].filter((key) => !key.startsWith("marks/"));
+  const before = stored();
+
+  await save({ second: 10 });
+
+  await cluster.until(() => cloud().isForeign === true, "the later mark is found");
+  await cluster.pass(10_000);
+  assert.deepEqual([stored(), namesTime()], [before, false]);
+});
+
+for (const name of ["usb", "cloud"])
+  test(`Unknown points: on ${name}, one stays for the history's period by the clock and by evidence`, async (t) => {
+    const { cluster, addUnknown, first, coverIds, age, assertRestores } = await start(t);
+    const old = await addUnknown(name, first, ({ at }) => ({ at: at - 40 * dayMs, mark: 0 }));
+    const recent = await addUnknown(name, first, ({ at }) => ({ at: at - 20 * dayMs, mark: 0 }));
+    await cluster.pass(25_000);
+    assert.ok(coverIds(name).includes(old), "the clock alone proves nothing");
+
+    await age(31 * dayMs);
+
+    await cluster.until(() => !coverIds(name).includes(old), "the old point has aged out");
+    await assertRestores(name, [recent, first]);
+  });
+
+test("Mirror: beside an unknown point, it frees the objects that this point does not need", async (t) => {
+  const { cluster, addUnknown, first, save, write, untilMirrored, dataKeys, assertRestores } = await start(t);
+  const unknown = await addUnknown("cloud", first, () => ({ mark: 0 }));
+  await save({ first: undefined, large: largeBytes });
+  await untilMirrored("cloud");
+  const large = `data/${(await cluster.record(0, "large")).remote?.location?.objectId}`;
+  assert.ok(dataKeys("cloud").includes(large));
+
+  await write({ large: undefined });
+  await save({ last: 10 });
+
+  await cluster.until(() => !dataKeys("cloud").includes(large), "the deleted file has left the mirror");
+  await assertRestores("cloud", [unknown]);
+});
+
+test("Mirror: one that returns after the whole history has passed catches up in the backup's own size", async (t) => {
+  const { cluster, store, remotes, settle, save, untilMirrored, coverIds, dataKeys, assertRestores } = await start(t);
+  await settle(remotes.set("usb", { historyMs: 0, settings: { keepBackups: 3 } }, { consent: "all" }));
+  const history = async () => {
+    for (let each = 0; each < 3; each++) await save({ first: largeBytes });
+  };
+  await history();
+  await untilMirrored("cloud");
+  const [cloud, old] = [
+    store("cloud"),
+    dataKeys("cloud").filter((key) => (store("cloud").objects.get(key)?.length ?? 0) >= largeBytes),
+  ];
+  cloud.faults.set("down", 1);
+  await history();
+  await cluster.until(() => !dataKeys("usb").some((key) => old.includes(key)), "the backup has freed the old history");
+  await cluster.pass(20_000);
+  const sizeOf = (name: string) =>
+    store(name)
+      .objects.values()
+      .reduce((sum, { length }) => sum + length, 0);
+  const roomBytes = sizeOf("usb") + largeBytes / 2;
+  cloud.beforeCall = ({ method }) => {
+    if (method === "beginUpload" && sizeOf("cloud") + largeBytes > roomBytes)
+      throw new DepositoError("remote-full", "no space");
+    assert.ok(coverIds("cloud").length > 0, "it always has a point");
+  };
+
+  cloud.faults.clear();
+
+  await untilMirrored("cloud");
+  await assertRestores("cloud");
+});
+
+test("Promotion: the history leaves a backup that can only be read", async (t) => {
+  const { cluster, store, remotes, settle, backup, addMirror, first, assertRestores } = await start(t);
+  store("usb").faults.set("full", 1);
+  await addMirror("new");
+
+  await settle(remotes.mirrors.promote("new"));
+
+  await cluster.until(() => backup().name === "new", "the mirror is the backup");
+  await assertRestores("new", [first]);
+});
+
+test("Promotion: one that has not ended after a day is given up", async (t) => {
+  const { cluster, store, remotes, replication, settle, cloud, backup } = await start(t);
+  store("cloud").faults.set("down", 1);
+  await settle(remotes.mirrors.promote("cloud"));
+  const promotion = cloud().promotion ?? assert.fail();
+  const late = { ...promotion, at: promotion.at - dayMs };
+
+  await settle(replication.propose({ type: "set-mirror", mirrorId: cloud().id, promotion: late }));
+
+  await cluster.until(() => cloud().state === "active", "the promotion is given up");
+  assert.equal(backup().name, "usb");
+});
