@@ -50,8 +50,7 @@ export async function outrank(context: RemoteContext, { cover }: StoredPoint): P
   const minRank = (cover.mark ?? 0) + 1;
   // The owner's points come before another cluster's anyway.
   const isNeeded = cover.clusterId === readMeta(catalog).clusterId && minRank > (context.record().minRank ?? 0);
-  if (isNeeded && hasFeature(readLevel(catalog), "oneKindOfStore"))
-    await context.propose({ type: "note-backup", remoteId: context.id, minRank });
+  if (isNeeded) await context.propose({ type: "note-backup", remoteId: context.id, minRank });
 }
 
 /** Does both for a remote, and returns how many unknown covers are left. @throws the errors of `RemoteStore` and of `propose` */
@@ -60,7 +59,8 @@ export async function ageUnknownPoints(context: RemoteContext): Promise<number> 
   const remote = await context.open();
   const stored = await unknownBackups(context, remote.store);
   const { isForeign, isReadOnly } = context.record();
-  if (isForeign || isReadOnly) return stored.length;
+  const isUpgraded = hasFeature(readLevel(options.replication.catalog), "oneKindOfStore");
+  if (isForeign || isReadOnly || !isUpgraded) return stored.length;
   const { points } = await readStoredPoints(remote, signal, { stored });
   try {
     for (const point of points.filter(({ cover }) => (cover.mark ?? 0) >= rankOf(context.record()))) {
