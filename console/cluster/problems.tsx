@@ -6,7 +6,11 @@ import { problemText, stepText } from "../../client/display/problems/texts.ts";
 import type { ClusterStatusJson } from "../../client/index.ts";
 import type { HealthProblemJson } from "../../client/wire/health.ts";
 import { ShellCommands } from "../access/shell-commands.tsx";
+import { useAction } from "../components/async-hooks.ts";
+import { Button } from "../components/button.tsx";
+import { ErrorMessage } from "../components/error-message.tsx";
 import { Time } from "../components/time.tsx";
+import { refreshCluster } from "../state/cluster.ts";
 import { language } from "../state/preferences.ts";
 import { clusterLink, route } from "../state/route.ts";
 import { operator } from "../state/session.ts";
@@ -49,11 +53,27 @@ function Problem({ problem }: { readonly problem: HealthProblemJson }) {
               {!step.reversible && <strong>{labels.irreversible}</strong>}
             </p>
             {step.command !== undefined && <ShellCommands commands={step.command} label={step.command} />}
+            {step.code === "acknowledge-loss" && <AcknowledgeLoss remote={problem.subject} />}
           </div>
         ))}
         <p class="dim">{labels.manual(code)}</p>
       </div>
     </li>
+  );
+}
+
+function AcknowledgeLoss({ remote }: { readonly remote: string }) {
+  const { isBusy, error, run } = useAction();
+  const api = operator.value;
+  if (api === undefined) return null;
+  const acknowledge = () => api.remotes.set(remote, { acknowledgeLoss: true }).then(refreshCluster);
+  return (
+    <>
+      <Button disabled={isBusy} onClick={() => void run(acknowledge)}>
+        {text.value.health.acknowledgeLoss}
+      </Button>
+      <ErrorMessage error={error} />
+    </>
   );
 }
 

@@ -12,6 +12,7 @@ import { policyTexts } from "./policies.ts";
 import { remoteTexts } from "./remotes.ts";
 import { restoreTexts } from "./restores.ts";
 import { spaceTexts } from "./space.ts";
+import { storeTexts } from "./stores.ts";
 import type { FeatureTexts, TextLanguage, Texts } from "./types.ts";
 import { upgradeTexts } from "./upgrades.ts";
 import { webhookTexts } from "./webhooks.ts";
@@ -22,6 +23,7 @@ export const featureTexts: readonly FeatureTexts[] = [
   nodeTexts,
   spaceTexts,
   fileTexts,
+  storeTexts,
   remoteTexts,
   mirrorTexts,
   optOutTexts,

@@ -21,6 +21,7 @@ export const clusterEn = {
         ? `${count(problems)} problems need attention.`
         : `${problems === 0 ? "Nothing" : "1 problem"} needs attention.`,
     backupNeedsAttention: "The backup needs attention.",
+    acknowledgeLoss: "Acknowledge the loss",
     seeProblems: (problems: number) => (problems === 1 ? "See what to do" : `See the ${count(problems)} problems`),
     empty: "No files stored yet.",
     fullyReplicated: (files: number) =>

@@ -22,6 +22,7 @@ export const clusterPt: typeof clusterEn = {
         ? `${count(problems)} problemas exigem atenção.`
         : `${problems === 0 ? "Nada" : "1 problema"} exige atenção.`,
     backupNeedsAttention: "O backup exige atenção.",
+    acknowledgeLoss: "Reconhecer a perda",
     seeProblems: (problems) => (problems === 1 ? "Ver o que fazer" : `Ver os ${count(problems)} problemas`),
     empty: "Nenhum arquivo armazenado ainda.",
     fullyReplicated: (files) =>

@@ -164,7 +164,19 @@ test("Problems: a remote's faults are warnings, and its backlog and foreign cont
     ],
     [{ space: { freeBytes: 16, totalBytes: 100 } }, ""],
     [{ space: { freeBytes: 15, totalBytes: 100 } }, "info remote-filling"],
-    [{ record: recordWith({ backups: [{ ...point, hasDamage: true }] }) }, "info remote-history-damaged"],
+    [
+      { record: recordWith({ backups: [{ ...point, hasDamage: true }] }) },
+      "warning remote-history-lost, info remote-history-damaged",
+    ],
+    [
+      { record: recordWith({ backups: [{ ...point, hasDamage: true, isAcknowledged: true }] }) },
+      "info remote-history-damaged",
+    ],
+    [{ record: recordWith({ hasLostPoints: true }) }, "warning remote-history-lost"],
+    [
+      { sharesDiskWith: healthy.nodes[0]?.member.id, record: recordWith({ isOnOwnMachine: true }) },
+      "warning remote-shares-disk, warning remote-shares-machine",
+    ],
     [{ record: recordWith({ isBackup: true }) }, "info remote-history-unset, info remote-unprotected"],
     [{ record: recordWith({ isBackup: true, historyMs: 0, backups: [point] }) }, "info remote-unprotected"],
     [{ record: recordWith({ isBackup: true, protection: {} }) }, ""],
@@ -180,17 +192,23 @@ test("Problems: a remote's faults are warnings, and its backlog and foreign cont
   ];
   for (const [change, expected] of cases) assert.equal(added({ remotes: [{ ...remote, ...change }] }), expected);
 
-  // A rehearsal must not be advised to take the backup from the server that is in use.
-  for (const [isReadOnly, expected] of [
-    [undefined, "take-over-remote"],
-    [true, "end-rehearsal"],
+  // Below level 11, nobody could acknowledge the loss.
+  const damaged = [{ ...remote, record: recordWith({ backups: [{ ...point, hasDamage: true }] }) }];
+  assert.match(added({ level: 10, remotes: damaged }), /^info remote-history-damaged/);
+
+  // A rehearsal must not be advised to take a store from the server that is in use.
+  for (const [isReadOnly, message, expected] of [
+    [undefined, "secret", ["take-over-remote", "remove-foreign-mirror,take-over-remote"]],
+    [undefined, "the object is in an archive tier", ["leave-archive", "leave-archive"]],
+    [true, "secret", ["end-rehearsal", "end-rehearsal"]],
   ] as const) {
-    const remotes = [{ ...remote, condition: "foreign", record: recordWith({ isReadOnly }) } as const];
-    assert.equal(added({ remotes }), "warning remote-failing");
-    const failing = findProblems({ ...healthy, remotes }).find(({ code }) => code === "remote-failing");
+    const foreign = { ...remote, condition: "foreign", lastError: { ...lastError, message } } as const;
+    const remotes = [{ ...foreign, record: recordWith({ isReadOnly }), mirrors: [foreign as never] }];
+    assert.equal(added({ remotes }), "warning remote-failing, warning mirror-failing");
+    const failing = findProblems({ ...healthy, remotes }).filter(({ code }) => code.endsWith("-failing"));
     assert.deepEqual(
-      failing?.steps.map(({ code }) => code),
-      [expected],
+      failing.map(({ steps }) => steps.map(({ code }) => code).join()),
+      expected,
     );
   }
 
@@ -215,14 +233,14 @@ test("Problems: a client sees several other stores as one problem", () => {
 });
 
 test("Problems: a mirror that is away has none until it lags or holds up its promotion", () => {
-  const problemsWith = (condition: string, record: object = {}, backupCondition = "up", space?: object) => {
+  const problemsWith = (condition: string, record: object = {}, backupCondition = "up", report: object = {}) => {
     const settings = { warnAfterMs: 10 * minuteMs };
     const lastError = { at: 1, code: "remote-refused", message: "secret" };
     const mirror = {
       record: { name: "usb", state: "active", backups: [], settings, ...record },
       condition,
       lastError,
-      space,
+      ...report,
     };
     const backup = { record: { name: "attic", backups: [] }, condition: backupCondition, backlog: { files: 0 } };
     const mirrors = [mirrorStatus(backup as never, mirror as never, nowMs)];
@@ -239,7 +257,11 @@ test("Problems: a mirror that is away has none until it lags or holds up its pro
   assert.equal(problemsWith("up", { ...marked, suspects: {} }), "warning mirror-damaged");
   assert.equal(problemsWith("up", marked) + problemsWith("up", { suspects: {} }), "");
   assert.equal(problemsWith("up", { unknownBackups: 2 }), "info mirror-unknown-backups");
-  assert.equal(problemsWith("up", {}, "up", { freeBytes: 15, totalBytes: 100 }), "info mirror-filling");
+  assert.equal(problemsWith("up", {}, "up", { space: { freeBytes: 15, totalBytes: 100 } }), "info mirror-filling");
+  assert.equal(problemsWith("up", {}, "up", { sharesDiskWith: "n1" }), "warning mirror-shares-disk");
+  assert.equal(problemsWith("up", { isOnOwnMachine: true }), "warning mirror-shares-machine");
+  assert.equal(problemsWith("up", { isArchived: true }), "warning mirror-archived");
+  assert.equal(problemsWith("up", { contestedAt: 1, promotion }), `${stalled}, info mirror-contested`);
   assert.equal(problemsWith("up", { promotion }), "");
   assert.equal(problemsWith("unreachable", { promotion }), stalled);
   assert.equal(problemsWith("up", { promotion }, "unreachable"), `warning remote-failing, ${stalled}`);

@@ -2,7 +2,6 @@
 
 import type { NodeId } from "../../../base/ids.ts";
 import { headroomBytes, usableBytesOf } from "../../../maintenance/disk/capacity.ts";
-import type { MirrorView, RemoteView } from "../../../maintenance/health/remote-state.ts";
 import { mirrorsOf } from "../../cluster/remote-status.ts";
 import { freeSpace, startAndFreeSpace } from "../advice.ts";
 import type { Facts } from "../facts.ts";
@@ -102,22 +101,18 @@ function* filling(facts: Facts): Generator<Finding<"disk-filling" | "inodes-low"
 
 /** `disk-filling` tells of a folder on a node's own disk. */
 function* fillingRemotes(facts: Facts): Generator<Finding<"remote-filling" | "mirror-filling">> {
-  const percentOf = ({ record, space, sharesDiskWith }: RemoteView | MirrorView) =>
-    space === undefined || sharesDiskWith !== undefined || record.state !== "active"
-      ? 0
-      : Math.floor((100 * (space.totalBytes - space.freeBytes)) / Math.max(1, space.totalBytes));
-  for (const status of facts.remotes) {
-    const [{ name: remote }, percent] = [status.record, percentOf(status)];
-    if (percent < thresholdOf(facts, "remote-filling", remote)) continue;
-    const steps = [{ code: "free-remote-space", values: { remote }, reversible: true }];
-    yield { ...notice, code: "remote-filling", subject: remote, values: { remote, percent }, steps };
-  }
-  for (const status of mirrorsOf(facts.remotes)) {
-    const [{ name: mirror }, percent] = [status.record, percentOf(status)];
-    if (percent < thresholdOf(facts, "mirror-filling", mirror)) continue;
-    const steps = [{ code: "free-mirror-space", values: {}, reversible: true }];
-    yield { ...notice, code: "mirror-filling", subject: mirror, values: { mirror, percent }, steps };
-  }
+  for (const [kind, stores] of [
+    ["remote", facts.remotes],
+    ["mirror", mirrorsOf(facts.remotes)],
+  ] as const)
+    for (const { record, space, sharesDiskWith } of stores) {
+      if (space === undefined || sharesDiskWith !== undefined || record.state !== "active") continue;
+      const [code, subject] = [`${kind}-filling`, record.name] as const;
+      const percent = Math.floor((100 * (space.totalBytes - space.freeBytes)) / Math.max(1, space.totalBytes));
+      if (percent < thresholdOf(facts, code, subject)) continue;
+      const steps = [{ code: `free-${kind}-space`, values: { remote: subject }, reversible: true }];
+      yield { ...notice, code, subject, values: { [kind]: subject, percent }, steps };
+    }
 }
 
 function thresholdOf({ listed }: Facts, code: string, subject: string): number {
