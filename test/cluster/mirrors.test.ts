@@ -50,7 +50,10 @@ test("Mirrors: two disks take turns at one path, and either restores alone", asy
 
   assert.match(await run("remote backup odd --wait", 6), /odd is away/);
   await run("remote backup even --wait");
-  const mirrorCodes = async () => (await problems()).flatMap(({ code }) => (/^mirror|^job/.test(code) ? code : []));
+  // All folders of a test are on one disk.
+  assert.ok((await problems()).some(({ code, subject }) => code === "mirror-shares-disk" && subject === "even"));
+  const mirrorCodes = async () =>
+    (await problems()).flatMap(({ code }) => (/^mirror-(?!shares-disk)|^job/.test(code) ? code : []));
   assert.deepEqual(await mirrorCodes(), []);
   assert.doesNotMatch(await run("status --jobs"), /retrying/);
   await run("remote set odd --keep-backups 3", 2);
