@@ -53,9 +53,9 @@ function Problem({ problem }: { readonly problem: HealthProblemJson }) {
               {!step.reversible && <strong>{labels.irreversible}</strong>}
             </p>
             {step.command !== undefined && <ShellCommands commands={step.command} label={step.command} />}
-            {step.code === "acknowledge-loss" && <AcknowledgeLoss remote={problem.subject} />}
           </div>
         ))}
+        {code === "remote-history-lost" && <AcknowledgeLoss remote={problem.subject} />}
         <p class="dim">{labels.manual(code)}</p>
       </div>
     </li>
@@ -68,12 +68,12 @@ function AcknowledgeLoss({ remote }: { readonly remote: string }) {
   if (api === undefined) return null;
   const acknowledge = () => api.remotes.set(remote, { acknowledgeLoss: true }).then(refreshCluster);
   return (
-    <>
+    <div>
       <Button disabled={isBusy} onClick={() => void run(acknowledge)}>
         {text.value.health.acknowledgeLoss}
       </Button>
       <ErrorMessage error={error} />
-    </>
+    </div>
   );
 }
 

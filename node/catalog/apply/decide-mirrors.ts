@@ -76,26 +76,38 @@ function setMirror(draft: Draft, index: LogIndex, found: FoundMirror, command: C
   if (request === "remove") return putMirror(draft, backup, before.id, undefined);
   const refusal = request === "empty" ? refuseIfProtected(backup) : undefined;
   if (refusal !== undefined) return refusal;
-  const mirror = { ...before, ...(place && placeOf(place)), settings, changedBy: index };
+  const mirror = { ...withPlace(draft, before, place), settings, changedBy: index };
   const put = (fields: Partial<MirrorRecord>) => putMirror(draft, backup, before.id, { ...mirror, ...fields });
   if (request !== undefined && request !== "switch-now")
     return put({ state: request === "empty" ? "emptying" : "active", promotion: undefined });
   if (promotion === undefined) return (place && refuseSharedPlace(draft, place)) ?? put({});
-  const other = backup.mirrors?.find((each) => each.id !== before.id && each.promotion !== undefined);
+  const obstacle = refusePromotion(found);
+  if (obstacle !== undefined) return obstacle;
+  if (request === "switch-now") return switchPlaces(draft, index, { backup, mirror }, promotion, { isInDoubt: true });
+  return put({ state: before.state === "active" ? "promoting" : before.state, promotion });
+}
+
+function refusePromotion({ backup, mirror }: FoundMirror): Outcome | undefined {
+  const other = backup.mirrors?.find((each) => each.id !== mirror.id && each.promotion !== undefined);
   if (other !== undefined)
     return refuse(
       "forbidden",
       `${other.name} is being promoted: wait for that, or run deposito remote promote ${other.name} --cancel`,
     );
-  if (before.state === "emptying" || backup.state !== "active" || backup.standby === "handing-over")
-    return refuse("forbidden", `a removal or a hand-over is under way: cancel it before you promote ${before.name}`);
-  if (before.isArchived)
+  if (mirror.state === "emptying" || backup.state !== "active" || backup.standby === "handing-over")
+    return refuse("forbidden", `a removal or a hand-over is under way: cancel it before you promote ${mirror.name}`);
+  if (mirror.isArchived)
     return refuse(
       "forbidden",
-      `${before.name} has objects in an archive class: make them readable before you promote it`,
+      `${mirror.name} has objects in an archive class: make them readable before you promote it`,
     );
-  if (request === "switch-now") return switchPlaces(draft, index, { backup, mirror }, promotion, { isInDoubt: true });
-  return put({ state: before.state === "active" ? "promoting" : before.state, promotion });
+  return undefined;
+}
+
+function withPlace(draft: Draft, mirror: MirrorRecord, place: StorePlace | undefined): MirrorRecord {
+  if (place === undefined) return mirror;
+  const hasLeftMachine = place.url !== mirror.url && hasFeature(draft.cluster.level, "oneKindOfStore");
+  return { ...mirror, ...placeOf(place), ...(hasLeftMachine && { isOnOwnMachine: undefined }) };
 }
 
 function noteMirror(draft: Draft, index: LogIndex, found: FoundMirror, note: CommandOf<"note-mirror">): Outcome {

@@ -2,7 +2,6 @@
 
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import { isDamagedPoint } from "../../../node/catalog/remotes/lost-history.ts";
 import { startWithBackup } from "../mirror/support.ts";
 
 async function start(t: TestContext) {
@@ -21,10 +20,10 @@ test("Lost history: an emptied backup warns after it has been refilled, until th
   await save({ one: 2000 });
   assert.equal(await isWarned(), false);
 
+  const { doubtedAt } = backup();
   store("usb").objects.clear();
 
-  await cluster.until(() => backup().backups.some(isDamagedPoint), "the loss is found");
-  await cluster.until(() => backup().uncheckedSince === undefined, "the inventory has ended");
+  await cluster.until(() => backup().doubtedAt !== doubtedAt && !backup().uncheckedSince, "an inventory has ended");
   await save({ two: 1000 });
   await verify("usb");
   assert.equal(await isWarned(), true);
