@@ -23,8 +23,8 @@ export const englishMirrors = {
   hasArchived: (name: string) => `${name} has the point, but a restore cannot read its objects in an archive class`,
   damagedPoint: (name: string) => `${name} has the point, but that point may have damaged files`,
   verifyHint: (name: string) => `deposito remote verify ${name} names them`,
-  damagedHint: (name: string) =>
-    `the server has repaired what the backup has intact; run deposito remote verify ${name} again to see what is left`,
+  damagedHint: (name: string, backup: string) =>
+    `the server could not repair it. First check the backup with deposito remote verify ${backup}, and then bring the mirror up to date with deposito remote backup ${name} --wait`,
   nothingToVerify: (name: string) => `${name} has no backup to restore from, so nothing was checked`,
   waitHint: (name: string) => `to wait for one: deposito remote backup ${name} --wait`,
   failing: (name: string, state: string, error: string) => `${name} is ${state}: ${error}`,
@@ -81,8 +81,8 @@ export const portugueseMirrors: typeof englishMirrors = {
   hasArchived: (name) => `${name} tem o ponto, mas uma restauração não lê seus objetos em classe de arquivamento`,
   damagedPoint: (name) => `${name} tem o ponto, mas esse ponto pode ter arquivos danificados`,
   verifyHint: (name) => `deposito remote verify ${name} mostra quais`,
-  damagedHint: (name) =>
-    `o servidor reparou o que o backup tem intacto; execute deposito remote verify ${name} de novo para ver o que resta`,
+  damagedHint: (name, backup) =>
+    `o servidor não conseguiu reparar. Primeiro verifique o backup com deposito remote verify ${backup}, e depois atualize o espelho com deposito remote backup ${name} --wait`,
   nothingToVerify: (name) => `${name} não tem backup para restaurar, então nada foi verificado`,
   waitHint: (name) => `para aguardar um: deposito remote backup ${name} --wait`,
   failing: (name, state, error) => `${name} está ${state}: ${error}`,

@@ -78,7 +78,7 @@ export const englishRemotes = {
     `${name}: ${counted(files, "file is", "files are")} damaged or missing there`,
   damagedHint: "the cluster uploads them again from its nodes; deposito status --files lists those that it cannot",
   verifiedBackups: (name: string, backups: number, damaged: number) =>
-    `${name}: checked ${counted(backups, "backup", "backups")}; ${damaged === 0 ? "0 damaged" : `${damaged} of their objects damaged or missing`}`,
+    `${name}: checked ${counted(backups, "backup", "backups")}; ${damaged} damaged`,
   verifiedHistory: (name: string, files: number, size: string) =>
     `${name}: checked ${filesEn(files)} that only backups have, ${size}`,
   losses: (files: number, points: number) =>
@@ -86,13 +86,19 @@ export const englishRemotes = {
   lossColumns: ["file", "points", "first", "last", "client"],
   lossKinds: { version: "earlier version", upload: "part of an upload" },
   moreLosses: (files: number) => `and ${filesEn(files)} more`,
-  lossesHint: (name: string) =>
-    `the other files of those points still come back; deposito remote points ${name} marks the points`,
+  newPointHint: (store: string, name: string) =>
+    `make a whole point with deposito remote backup ${store} --wait, and then run deposito remote verify ${name} again`,
+  lossesHint: (name: string, ids: readonly string[]) =>
+    `the check passes once the history has dropped the damaged points. Unless ${name} is protected, this deletes them now, with what they still have: deposito remote forget ${name} ${ids.join(" ")}`,
   skippedRemote: (name: string, other: string) =>
     `Backups on ${other} could not be read, so the files on ${name} that only they need were not checked. To see why: deposito remote verify ${other}`,
   damagedBackups: (name: string) => `${name}: objects of backups were damaged or missing there`,
-  damagedBackupsHint: (name: string) =>
-    `the cluster repairs metadata from its second copy; deposito remote points ${name} shows what is left, and deposito remote backup ${name} writes a new backup`,
+  repairedHint: (name: string) =>
+    `the server has repaired what it has another copy of; to see what is left, run deposito remote verify ${name} again`,
+  otherPoint: (name: string, time: string) =>
+    `a restore from ${name} would take the point of ${time}, which this cluster does not know`,
+  otherPointHint: (name: string) =>
+    `if this server is the one to keep, run deposito remote set ${name} --take-over, and then deposito remote backup ${name} --wait`,
   keepsHistory: (name: string, period: string) =>
     `The history will reach back ${period}, so deleted and replaced files take space there for that long. To change it: deposito remote set ${name} --history PERIOD`,
   keepsNoHistory: (kept: number) =>
@@ -266,7 +272,7 @@ export const portugueseRemotes: typeof englishRemotes = {
     `${name}: ${counted(files, "arquivo está danificado ou ausente", "arquivos estão danificados ou ausentes")} lá`,
   damagedHint: "o cluster os envia de novo a partir dos nós; deposito status --files lista os que não puder enviar",
   verifiedBackups: (name, backups, damaged) =>
-    `${name}: ${counted(backups, "backup verificado", "backups verificados")}; ${counted(damaged, "objeto", "objetos")} com dano`,
+    `${name}: ${counted(backups, "backup verificado", "backups verificados")}; ${damaged} com dano`,
   verifiedHistory: (name, files, size) =>
     `${name}: ${counted(files, "arquivo verificado", "arquivos verificados")} que só os backups têm, ${size}`,
   losses: (files, points) =>
@@ -274,12 +280,18 @@ export const portugueseRemotes: typeof englishRemotes = {
   lossColumns: ["arquivo", "pontos", "primeiro", "último", "cliente"],
   lossKinds: { version: "versão anterior", upload: "parte de um envio" },
   moreLosses: (files) => `e mais ${counted(files, "arquivo", "arquivos")}`,
-  lossesHint: (name) => `os outros arquivos desses pontos ainda voltam; deposito remote points ${name} marca os pontos`,
+  newPointHint: (store, name) =>
+    `grave um ponto completo com deposito remote backup ${store} --wait, e depois execute deposito remote verify ${name} de novo`,
+  lossesHint: (name, ids) =>
+    `a verificação volta a passar quando o histórico descartar os pontos danificados. Se ${name} não estiver protegido, isto os apaga agora, com o que ainda têm: deposito remote forget ${name} ${ids.join(" ")}`,
   skippedRemote: (name, other) =>
     `Não foi possível ler backups em ${other}, então os arquivos em ${name} de que só eles precisam não foram verificados. Para ver o motivo: deposito remote verify ${other}`,
   damagedBackups: (name) => `${name}: havia objetos de backups danificados ou ausentes lá`,
-  damagedBackupsHint: (name) =>
-    `o cluster repara os metadados com a segunda cópia; deposito remote points ${name} mostra o que resta, e deposito remote backup ${name} grava um novo backup`,
+  repairedHint: (name) =>
+    `o servidor reparou aquilo de que tem outra cópia; para ver o que resta, execute deposito remote verify ${name} de novo`,
+  otherPoint: (name, time) => `uma restauração de ${name} usaria o ponto de ${time}, que este cluster não conhece`,
+  otherPointHint: (name) =>
+    `se este é o servidor que deve ficar, execute deposito remote set ${name} --take-over e depois deposito remote backup ${name} --wait`,
   keepsHistory: (name, period) =>
     `O histórico cobrirá ${period}, então arquivos apagados e substituídos ocupam espaço lá por esse tempo. Para alterar: deposito remote set ${name} --history PERÍODO`,
   keepsNoHistory: (kept) =>

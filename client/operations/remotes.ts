@@ -114,6 +114,7 @@ export class Remotes {
       damagedFiles: 0,
       backups: 0,
       damagedBackups: 0,
+      damagedBackupIds: [],
       historyFiles: 0,
       historyBytes: 0,
       damagedPoints: [],
@@ -287,15 +288,20 @@ function failedListing(refusal: DepositoProblem, { remote, lastError }: JobJson)
 }
 
 function withPage(total: RemoteVerification, page: VerificationPage): RemoteVerification {
-  const sum = (field: Exclude<keyof RemoteVerification, "damagedPoints" | "losses" | "skippedRemotes">) =>
+  const sum = (field: "files" | "bytes" | "damagedFiles" | "backups" | "historyFiles" | "historyBytes" | "lostFiles") =>
     total[field] + page[field];
+  // A node of 0.10 names no ids.
+  const ids = new Set([total.damagedBackupIds, page.damagedBackupIds ?? []].flat());
+  const { otherPoint = total.otherPoint } = page;
   const points = [...total.damagedPoints, ...page.damagedPoints];
   return {
     files: sum("files"),
     bytes: sum("bytes"),
     damagedFiles: sum("damagedFiles"),
     backups: sum("backups"),
-    damagedBackups: sum("damagedBackups"),
+    damagedBackups: Math.max(ids.size, total.damagedBackups, page.damagedBackups),
+    damagedBackupIds: [...ids],
+    ...(otherPoint && { otherPoint }),
     historyFiles: sum("historyFiles"),
     historyBytes: sum("historyBytes"),
     damagedPoints: [...new Map(points.map((point) => [point.id, point])).values()].sort((one, other) =>

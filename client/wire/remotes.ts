@@ -203,7 +203,11 @@ export const remoteVerificationPage = z
     damagedFiles: count.meta({ description: "Those whose replica there is missing or wrong" }),
     backups: count.meta({ description: "The metadata backups that were checked" }),
     damagedBackups: count.meta({
-      description: "The damaged or missing objects that backups need. It can exceed `backups`",
+      description: "The backups, on any remote, that need something which was damaged or gone, even if it is repaired",
+    }),
+    damagedBackupIds: z.array(z.string()).meta({ description: "Their ids. Another page may name the same backup" }),
+    otherPoint: z.object({ id: z.string(), at: z.iso.datetime() }).optional().meta({
+      description: "Set if a restore would take this point, which the cluster does not know, instead of the status's",
     }),
     historyFiles: count.meta({
       description: "The deleted and replaced files that were checked for the backups",

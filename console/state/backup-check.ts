@@ -1,5 +1,5 @@
 /**
- * Runs the check of the backup that `deposito remote verify` runs. The caller asks for one page after another, and no
+ * Runs `deposito remote verify` on the backup, and then on each mirror. The caller asks for one page after another, and no
  * node keeps the result. So the check ends with its tab, and this browser remembers the last one.
  */
 
@@ -10,28 +10,48 @@ import { refreshCluster } from "./cluster.ts";
 import { operator } from "./session.ts";
 import { warnBeforeUnload } from "./transfers/warn-before-unload.ts";
 
-export interface BackupCheck {
-  /** Tells the checked backup from a later one of the same name. */
+/** A backup or a mirror. */
+export interface CheckedStore {
+  readonly name: string;
+  /** Tells the store from a later one of the same name. */
   readonly subject: string;
-  readonly startedAt: number;
+}
+
+export interface StoreCheck extends CheckedStore {
   readonly isFinished: boolean;
   /** What has been read so far. A check that has just begun has only these counts, and a stored one has no `losses`. */
   readonly found: Pick<RemoteVerification, "files" | "bytes" | "damagedFiles"> & Partial<RemoteVerification>;
   readonly error?: unknown;
 }
 
-export type Verdict = "damaged" | "unfinished" | "incomplete" | "empty" | "passed";
-
-/** A check passes only if it has read every byte that a recovery point needs. */
-export function verdictOf({ isFinished, found }: Pick<BackupCheck, "isFinished" | "found">): Verdict {
-  const { damagedFiles, damagedBackups = 0, lostFiles = 0, backups = 0, skippedRemotes = [] } = found;
-  if (damagedFiles + damagedBackups + lostFiles > 0) return "damaged";
-  if (!isFinished) return "unfinished";
-  if (skippedRemotes.length > 0) return "incomplete";
-  return backups === 0 ? "empty" : "passed";
+export interface BackupCheck {
+  readonly startedAt: number;
+  /** The backup is first. */
+  readonly stores: readonly StoreCheck[];
 }
 
-const storageKey = `deposito.backupCheck ${baseUrl}`;
+/** The worst first. */
+const verdicts = ["damaged", "other", "unfinished", "incomplete", "empty", "passed"] as const;
+export type Verdict = (typeof verdicts)[number];
+
+/** A check passes only if it has read every byte that a recovery point needs, in each store. */
+export function verdictOf(...stores: readonly Pick<StoreCheck, "isFinished" | "found">[]): Verdict {
+  const all = stores.map(({ isFinished, found }): Verdict => {
+    const { damagedFiles, damagedBackups = 0, lostFiles = 0, backups = 0, skippedRemotes = [] } = found;
+    if (damagedFiles + damagedBackups + lostFiles > 0) return "damaged";
+    if (found.otherPoint !== undefined) return "other";
+    if (!isFinished) return "unfinished";
+    if (skippedRemotes.length > 0) return "incomplete";
+    return backups === 0 ? "empty" : "passed";
+  });
+  return verdicts.find((verdict) => all.includes(verdict)) ?? "unfinished";
+}
+
+export function unread(store: CheckedStore): StoreCheck {
+  return { ...store, isFinished: false, found: { files: 0, bytes: 0, damagedFiles: 0 } };
+}
+
+const storageKey = `deposito.storeChecks ${baseUrl}`;
 const running = signal<AbortController | undefined>(undefined);
 
 export const lastCheck = signal(load());
@@ -45,31 +65,35 @@ addEventListener("storage", ({ key }) => {
   if (key === storageKey && !isChecking.value) lastCheck.value = load();
 });
 
-export async function checkBackup(api: OperatorClient, name: string, subject: string): Promise<void> {
+export async function checkBackup(api: OperatorClient, stores: readonly CheckedStore[]): Promise<void> {
   const controller = new AbortController();
+  const { signal: stop } = controller;
   running.value = controller;
-  let check: BackupCheck = {
-    subject,
-    startedAt: Date.now(),
-    isFinished: false,
-    found: { files: 0, bytes: 0, damagedFiles: 0 },
-  };
-  const record = (change: Partial<BackupCheck>) => {
-    check = { ...check, ...change };
+  let check: BackupCheck = { startedAt: Date.now(), stores: stores.map(unread) };
+  const change = (name: string, fields: Partial<StoreCheck>) => {
+    check = { ...check, stores: check.stores.map((each) => (each.name === name ? { ...each, ...fields } : each)) };
     lastCheck.value = check;
-    // The storage outlasts the session, so it gets no names of files.
-    const stored = { ...check, error: undefined, found: { ...check.found, losses: undefined } };
-    localStorage.setItem(storageKey, JSON.stringify(stored));
   };
-  try {
-    record({});
-    const onProgress = (found: RemoteVerification) => record({ found });
-    record({ found: await api.remotes.verify(name, { signal: controller.signal, onProgress }), isFinished: true });
-  } catch (error) {
-    if (!controller.signal.aborted) lastCheck.value = { ...check, error };
-  } finally {
-    running.value = undefined;
+  for (const { name } of stores) {
+    const record = (fields: Partial<StoreCheck>) => {
+      change(name, fields);
+      // The storage outlasts the session, so it gets no names of files.
+      const json = JSON.stringify(check, (key, value: unknown) =>
+        ["error", "losses"].includes(key) ? undefined : value,
+      );
+      localStorage.setItem(storageKey, json);
+    };
+    try {
+      record({});
+      const onProgress = (found: RemoteVerification) => record({ found });
+      record({ found: await api.remotes.verify(name, { signal: stop, onProgress }), isFinished: true });
+    } catch (error) {
+      if (stop.aborted) break;
+      // A disk that is away must not keep the next store from its check.
+      change(name, { error });
+    }
   }
+  running.value = undefined;
   await refreshCluster();
 }
 

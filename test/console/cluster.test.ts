@@ -115,6 +115,7 @@ test("Console: a check of the backup passes only if it has read everything, and 
     [true, { backups: 0 }, "empty"],
     [true, { skippedRemotes: ["cold"] }, "incomplete"],
     [true, { damagedBackups: 1 }, "damaged"],
+    [true, { otherPoint: {} }, "other"],
     [true, { lostFiles: 1 }, "damaged"],
     [false, { damagedFiles: 1 }, "damaged"],
   ] as const;

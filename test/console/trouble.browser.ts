@@ -7,6 +7,7 @@ import { presetActions } from "../../client/base/rights.ts";
 import { type ClusterStatusJson, DepositoClient, OperatorClient } from "../../client/index.ts";
 import { temporaryFolder } from "../support/serve.ts";
 import { ServerProcess } from "../support/server-process.ts";
+import { until } from "../support/until.ts";
 import { ConsoleUser, openBrowser } from "./support/console-user.ts";
 import { root, startServer } from "./support/root-server.ts";
 
@@ -25,15 +26,16 @@ test("Console: a server with two disks and a backup", async (t) => {
   const server = await ServerProcess.create(t);
   const variables = { DEPOSITO_ROOT_USER: root.id, DEPOSITO_ROOT_PASSWORD: root.secret };
   const [store, browser] = await Promise.all([
-    startServer(t, { DEPOSITO_BUCKETS: "lent" }),
+    startServer(t, { DEPOSITO_BUCKETS: "lent,spare" }),
     openBrowser(t),
     server.start([temporaryFolder(t), temporaryFolder(t)], { variables }),
   ]);
   const login = { endpoints: [server.apiUrl], ...credentials };
-  const [client, { remotes }] = [new DepositoClient(login), new OperatorClient(login)];
+  const [client, { remotes, mirrors }] = [new DepositoClient(login), new OperatorClient(login)];
   await client.put("photos/cat.jpg", randomBytes(3e6));
   const address = `http://127.0.0.1:${store.s3Port}/lent`;
   const key = { accessKeyId: root.id, secretAccessKey: root.secret };
+  const lent = new DepositoClient({ endpoints: [store.api], ...credentials });
   await remotes.add({ name: "far", address, credentials: key, backup: true });
   await remotes.completeBackup("far");
   const user = await ConsoleUser.open(browser, server.apiUrl);
@@ -95,7 +97,14 @@ test("Console: a server with two disks and a backup", async (t) => {
 
   await t.test("shows a check's progress, and does not pass one that a reload has cut off", async () => {
     const history = { historyFiles: 0, historyBytes: 0, skippedRemotes: [] };
-    const damage = { damagedFiles: 0, damagedBackups: 0, damagedPoints: [], lostFiles: 0, losses: [] };
+    const damage = {
+      damagedFiles: 0,
+      damagedBackups: 0,
+      damagedBackupIds: [],
+      damagedPoints: [],
+      lostFiles: 0,
+      losses: [],
+    };
     const firstPage = { files: 1, bytes: 1024 ** 2, backups: 1, ...history, ...damage, next: "more" };
     await page.route(/\/verify$/, (route) => route.fulfill({ json: firstPage }));
     await page.route(/\/verify\?after=more$/, () => undefined);
@@ -112,17 +121,47 @@ test("Console: a server with two disks and a backup", async (t) => {
 
   await t.test("passes an intact backup, and remembers that after a reload", async () => {
     await check.click();
-    const passed = page.getByText(/found no damage\. It read 1 file \(2\.9 MiB\) and \d+ recovery point/);
+    const passed = page.getByText(/found no damage/);
     await passed.waitFor();
+    await page.getByText(/^far: read 1 file \(2\.9 MiB\) and \d+ recovery point/).waitFor();
     await page.reload();
     await passed.waitFor();
     await look(user, "passed");
   });
 
+  await t.test("reads a mirror too, and passes none that is unread, emptied or away", async () => {
+    const passed = page.getByText(/found no damage/);
+    const status = async () => (await new OperatorClient(login).cluster()).mirrors?.[0];
+    await mirrors.add({ name: "usb", address: address.replace("lent", "spare"), credentials: key });
+    await until("the mirror has a point", async () => (await status())?.until !== undefined);
+    await page.reload();
+    await page.getByText(/^usb: not read to the end/).waitFor();
+    assert.equal(await passed.count(), 0);
+
+    await check.click();
+    await page.getByText(/^usb: read 1 file \(2\.9 MiB\)/).waitFor();
+    await passed.waitFor();
+    await look(user, "mirror");
+
+    for (const part of ["data", "backups"])
+      for await (const { name } of lent.list({ prefix: `spare/${part}/` })) await lent.remove(name);
+    await check.click();
+    await page.getByText(/^On usb, the damage affected|^usb has no recovery point/).waitFor();
+    assert.equal(await passed.count(), 0);
+
+    const away = { type: "remote-unusable", title: "The remote cannot be used", status: 422, detail: "usb is away" };
+    await page.route(/\/usb\/verify$/, (route) => route.fulfill({ status: away.status, json: away }));
+    await check.click();
+    await page.getByText(/^The check of .* has not finished/).waitFor();
+    await page.getByText(/^far: read 1 file/).waitFor();
+    await page.unrouteAll({ behavior: "ignoreErrors" });
+    await mirrors.remove("usb");
+    await page.reload();
+  });
+
   await t.test("names a deleted file that the backup has lost, in Portuguese too", async () => {
     await client.remove("photos/cat.jpg");
     await remotes.completeBackup("far");
-    const lent = new DepositoClient({ endpoints: [store.api], ...credentials });
     for await (const { name, size } of lent.list({ prefix: "lent/" })) if (size > 3e6) await lent.remove(name);
     await check.click();
     await page.getByText(/^The check of .* found damage/).waitFor();

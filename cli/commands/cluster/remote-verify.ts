@@ -1,4 +1,4 @@
-/** `deposito remote verify`: checks a remote, and says what its damage costs. */
+/** `deposito remote verify`: checks a remote or a mirror, and says what its damage costs and how to end it. */
 
 import { timeWithSeconds } from "../../../client/display/format.ts";
 import { sizeText } from "../../../client/display/sizes.ts";
@@ -11,7 +11,11 @@ export async function verify(session: Session, name: string): Promise<void> {
   const { output, signal } = session;
   const { remotes: texts, locale } = output.texts;
   const { remotes } = session.operator();
-  const remote = (await remotes.list({ signal })).find((each) => each.name.toLowerCase() === name.toLowerCase());
+  const all = await remotes.list({ signal });
+  const named = all.find((each) => each.name.toLowerCase() === name.toLowerCase());
+  // A name that passes the check, and is no remote's, is a mirror's.
+  const remote = named ?? all.find((each) => each.backup);
+  const mirrorOf = named === undefined ? remote?.name : undefined;
   const totalBytes = (remote?.stored.bytes ?? 0) + (remote?.history?.bytes ?? 0);
   const transfer = (await output.openProgress(1, undefined)).start(name);
   const showProgress = (files: number, bytes: number) => {
@@ -32,17 +36,34 @@ export async function verify(session: Session, name: string): Promise<void> {
   ]);
   for (const other of result.skippedRemotes) output.note(texts.skippedRemote(name, other));
   const { mirrors: mirrorTexts } = output.texts;
-  // A name that has passed the check, and is no remote's, is a mirror's.
-  const mirrorHint = remote === undefined ? mirrorTexts.damagedHint(name) : undefined;
+  if (result.otherPoint !== undefined) {
+    const time = timeWithSeconds(result.otherPoint.at);
+    throw new CommandError("different", texts.otherPoint(name, time), texts.otherPointHint(name));
+  }
   // A mirror counts none during its first round, and again after it has lost an object.
-  if (remote === undefined && backups === 0)
+  if (mirrorOf !== undefined && backups === 0)
     throw new CommandError("unavailable", mirrorTexts.nothingToVerify(name), mirrorTexts.waitHint(name));
-  if (damagedFiles > 0)
-    throw new CommandError("different", texts.damaged(name, damagedFiles), mirrorHint ?? texts.damagedHint);
-  if (damagedBackups === 0) return;
-  const [point] = result.damagedPoints;
-  const hint = point === undefined ? texts.damagedBackupsHint(name) : texts.lossesHint(point.remote);
-  throw new CommandError("different", texts.damagedBackups(name), mirrorHint ?? hint);
+  if (damagedFiles + damagedBackups === 0) return;
+  const message = damagedFiles > 0 ? texts.damaged(name, damagedFiles) : texts.damagedBackups(name);
+  throw new CommandError("different", message, await adviceOn(session, result, { name, mirrorOf }));
+}
+
+/** The steps after which the check passes. */
+async function adviceOn(
+  session: Session,
+  { damagedBackups, damagedPoints, damagedBackupIds }: RemoteVerification,
+  { name, mirrorOf }: { readonly name: string; readonly mirrorOf: string | undefined },
+): Promise<string> {
+  const { remotes: texts, mirrors: mirrorTexts } = session.output.texts;
+  // The points of another remote may need a file here.
+  const store = damagedPoints[0]?.remote ?? name;
+  const listed = await session.operator().remotes.backups(store, { signal: session.signal });
+  const ids = listed.flatMap(({ id, hasDamage }) => (hasDamage && damagedBackupIds.includes(id) ? id : []));
+  if (ids.length === 0)
+    return damagedBackups === 0 && mirrorOf === undefined ? texts.damagedHint : texts.repairedHint(name);
+  if (mirrorOf !== undefined) return mirrorTexts.damagedHint(name, mirrorOf);
+  // The newest cannot be deleted, and the next one may replace some of the others.
+  return ids.at(-1) === listed.at(-1)?.id ? texts.newPointHint(store, name) : texts.lossesHint(store, ids);
 }
 
 async function lossLines(

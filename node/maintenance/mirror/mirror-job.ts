@@ -22,8 +22,10 @@ import type { OpenRemote } from "../../remote/open-remote.ts";
 import type { MaintenanceOptions } from "../options.ts";
 import { checkBackup } from "../remote/check-backup.ts";
 import { RemoteContext } from "../remote/context.ts";
+import { RemoteScrub } from "../remote/scrub.ts";
 import { BackupReserve } from "../remote-backup/reserve.ts";
 import { sharedUpTo } from "../remote-ownership.ts";
+import { CheckedMirror } from "./checked-mirror.ts";
 import { ObjectCopier } from "./object-copier.ts";
 import { noteMirror, openMirror, openOwnedMirror, requireMirror, whyNoCopying } from "./open-mirror.ts";
 import { emptyMirror, hasLastingPoint, MirrorPruner } from "./prune-mirror.ts";
@@ -38,11 +40,14 @@ export async function runMirror(options: MaintenanceOptions, found: FoundMirror,
   const { id, name } = found.mirror;
   const context = new RemoteContext(options, { ...found.backup, name }, signal);
   const mirror = new MirrorJob(context, id);
+  const scrub = new RemoteScrub(new CheckedMirror(context, id));
+  const isCopying = () => whyNoCopying(options.replication.catalog, context.record()) === undefined;
   const { retryMs, maxRetryMs } = context.tuning;
   const backoff = () => ({ firstMs: retryMs, maxMs: maxRetryMs, random: options.random.random });
   const definitions: readonly JobDefinition[] = [
     { name: "owner-check", step: probeStep(context, id) },
     { name: "mirror", step: () => mirror.step() },
+    { name: "scrub", step: async () => (isCopying() ? await scrub.step() : context.tuning.pollMs) },
   ];
   const jobs = definitions.map((job) => options.jobs.add({ ...job, remote: name, backoff, until: signal }));
   for (const job of jobs) job.wake();

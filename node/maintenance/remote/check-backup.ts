@@ -14,29 +14,39 @@ import {
 import { backupKey, isBackupDamage, listBackupObjects, readTwice } from "../../remote/backups/backup-object.ts";
 import { openRemoteBackup } from "../../remote/backups/open-backup.ts";
 import { copiesOf, type Run, repairCopy, verifyCopy } from "../../remote/backups/runs.ts";
+import type { OpenRemote } from "../../remote/open-remote.ts";
 import { unlessForeign } from "../../remote/owner.ts";
 import { keptBackups, reasonsToKeep } from "../remote-backup/retention.ts";
 import type { RemoteContext } from "./context.ts";
 import { isAbsent, isDeletedByOwner, mayBeThinned } from "./rehearsal.ts";
 import { repairBackup } from "./repair-from-mirrors.ts";
 
+export type ReadsRuns = (runs: readonly Run[]) => boolean;
+
+/** Reads the backup's own object, and also all its rows if `readsRuns` says so. @throws like `openRemoteBackup` */
+export async function readPoint(
+  { clock, signal }: RemoteContext,
+  { store, keys }: OpenRemote,
+  id: string,
+  readsRuns: ReadsRuns,
+): Promise<void> {
+  const pacer = new Pacer(clock);
+  const { cover, read } = await openRemoteBackup({ store, keys, id }, signal);
+  if (cover.runs === undefined || readsRuns(cover.runs)) await read(() => pacer.next());
+}
+
 /**
- * Reads the backup's own object, and also all its rows if `readsRuns` says so. Returns false if the backup is needed and
- * cannot be read.
+ * Returns false if the backup is needed, and `readPoint` finds it damaged.
  * @throws the errors of `RemoteStore` and of `propose`
  */
 export async function checkBackup(
   context: RemoteContext,
   { id }: FinishedBackup,
-  readsRuns: (runs: readonly Run[]) => boolean = () => false,
+  readsRuns: ReadsRuns = () => false,
 ): Promise<boolean> {
-  const { store, keys } = await context.open();
+  const remote = await context.open();
   try {
-    const pacer = new Pacer(context.clock);
-    await readTwice(async () => {
-      const { cover, read } = await openRemoteBackup({ store, keys, id }, context.signal);
-      if (cover.runs === undefined || readsRuns(cover.runs)) await read(() => pacer.next());
-    });
+    await readTwice(() => readPoint(context, remote, id, readsRuns));
     return true;
   } catch (error) {
     if (!isBackupDamage(error)) throw error;
@@ -44,7 +54,7 @@ export async function checkBackup(
     // A backup that a newer one has replaced is deleted before it expires.
     if (keptBackups(context.record(), context.clock.wallMs()).every((backup) => backup.id !== id)) return true;
     if (await repairBackup(context, id)) return true;
-    const isGone = hasCode(error, "remote-not-found") && (await isAbsent(store, backupKey(id), context.signal));
+    const isGone = hasCode(error, "remote-not-found") && (await isAbsent(remote.store, backupKey(id), context.signal));
     const note = { type: "note-backup", remoteId: context.id } as const;
     // A restored catalog lists the backups of its time, some of which its predecessor has thinned since.
     // The restore's hold keeps their objects, in case they return.
@@ -80,15 +90,14 @@ export async function retryUnreadable(context: RemoteContext, endMs = Number.POS
   const unreadable = context.record().backups.filter(isUnreadable);
   if (unreadable.length === 0) return;
   for (const { id } of unreadable) if (clock.monotonicMs() < endMs) await repairBackup(context, id);
-  const { store, keys } = await context.open();
-  const stored = await listBackupObjects(store, signal);
-  const pacer = new Pacer(clock);
+  const remote = await context.open();
+  const stored = await listBackupObjects(remote.store, signal);
   let reads = 0;
   for (const { id, fingerprint, summary } of unreadable.toReversed())
     try {
       const sizeBytes = stored.find((each) => each.id === id)?.sizeBytes;
       if (sizeBytes === undefined || (reads++ > 0 && clock.monotonicMs() >= endMs)) continue;
-      await (await openRemoteBackup({ store, keys, id }, signal)).read(() => pacer.next());
+      await readPoint(context, remote, id, () => true);
       await context.propose({
         type: "note-backup",
         remoteId: context.id,

@@ -10,7 +10,7 @@ import { type PackedBlob, plainSize, sealedSize } from "../../remote/format/seal
 import type { RemoteContext } from "./context.ts";
 import { type Losses, reportHistory } from "./history-damage.ts";
 import type { HistoryReader } from "./history-reader.ts";
-import { confirmDamage, rangesOf, type Slice } from "./read-object.ts";
+import { confirmDamage, type ObjectReader, rangesOf, type Slice } from "./read-object.ts";
 import { isDeletedByOwner } from "./rehearsal.ts";
 import { repairBlobs } from "./repair-from-mirrors.ts";
 
@@ -25,6 +25,40 @@ export interface NeededBlobs {
   readonly all: readonly PackedBlob[];
   /** Those that files refer to. Only backups need the others. */
   readonly live: readonly LiveBlob[];
+}
+
+/** Where an object is read, and what follows from the result. */
+export interface ObjectCheck {
+  readonly reader: ObjectReader;
+  /** Repairs the blobs in `found`, and records the check. Returns what `recordCheck` does. */
+  finishCheck(
+    history: HistoryReader,
+    object: RemoteObject,
+    blobs: NeededBlobs,
+    found: readonly PackedBlob[],
+  ): Promise<Losses | undefined>;
+}
+
+export type CheckedObject =
+  /** `slice` is the first that was not read, and `slices` were intact before it. */
+  | { readonly type: "paused"; readonly slice: Slice; readonly slices: number }
+  /** It was deleted for a good reason. */
+  | { readonly type: "gone" }
+  /** `found` includes the damaged blobs that were repaired. */
+  | {
+      readonly type: "checked";
+      readonly blobs: NeededBlobs;
+      readonly found: readonly PackedBlob[];
+      readonly losses: Losses;
+    };
+
+interface CheckOptions {
+  /** Default: the context's remote. */
+  readonly store?: ObjectCheck;
+  /** How many slices an earlier call has found intact. */
+  readonly first?: number;
+  /** Asked before each slice. The second read of a damaged one is free, so that no pause comes between the two. */
+  readonly mayRead?: (slice: Slice, slices: number) => Promise<boolean> | boolean;
 }
 
 /** Few requests for a large blob, but short enough that an interrupted one wastes little. */
@@ -79,29 +113,36 @@ export function slicesOf(
 }
 
 /** Reads the object up to its first damage, and records the result. */
-export async function checkObject(context: RemoteContext, history: HistoryReader, object: RemoteObject): Promise<void> {
-  const blobs = await neededBlobsOf(context, history, object);
-  let damaged: readonly PackedBlob[] = [];
-  for (const slice of slicesOf(context, object, blobs.all))
-    if (damaged.length === 0) damaged = await confirmDamage(context, slice);
-  await finishCheck(context, history, object, blobs, damaged);
-}
-
-/**
- * Repairs what a mirror has, and records a complete check in the files and in the backups. Returns what the damage costs the backups, or undefined if
- * the object is gone for a good reason.
- */
-export async function finishCheck(
+export async function checkObject(
   context: RemoteContext,
   history: HistoryReader,
   object: RemoteObject,
-  blobs: NeededBlobs,
-  found: readonly PackedBlob[],
-): Promise<Losses | undefined> {
-  return await recordCheck(context, history, object, blobs, await repairBlobs(context, object, blobs.all, found));
+  { store = remoteCheck(context), first = 0, mayRead = () => true }: CheckOptions = {},
+): Promise<CheckedObject> {
+  const blobs = await neededBlobsOf(context, history, object);
+  let found: readonly PackedBlob[] = [];
+  for (const [slices, slice] of slicesOf(context, object, blobs.all).entries().drop(first)) {
+    if (!(await mayRead(slice, slices))) return { type: "paused", slice, slices };
+    found = await confirmDamage(store.reader, slice);
+    if (found.length > 0) break;
+  }
+  const losses = await store.finishCheck(history, object, blobs, found);
+  return losses === undefined ? { type: "gone" } : { type: "checked", blobs, found, losses };
 }
 
-/** The part of `finishCheck` that follows the repair. */
+/** The check of the backup or of cold storage, which repairs what a mirror has. */
+export function remoteCheck(context: RemoteContext): ObjectCheck {
+  return {
+    reader: context,
+    finishCheck: async (history, object, blobs, found) =>
+      await recordCheck(context, history, object, blobs, await repairBlobs(context, object, blobs.all, found)),
+  };
+}
+
+/**
+ * Records a complete check in the files and in the backups. Returns what the damage costs the backups, or undefined if
+ * the object is gone for a good reason.
+ */
 export async function recordCheck(
   context: RemoteContext,
   history: HistoryReader,

@@ -2,12 +2,28 @@
 
 import type { BlobId } from "../../base/ids.ts";
 import type { RemoteObject } from "../../catalog/model/remote-types.ts";
+import type { PackedBlob } from "../../remote/format/sealed-blob.ts";
 import type { RemoteContext } from "./context.ts";
 import { backupsNeeding, type HistoryReader, type PlacedBackup } from "./history-reader.ts";
 import { unlessThinned } from "./rehearsal.ts";
 
 /** For each damaged blob that any backup needs, those backups, oldest first. */
 export type Losses = ReadonlyMap<BlobId, readonly PlacedBackup[]>;
+
+/** The backups that count on these blobs of the object. It records nothing. @throws like `reportHistory` */
+export async function lossesOf(
+  history: HistoryReader,
+  object: RemoteObject,
+  blobs: readonly PackedBlob[],
+): Promise<Losses> {
+  const offsets = new Set(blobs.map(({ offset }) => offset));
+  const losses = new Map<BlobId, PlacedBackup[]>();
+  for (const backup of offsets.size > 0 ? history.backupsNeeding(object) : [])
+    for (const { blobId, offset } of await history.entriesIn(backup, object))
+      if (offsets.has(offset) && !(await history.isLostIn(backup, object, blobId)))
+        losses.getOrInsert(blobId, []).push(backup);
+  return losses;
+}
 
 /**
  * Records a complete check of the object. `damaged` has offsets, because a revert gives the same bytes another blob id.

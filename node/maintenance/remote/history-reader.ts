@@ -5,12 +5,13 @@
  * Backups from below level 9 have no index, and are left out.
  */
 
+import type { RowPages } from "../../backup/format.ts";
 import { mergeRuns } from "../../backup/merge.ts";
 import { encodeRows } from "../../backup/write.ts";
 import { asExpectedError } from "../../base/errors.ts";
 import type { BlobId } from "../../base/ids.ts";
 import { memoryBudgets } from "../../base/memory-budgets.ts";
-import type { ObjectEntry, RemoteId, RemoteObject, RemoteRecord } from "../../catalog/model/remote-types.ts";
+import type { ObjectEntry, ObjectId, RemoteId, RemoteObject, RemoteRecord } from "../../catalog/model/remote-types.ts";
 import type { BlobRow } from "../../catalog/model/types.ts";
 import { isDamagedOnRemote } from "../../catalog/placement/remote-replica.ts";
 import { type FinishedBackup, isFinished, isRun, mayRefer, stateOf } from "../../catalog/remotes/backups.ts";
@@ -18,17 +19,25 @@ import { entryOfRow, readRemotes } from "../../catalog/remotes/read-remotes.ts";
 import { type KeyRange, table } from "../../catalog/tables/key-space.ts";
 import { blobKey, fileKey, keyAfter } from "../../catalog/tables/keys.ts";
 import { fileOfRow, type Row, readBlob } from "../../catalog/tables/read-rows.ts";
-import { entryRange } from "../../catalog/tables/remote-keys.ts";
+import { entryRange, objectKey, objectRange } from "../../catalog/tables/remote-keys.ts";
 import { isBackupDamage, readTwice } from "../../remote/backups/backup-object.ts";
 import { openRemoteBackup } from "../../remote/backups/open-backup.ts";
 import { RunCache, RunPage } from "../../remote/backups/run-cache.ts";
-import { type Run, RunReader } from "../../remote/backups/runs.ts";
+import { copiesOf, type Run, RunReader } from "../../remote/backups/runs.ts";
+import { neededObjects } from "../../remote/backups/stored-points.ts";
 import type { RemoteStore } from "../../remote/types.ts";
 import { keptBackups } from "../remote-backup/retention.ts";
-import { checkBackup } from "./check-backup.ts";
+import { checkBackup, type ReadsRuns } from "./check-backup.ts";
 import type { RemoteContext } from "./context.ts";
 
 export type PlacedBackup = FinishedBackup & { readonly remote: RemoteRecord };
+
+/** The store whose points a reader reads. */
+export interface PointStore {
+  record(): RemoteRecord;
+  /** Like `checkBackup`. */
+  checkCover(backup: FinishedBackup, readsRuns: ReadsRuns): Promise<boolean>;
+}
 
 export interface Traffic {
   readonly requests: number;
@@ -40,14 +49,15 @@ interface Cover {
   /** The last log entry in the backup. */
   readonly index: number;
   readonly runs: readonly Run[];
-  readonly lateEntries: RunPage;
+  /** The objects and entries of its late uploads. */
+  readonly late: RunPage;
   readonly sizeBytes: number;
 }
 
 interface BackupRows {
   readonly cover: Cover;
-  /** With `late` laid over the runs. */
-  readonly rowsIn: (range: KeyRange, late?: readonly Row[]) => Promise<readonly Row[]>;
+  readonly pagesIn: (range: KeyRange) => RowPages;
+  readonly rowsIn: (range: KeyRange) => Promise<readonly Row[]>;
 }
 
 export class HistoryCache {
@@ -57,16 +67,16 @@ export class HistoryCache {
 
 /** About what a run takes in a decoded cover. */
 const bytesPerRun = 256;
+const lateTables: readonly unknown[] = [table.remoteObject, table.objectEntry];
 
 /** The backups with an index, on any remote, for which the object of blobs stays. The oldest is first. */
 export function backupsNeeding(
   context: RemoteContext,
   object: RemoteObject,
-  remotes = readRemotes(context.options.replication.catalog),
+  remotes = readRemotes(context.options.replication.catalog).filter(({ id }) => id === context.id || context.isActive),
 ): readonly PlacedBackup[] {
   if (object.state !== "stored" || isRun(object)) return [];
   return remotes
-    .filter(({ id }) => id === context.id || context.isActive)
     .flatMap((remote) =>
       remote.backups
         .filter(isFinished)
@@ -80,18 +90,20 @@ export function backupsNeeding(
 export class HistoryReader {
   /** The other remotes with backups that could not be read. */
   readonly skippedRemotes: Set<string> = new Set();
-  /** How many backups on this remote it has found damaged. */
-  damagedBackups = 0;
+  /** The backups in its own store that it has found damaged. */
+  readonly damagedIds: Set<string> = new Set();
   readonly cache: HistoryCache;
   readonly #context: RemoteContext;
-  readonly #remotes: readonly RemoteRecord[] | undefined;
+  readonly #mirror: PointStore | undefined;
+  readonly #store: PointStore;
   /** What cannot be read: backups, and whole remotes. */
   readonly #unread = new Set<string | RemoteId>();
   #traffic = { requests: 0, bytes: 0 };
 
-  /** `remotes` are those whose backups it reads. Default: all in the catalog. */
-  constructor(context: RemoteContext, cache: HistoryCache = new HistoryCache(), remotes?: readonly RemoteRecord[]) {
-    this.#remotes = remotes;
+  /** It reads the backups of all remotes or, given a mirror, only those there. */
+  constructor(context: RemoteContext, cache: HistoryCache = new HistoryCache(), mirror?: PointStore) {
+    this.#mirror = mirror;
+    this.#store = mirror ?? { record: () => context.record(), checkCover: (...read) => checkBackup(context, ...read) };
     this.#context = context;
     this.cache = cache;
   }
@@ -107,6 +119,37 @@ export class HistoryReader {
     return this.#unread.has(id) || this.#unread.has(remote.id);
   }
 
+  /** The finished backups in its own store, oldest first. */
+  points(): readonly PlacedBackup[] {
+    const remote = this.#store.record();
+    return remote.backups.filter(isFinished).map((backup) => ({ ...backup, remote }));
+  }
+
+  backupsNeeding(object: RemoteObject): readonly PlacedBackup[] {
+    return backupsNeeding(this.#context, object, this.#mirror && [this.#mirror.record()]);
+  }
+
+  /** Those of `points` whose cover names the run. @throws like `allEntries` */
+  async pointsWith(run: RemoteObject): Promise<readonly PlacedBackup[]> {
+    const [runId] = copiesOf(run.objectId);
+    const points: PlacedBackup[] = [];
+    for (const point of this.points().filter((each) => mayRefer(each, run)))
+      if (await this.#read(point, async ({ cover }) => cover.runs.some(({ id }) => id === runId))) points.push(point);
+    return points;
+  }
+
+  /** The first objects from `first` on that the backup needs, by id. None if it cannot be read. @throws like `allEntries` */
+  async objectsIn(backup: PlacedBackup, first: ObjectId | undefined, limit: number): Promise<readonly RemoteObject[]> {
+    const { id } = this.#context;
+    const range = { ...objectRange(id), ...(first && { from: objectKey(id, first) }) };
+    const found = await this.#read(backup, async ({ cover, pagesIn }) => {
+      const objects: RemoteObject[] = [];
+      for await (const object of neededObjects(cover.runs, pagesIn(range))) if (objects.push(object) >= limit) break;
+      return objects;
+    });
+    return found ?? [];
+  }
+
   /**
    * The object's entries in all backups, by offset. Unless a revert has revived it, an object gets its entries at once,
    * and then only loses them. So the first snapshot with any has those of all later ones, and the work does not grow
@@ -117,15 +160,15 @@ export class HistoryReader {
     const range = entryRange(object.remoteId, object.objectId);
     const entries = new Map<number, ObjectEntry>();
     let firstSnapshot = Number.POSITIVE_INFINITY;
-    for (const backup of backupsNeeding(this.#context, object, this.#remotes)) {
+    for (const backup of this.backupsNeeding(object)) {
       // One that began before that snapshot may have taken its own earlier still.
       if (backup.index > firstSnapshot && !object.isRevived) break;
       await this.#read(backup, async ({ cover, rowsIn }) => {
-        const late = cover.lateEntries.rowsIn(range);
-        const rows = await rowsIn(range, late);
+        const rows = await rowsIn(range);
         for (const entry of rows.map(entryOfRow)) entries.set(entry.offset, entry);
         // Late rows have only the blobs that this backup waited for, or lack those that it has uploaded again.
-        if (rows.length > 0 && late.length === 0) firstSnapshot = Math.min(firstSnapshot, cover.index);
+        if (rows.length > 0 && cover.late.rowsIn(range).length === 0)
+          firstSnapshot = Math.min(firstSnapshot, cover.index);
       });
     }
     return [...entries.values()].sort((one, other) => one.offset - other.offset);
@@ -134,7 +177,7 @@ export class HistoryReader {
   /** The object's entries in one backup. None if the backup cannot be read. @throws like `allEntries` */
   async entriesIn(backup: PlacedBackup, { remoteId, objectId }: RemoteObject): Promise<readonly ObjectEntry[]> {
     const range = entryRange(remoteId, objectId);
-    const rows = await this.#read(backup, ({ cover, rowsIn }) => rowsIn(range, cover.lateEntries.rowsIn(range)));
+    const rows = await this.#read(backup, ({ rowsIn }) => rowsIn(range));
     return rows?.map(entryOfRow) ?? [];
   }
 
@@ -166,12 +209,12 @@ export class HistoryReader {
       context.signal.throwIfAborted();
       const isKept = (record: RemoteRecord) =>
         keptBackups(record, context.clock.wallMs()).some((each) => each.id === id);
-      if (remote.id !== context.id) {
+      if (remote.id !== this.#store.record().id) {
         const isDamage = isBackupDamage(asExpectedError(error));
         if (!isDamage) this.#unread.add(remote.id);
         if (!isDamage || isKept(remote)) this.skippedRemotes.add(remote.name);
       } else if (!isBackupDamage(error)) throw error;
-      else if (!(await checkBackup(context, backup, () => true))) this.damagedBackups += 1;
+      else if (!(await this.#store.checkCover(backup, () => true))) this.damagedIds.add(id);
       // It can be read after all, so the check must not pass without it.
       else if (isKept(context.record())) throw error;
       this.#unread.add(id);
@@ -190,17 +233,16 @@ export class HistoryReader {
     const source = { store: { get }, keys, id: backup.id, cache: this.cache.pages };
     // An awaited backup gets a second cover.
     const cover = await this.cache.covers.page(`${backup.id} ${stateOf(backup)}`, 0, async () => {
-      const {
-        cover: { index, runs = [] },
-        late,
-      } = await openRemoteBackup(source, signal);
-      const lateEntries = new RunPage(encodeRows(late.filter(({ key }) => key[0] === table.objectEntry)));
-      return { index, runs, lateEntries, sizeBytes: lateEntries.sizeBytes + runs.length * bytesPerRun };
+      const opened = await openRemoteBackup(source, signal);
+      const { index, runs = [] } = opened.cover;
+      const late = new RunPage(encodeRows(opened.late.filter(({ key }) => lateTables.includes(key[0]))));
+      return { index, runs, late, sizeBytes: late.sizeBytes + runs.length * bytesPerRun };
     });
-    const rowsIn = async (range: KeyRange, late: readonly Row[] = []) => {
-      const runs = cover.runs.map((run) => new RunReader(source, run, signal).rowsIn(range));
-      return (await Array.fromAsync(mergeRuns([...runs, [late]]))).flat();
-    };
-    return { cover, rowsIn };
+    const pagesIn = (range: KeyRange) =>
+      mergeRuns([
+        ...cover.runs.map((run) => new RunReader(source, run, signal).rowsIn(range)),
+        [cover.late.rowsIn(range)],
+      ]);
+    return { cover, pagesIn, rowsIn: async (range) => (await Array.fromAsync(pagesIn(range))).flat() };
   }
 }

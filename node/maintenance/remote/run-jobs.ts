@@ -26,6 +26,7 @@ import { BackupSchedule } from "../remote-backup/schedule.ts";
 import type { BackupOptions } from "../remote-backup/write-backup.ts";
 import { readFromNodes } from "./blob-source.ts";
 import { liveBlobsOf, reportCheck } from "./check-object.ts";
+import { checkedRemote } from "./checked-store.ts";
 import { type LeaderContext, type LocalReplicas, RemoteContext } from "./context.ts";
 import { Drain } from "./drain.ts";
 import { inventoryJob } from "./inventory.ts";
@@ -51,7 +52,7 @@ export async function runJobs(options: RemoteJobOptions, record: RemoteRecord, s
     reportLost,
   });
   const collector = new ObjectCollector(context);
-  const scrub = new RemoteScrub(context);
+  const scrub = new RemoteScrub(checkedRemote(context));
   const backups = new BackupSchedule(options, record.id, context.tuning);
   const definitions: readonly JobDefinition[] = [
     { name: "owner-check", step: ownerStep(context, new Drain(context, collector, options)) },

@@ -1,19 +1,20 @@
 /**
- * Reads the objects of a remote again, the least recently verified first, within the operator's budget.
+ * Reads the objects of a store again, within the operator's budget. Each mirror gets the same budget as the backup.
+ * A remote's least recently verified object is first. A mirror records no such times, so its objects take turns by id.
  *
  * Every check is written to the log, which wakes all disks. So the scrub saves up a day's budget, and spends it in one
  * stretch. The saving comes first, so neither an idle period nor a change of leader adds to the budget.
  */
 
+import { hasCode } from "../../base/errors.ts";
 import type { ObjectId, RemoteObject } from "../../catalog/model/remote-types.ts";
 import { isRun } from "../../catalog/remotes/backups.ts";
-import type { PackedBlob } from "../../remote/format/sealed-blob.ts";
-import { checkRun, isKeptRun } from "./check-backup.ts";
-import { finishCheck, neededBlobsOf, slicesOf } from "./check-object.ts";
+import { checkObject } from "./check-object.ts";
+import type { CheckedStore } from "./checked-store.ts";
 import type { RemoteContext } from "./context.ts";
-import { backupsNeeding, HistoryReader, type Traffic } from "./history-reader.ts";
+import type { HistoryReader, Traffic } from "./history-reader.ts";
 import { isNeeded } from "./inventory.ts";
-import { confirmDamage, type Slice, transferBytes } from "./read-object.ts";
+import { type Slice, transferBytes } from "./read-object.ts";
 
 /** How many objects one scan of the rows selects. */
 const queueLength = 1024;
@@ -28,9 +29,13 @@ interface Progress {
 }
 
 export class RemoteScrub {
+  readonly #store: CheckedStore;
   readonly #context: RemoteContext;
+  readonly #isMirror: boolean;
   /** The next object is last. */
-  #queue: ObjectId[] = [];
+  #queue: RemoteObject[] = [];
+  /** On a mirror, the object with which the next queue begins. */
+  #next: ObjectId | undefined;
   /** How far the check of a large object has come, so that an outage does not restart it. */
   #progress: Progress | undefined;
   /** Since when the scrub has been saving up for the next stretch, on the wall clock. */
@@ -46,81 +51,102 @@ export class RemoteScrub {
   /** The lookups for the current object. */
   #lookups = noTraffic;
 
-  constructor(context: RemoteContext) {
-    this.#context = context;
-    const { scrub } = context.record();
+  constructor(store: CheckedStore) {
+    const { id, scrub } = store.record();
+    this.#store = store;
+    this.#context = store.context;
+    this.#isMirror = id !== store.context.id;
     this.#progress = scrub && { objectId: scrub.objectId, slices: scrub.slices, mayLookUp: true };
-    this.#savingSince = scrub?.since ?? context.clock.wallMs();
+    this.#next = scrub?.objectId;
+    this.#savingSince = scrub?.since ?? store.context.clock.wallMs();
   }
 
   /** Checks one object, and returns the delay before the next. */
   async step(): Promise<number> {
-    const context = this.#context;
+    const { probeEveryMs } = this.#context.tuning;
     const waitMs = this.#awaited === undefined ? 0 : this.#waitMs(this.#awaited);
     // The operator may change the budget meanwhile.
-    if (waitMs > 0) return Math.min(Math.ceil(waitMs), context.tuning.probeEveryMs);
+    if (waitMs > 0) return Math.min(Math.ceil(waitMs), probeEveryMs);
+    if (this.#isMirror && !this.#mayReadMirror()) return probeEveryMs;
     this.#awaited = undefined;
-    if (this.#progress === undefined) {
-      if (this.#queue.length === 0) this.#queue = await this.#selectDue();
-      const objectId = this.#queue.pop();
-      if (objectId === undefined) {
-        this.#creditMs = 0;
-        this.#history = undefined;
-        return context.pauseAfterScanMs(context.totals().objects, context.tuning.scanEveryMs);
-      }
-      this.#owed = sum(this.#owed, this.#lookups);
-      this.#lookups = noTraffic;
-      this.#progress = { objectId, slices: 0, mayLookUp: false };
-    }
-    const progress = this.#progress;
-    const slicesBefore = progress.slices;
-    const object = context.object(progress.objectId);
-    const history = (this.#history ??= new HistoryReader(context));
+    const history = (this.#history ??= this.#store.history());
+    let slicesBefore = 0;
     try {
-      if (object !== undefined && this.#isDue(object)) this.#awaited = await this.#check(history, object, progress);
+      if (this.#queue.length === 0) this.#queue = await this.#select(history);
+      const object = this.#queue.at(-1);
+      if (object === undefined) return this.#rest();
+      const progress = this.#progressIn(object);
+      slicesBefore = progress.slices;
+      this.#awaited = await this.#check(history, object, progress);
     } catch (error) {
-      // An object that the remote never returns must not hold up the others.
-      if (progress.slices === slicesBefore) this.#progress = undefined;
+      // An object that the store never returns must not hold up the others.
+      if (this.#progress?.slices === slicesBefore) this.#leaveObject();
+      // A mirror's disk may be away for weeks, which is no failure of this job.
+      if (this.#isMirror && hasCode(error, "remote-unreachable")) return probeEveryMs;
       throw error;
     } finally {
       this.#lookups = sum(this.#lookups, history.takeTraffic());
     }
-    if (this.#awaited === undefined) this.#progress = undefined;
+    if (this.#awaited === undefined) this.#leaveObject();
     else this.#history = undefined;
     return 0;
   }
 
-  /** Returns the slice at which the budget has run out, if it has. */
-  async #check(history: HistoryReader, object: RemoteObject, progress: Progress): Promise<Slice | undefined> {
+  #rest(): number {
     const context = this.#context;
+    this.#creditMs = 0;
+    this.#history = undefined;
+    return context.pauseAfterScanMs(context.totals().objects, context.tuning.scanEveryMs);
+  }
+
+  #progressIn({ objectId }: RemoteObject): Progress {
+    if (this.#progress?.objectId === objectId) return this.#progress;
+    this.#owed = sum(this.#owed, this.#lookups);
+    this.#lookups = noTraffic;
+    return (this.#progress = { objectId, slices: 0, mayLookUp: false });
+  }
+
+  #leaveObject(): void {
+    this.#queue.pop();
+    this.#progress = undefined;
+  }
+
+  /** Another owner's deletions would look like damage. Without a budget, even the selection must read nothing. */
+  #mayReadMirror(): boolean {
+    const { id, isForeign, settings } = this.#store.record();
+    const { failure } = this.#context.options.remotes.states().find((each) => each.id === id) ?? {};
+    return (
+      !isForeign && failure !== "remote-unreachable" && settings.scrubRequestsPerDay * settings.scrubBytesPerDay > 0
+    );
+  }
+
+  /** Returns the slice at which the budget has run out, if it has. */
+  async #check(history: HistoryReader, queued: RemoteObject, progress: Progress): Promise<Slice | undefined> {
+    const [store, context] = [this.#store, this.#context];
+    const row = context.object(queued.objectId);
+    if (!this.#isMirror && (row === undefined || !this.#isDue(row))) return undefined;
+    // A mirror's point may outlive the row.
+    const object = row?.state === "stored" ? row : queued;
     if (isRun(object)) {
       const whole = { ...object, entries: [], range: { offset: 0, length: object.sizeBytes } };
       if (!(await this.#pay(whole, 0))) return whole;
-      if (isKeptRun(context, object)) await checkRun(context, object);
+      await store.checkRun(history, object);
       return undefined;
     }
-    if (!progress.mayLookUp && object.liveBytes < object.sizeBytes && backupsNeeding(context, object).length > 0) {
+    if (!progress.mayLookUp && object.liveBytes < object.sizeBytes && history.backupsNeeding(object).length > 0) {
       const lookup = { ...object, entries: [], range: undefined };
       if (!(await this.#pay(lookup, 0))) return lookup;
     }
     progress.mayLookUp = true;
-    const blobs = await neededBlobsOf(context, history, object);
-    let damaged: readonly PackedBlob[] = [];
-    for (const slice of slicesOf(context, object, blobs.all).slice(progress.slices)) {
-      if (!(await this.#pay(slice, progress.slices))) return slice;
-      // The second read of a damaged slice is free, so that no restart can come between the two for ever.
-      damaged = await confirmDamage(context, slice);
-      if (damaged.length > 0) break;
-      progress.slices += 1;
-    }
-    await finishCheck(context, history, object, blobs, damaged);
-    return undefined;
+    const mayRead = (slice: Slice, slices: number) => this.#pay(slice, (progress.slices = slices));
+    const checked = await checkObject(context, history, object, { store, first: progress.slices, mayRead });
+    return checked.type === "paused" ? checked.slice : undefined;
   }
 
   /** Returns whether the budget covers the read now. */
   async #pay(slice: Slice, slices: number): Promise<boolean> {
     const context = this.#context;
-    const { clock, tuning, id: remoteId } = context;
+    const { clock, tuning } = context;
     const costMs = this.#budgetMs(slice);
     const isSpent = this.#creditMs < costMs;
     const savingMs = this.#savingMs(slice);
@@ -131,7 +157,7 @@ export class RemoteScrub {
     // Without a stored position, restarts would keep the scrub at the start of one wait or one object for ever.
     const isWorthStoring = slices > 0 || (isSpent && savingMs >= tuning.scanEveryMs && Number.isFinite(savingMs));
     const position = { objectId: slice.objectId, slices, since: this.#savingSince };
-    const { scrub: stored } = context.record();
+    const { id: remoteId, scrub: stored } = this.#store.record();
     const isStored =
       stored?.objectId === position.objectId && stored.slices === slices && stored.since === position.since;
     if (isWorthStoring && !isStored) await context.propose({ type: "note-scrub", remoteId, position });
@@ -161,13 +187,26 @@ export class RemoteScrub {
     return this.#savingSince + this.#savingMs(slice) - nowMs;
   }
 
-  async #selectDue(): Promise<ObjectId[]> {
-    let due: readonly RemoteObject[] = [];
+  async #select(history: HistoryReader): Promise<RemoteObject[]> {
+    if (!this.#isMirror) return await this.#selectDue();
+    // So no object is read twice in one stretch.
+    if (this.#next === undefined) this.#creditMs = 0;
+    const objects: RemoteObject[] = [];
+    for await (const object of this.#store.objectsFrom(history, this.#next))
+      if (objects.push(object) > queueLength) break;
+    this.#next = objects[queueLength]?.objectId;
+    return objects.slice(0, queueLength).reverse();
+  }
+
+  async #selectDue(): Promise<RemoteObject[]> {
+    const resumed = this.#progress && this.#context.object(this.#progress.objectId);
+    if (resumed !== undefined) return [resumed];
+    let due: RemoteObject[] = [];
     for await (const objects of this.#context.objects())
       due = [...due, ...objects.filter((object) => this.#isDue(object))]
         .sort((one, other) => (other.verifiedAt ?? 0) - (one.verifiedAt ?? 0))
         .slice(-queueLength);
-    return due.map(({ objectId }) => objectId);
+    return due;
   }
 
   #isDue(object: RemoteObject): boolean {

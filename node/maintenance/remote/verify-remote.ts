@@ -1,26 +1,29 @@
 /**
- * Reads and authenticates every backup on a remote, and every blob that a file or a backup needs,
- * for `remote verify`. Any node can do it. The work is cut into pages, so that no request of the operator runs for
- * hours. It keeps to the rate limit, but not to the scrub's budget.
+ * Reads and authenticates every backup in a store, and every blob that a file or a backup needs there, for
+ * `remote verify`. Any node can do it. The work is cut into pages, so that no request of the operator runs for hours.
+ * It keeps to the rate limit, but not to the scrub's budget.
  */
 
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import type { ClientId } from "../../base/ids.ts";
 import type { FileName } from "../../catalog/model/names.ts";
-import type { ObjectId, RemoteRecord } from "../../catalog/model/remote-types.ts";
-import { defaultBackupOf, isRun, isUnreadable } from "../../catalog/remotes/backups.ts";
+import type { ObjectId, RemoteObject, RemoteRecord } from "../../catalog/model/remote-types.ts";
+import { defaultBackup, defaultBackupOf, isFinished, isRun, isUnreadable } from "../../catalog/remotes/backups.ts";
+import { readMirror } from "../../catalog/remotes/mirrors.ts";
+import { readFileByBlob } from "../../catalog/tables/read-rows.ts";
+import { listBackupObjects } from "../../remote/backups/backup-object.ts";
+import { defaultPoint, readStoredPoints } from "../../remote/backups/stored-points.ts";
 import type { PackedBlob } from "../../remote/format/sealed-blob.ts";
-import { ownerKey } from "../../remote/layout.ts";
-import { unlessForeign } from "../../remote/owner.ts";
+import { relatedOwner } from "../../remote/owner.ts";
+import { CheckedMirror } from "../mirror/checked-mirror.ts";
 import type { MaintenanceOptions } from "../options.ts";
 import { keptBackups } from "../remote-backup/retention.ts";
-import { checkBackup, checkRun, retryUnreadable } from "./check-backup.ts";
-import { finishCheck, neededBlobsOf, slicesOf } from "./check-object.ts";
+import { retryUnreadable } from "./check-backup.ts";
+import { type CheckedObject, checkObject } from "./check-object.ts";
+import { type CheckedStore, checkedRemote } from "./checked-store.ts";
 import { RemoteContext } from "./context.ts";
-import type { Losses } from "./history-damage.ts";
-import { HistoryCache, HistoryReader, type PlacedBackup } from "./history-reader.ts";
-import { isNeeded } from "./inventory.ts";
-import { confirmDamage } from "./read-object.ts";
+import { lossesOf } from "./history-damage.ts";
+import { HistoryCache, type HistoryReader, type PlacedBackup } from "./history-reader.ts";
 import { idInKey } from "./unknown.ts";
 
 export interface VerifiedPage {
@@ -30,7 +33,11 @@ export interface VerifiedPage {
   readonly damagedFiles: number;
   /** The first page checks the retained backups. */
   readonly backups: number;
+  /** The backups, on any remote, that need something which was damaged or gone, even if it is repaired now. */
   readonly damagedBackups: number;
+  readonly damagedBackupIds: readonly string[];
+  /** The first page sets it if a restore would take a point that the cluster does not know. */
+  readonly otherPoint?: { readonly id: string; readonly at: number } | undefined;
   /** The blobs that only backups need, and whose check ended in this page. */
   readonly historyFiles: number;
   readonly historyBytes: number;
@@ -57,39 +64,15 @@ const maxNamedFiles = 100;
 /** What a node's last page has read of the backups, until the next page takes it. */
 const caches = new WeakMap<MaintenanceOptions, HistoryCache>();
 
-/** Call `keep` if another page follows. */
-export function takeHistoryCache(options: MaintenanceOptions): {
-  readonly cache: HistoryCache;
-  readonly keep: () => void;
-} {
-  const cache = caches.get(options) ?? new HistoryCache();
-  caches.delete(options);
-  return { cache, keep: () => void caches.set(options, cache) };
-}
-
-export const emptyPage: VerifiedPage = {
-  files: 0,
-  bytes: 0,
-  damagedFiles: 0,
-  backups: 0,
-  damagedBackups: 0,
-  historyFiles: 0,
-  historyBytes: 0,
-  damagedPoints: [],
-  lostFiles: 0,
-  losses: [],
-  skippedRemotes: [],
-  next: undefined,
-};
-
-/** An object, and how many of its slices have been found intact. */
+/** An object, how many of its slices have been found intact, and the last log entry before the first page. */
 interface Cursor {
   readonly objectId: ObjectId;
   readonly slices: number;
+  readonly since: number;
 }
 
 /**
- * Verifies one page, and records lost and found replicas in the catalog.
+ * Verifies one page of a remote or a mirror, repairs what it can, and records the rest in the catalog.
  * @throws {DepositoError} `invalid-request` for a wrong cursor; the errors of `RemoteStore` and of `propose`
  */
 export async function verifyRemote(
@@ -98,99 +81,169 @@ export async function verifyRemote(
   after: string | undefined,
   signal: AbortSignal,
 ): Promise<VerifiedPage> {
-  const context = new RemoteContext(options, record, signal);
-  const { clock, tuning } = context;
   const cursor = after === undefined ? undefined : parseCursor(after);
-  const endMs = clock.monotonicMs() + tuning.verifyPageMs;
-  const backups = cursor === undefined ? keptBackups(record, clock.wallMs()) : [];
-  const totals = { ...emptyPage, backups: backups.length };
-  if (cursor === undefined) await verifyOwner(context);
-  if (cursor === undefined) {
-    await retryUnreadable(context, endMs);
-    totals.backups += record.backups.filter(isUnreadable).length;
-    totals.damagedBackups += context.record().backups.filter(isUnreadable).length;
-  }
-  const chosen = defaultBackupOf(record);
-  for (const backup of backups)
-    if (!(await checkBackup(context, backup, () => backup === chosen))) totals.damagedBackups += 1;
-  const { cache, keep } = takeHistoryCache(options);
-  const history = new HistoryReader(context, cache);
-  const damagedPoints = new Map<string, PlacedBackup>();
-  const named: LostFile[] = [];
-  const pageUpTo = (next: string | undefined): VerifiedPage => {
-    if (next !== undefined) keep();
-    return {
-      ...totals,
-      damagedBackups: totals.damagedBackups + history.damagedBackups,
-      damagedPoints: [...damagedPoints.values()],
-      losses: named,
-      skippedRemotes: [...history.skippedRemotes],
-      next,
-    };
-  };
-  let hasRead = false;
-  for await (const object of context.objectsFrom(cursor?.objectId)) {
-    if (!isNeeded(context, object)) continue;
-    if (hasRead && clock.monotonicMs() >= endMs) return pageUpTo(`${object.objectId}.0`);
-    hasRead = true;
-    if (isRun(object)) {
-      if (!(await checkRun(context, object))) totals.damagedBackups += 1;
-      continue;
-    }
-    const blobs = await neededBlobsOf(context, history, object);
-    const first = object.objectId === cursor?.objectId ? cursor.slices : 0;
-    let damaged: readonly PackedBlob[] = [];
-    for (const [at, slice] of slicesOf(context, object, blobs.all).slice(first).entries()) {
-      if (at > 0 && clock.monotonicMs() >= endMs) return pageUpTo(`${object.objectId}.${first + at}`);
-      damaged = await confirmDamage(context, slice);
-      if (damaged.length > 0) break;
-    }
-    const losses = await finishCheck(context, history, object, blobs, damaged);
-    if (losses === undefined) continue;
-    const live = new Set(blobs.live.map(({ blobId }) => blobId));
-    totals.files += live.size;
-    totals.bytes += bytesOf(blobs.live);
-    totals.damagedFiles += damaged.filter(({ blobId }) => live.has(blobId)).length;
-    totals.historyFiles += blobs.all.length - live.size;
-    totals.historyBytes += bytesOf(blobs.all) - bytesOf(blobs.live);
-    if (losses.keys().some((blobId) => !live.has(blobId))) totals.damagedBackups += 1;
-    totals.lostFiles += losses.size;
-    for (const costed of losses.values()) for (const backup of costed) damagedPoints.set(backup.id, backup);
-    named.push(...(await nameFiles(history, losses, maxNamedFiles - named.length)));
-  }
-  // A remote without replicas must answer too, or a dead one would pass.
-  if (!hasRead) await (await context.open()).store.list(ownerKey, undefined, signal);
-  return pageUpTo(undefined);
+  const backup = readMirror(options.replication.catalog, record.id)?.backup;
+  const context = new RemoteContext(options, { id: (backup ?? record).id, name: record.name }, signal);
+  const store = backup === undefined ? checkedRemote(context) : new CheckedMirror(context, record.id);
+  const cache = caches.get(options) ?? new HistoryCache();
+  caches.delete(options);
+  const page = new Page(store, store.history(cache), cursor?.since ?? options.replication.applied);
+  const first = cursor === undefined ? await page.checkPoints() : undefined;
+  const next = await page.checkObjects(cursor);
+  if (next !== undefined) caches.set(options, cache);
+  return { ...page.result(), backups: 0, ...first, next };
 }
 
-export function bytesOf(blobs: readonly PackedBlob[]): number {
+class Page {
+  readonly #store: CheckedStore;
+  readonly #history: HistoryReader;
+  readonly #since: number;
+  readonly #endMs: number;
+  readonly #counts = { files: 0, bytes: 0, damagedFiles: 0, historyFiles: 0, historyBytes: 0, lostFiles: 0 };
+  readonly #damagedIds = new Set<string>();
+  readonly #damagedPoints = new Map<string, PlacedBackup>();
+  readonly #losses: LostFile[] = [];
+  /** The unreadable backups that an earlier page has reported. */
+  #reportedIds: ReadonlySet<string>;
+
+  constructor(store: CheckedStore, history: HistoryReader, since: number) {
+    this.#store = store;
+    this.#history = history;
+    this.#since = since;
+    this.#endMs = store.context.clock.monotonicMs() + store.context.tuning.verifyPageMs;
+    this.#reportedIds = this.#unreadableIds();
+  }
+
+  /** Reads what a restore reads before any file: `owner`, the covers, and all rows of the point that it takes. */
+  async checkPoints(): Promise<Pick<VerifiedPage, "backups" | "otherPoint">> {
+    const store = this.#store;
+    const { context } = store;
+    const record = store.record();
+    // A mirror's points stay until the leader deletes them there, whatever their age.
+    const isMirror = record.id !== context.id;
+    const kept = isMirror ? record.backups.filter(isFinished) : keptBackups(record, context.clock.wallMs());
+    const chosen = isMirror ? defaultBackup(kept) : defaultBackupOf(record);
+    const backups = kept.length + this.#reportedIds.size;
+    this.#reportedIds = new Set();
+    if (!(await checkOwner(store))) this.#noteDamaged(kept);
+    if (!isMirror) await retryUnreadable(context, this.#endMs);
+    for (const backup of kept)
+      if (!(await store.checkCover(backup, () => backup === chosen))) this.#noteDamaged([backup]);
+    return { backups, otherPoint: await findOtherPoint(store) };
+  }
+
+  /** Returns the cursor of the next page. */
+  async checkObjects(cursor: Cursor | undefined): Promise<string | undefined> {
+    const [store, history] = [this.#store, this.#history];
+    let reads = 0;
+    const mayRead = () => reads++ === 0 || store.context.clock.monotonicMs() < this.#endMs;
+    for await (const object of store.objectsFrom(history, cursor?.objectId)) {
+      const cursorAt = (slices: number) => `${object.objectId}.${slices}.${this.#since}`;
+      if (!mayRead()) return cursorAt(0);
+      if (isRun(object)) {
+        if (!(await store.checkRun(history, object))) this.#noteDamaged(await history.pointsWith(object));
+        continue;
+      }
+      const first = object.objectId === cursor?.objectId ? cursor.slices : 0;
+      const options = { store, first, mayRead: (_: unknown, slices: number) => slices === first || mayRead() };
+      const checked = await checkObject(store.context, history, object, options);
+      if (checked.type === "paused") return cursorAt(checked.slices);
+      if (checked.type === "gone") continue;
+      this.#count(object, checked);
+      await this.#noteLosses(object, checked);
+    }
+    return undefined;
+  }
+
+  result(): Omit<VerifiedPage, "backups" | "next"> {
+    const { damagedIds, skippedRemotes } = this.#history;
+    const ids = this.#damagedIds.union(damagedIds).union(this.#unreadableIds().difference(this.#reportedIds));
+    return {
+      ...this.#counts,
+      damagedBackups: ids.size,
+      damagedBackupIds: [...ids],
+      damagedPoints: [...this.#damagedPoints.values()],
+      losses: this.#losses,
+      skippedRemotes: [...skippedRemotes],
+    };
+  }
+
+  /** A repair or a repack puts a file in a second object. The file counts in only one of them. */
+  #count({ storedAtIndex }: RemoteObject, { blobs: { all, live }, found }: Checked): void {
+    const counts = this.#counts;
+    const { catalog } = this.#store.context.options.replication;
+    const liveBlobs = new Set<PackedBlob>(live);
+    counts.damagedFiles += found.filter((blob) => liveBlobs.has(blob)).length;
+    if ((storedAtIndex ?? 0) > this.#since && found.length === 0) return;
+    const earlier = all.filter((blob) => !liveBlobs.has(blob) && readFileByBlob(catalog, blob.blobId) === undefined);
+    counts.files += live.length;
+    counts.bytes += bytesOf(live);
+    counts.historyFiles += earlier.length;
+    counts.historyBytes += bytesOf(earlier);
+  }
+
+  async #noteLosses(object: RemoteObject, { found, losses }: Checked): Promise<void> {
+    const repaired = found.filter(({ blobId }) => !losses.has(blobId));
+    for (const backups of (await lossesOf(this.#history, object, repaired)).values()) this.#noteDamaged(backups);
+    this.#counts.lostFiles += losses.size;
+    for (const [blobId, backups] of losses) {
+      this.#noteDamaged(backups);
+      for (const backup of backups) this.#damagedPoints.set(backup.id, backup);
+      const newest = this.#losses.length < maxNamedFiles ? backups.at(-1) : undefined;
+      const row = newest && (await this.#history.blobIn(newest, blobId));
+      if (row !== undefined) this.#losses.push({ clientId: row.clientId, name: row.name, backups });
+    }
+  }
+
+  #noteDamaged(backups: readonly { readonly id: string }[]): void {
+    for (const { id } of backups) this.#damagedIds.add(id);
+  }
+
+  #unreadableIds(): ReadonlySet<string> {
+    return new Set(this.#store.record().backups.flatMap((each) => (isUnreadable(each) ? each.id : [])));
+  }
+}
+
+type Checked = Extract<CheckedObject, { readonly type: "checked" }>;
+
+function bytesOf(blobs: readonly PackedBlob[]): number {
   return blobs.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
 }
 
-async function nameFiles(history: HistoryReader, losses: Losses, limit: number): Promise<readonly LostFile[]> {
-  const files: LostFile[] = [];
-  for (const [blobId, backups] of losses.entries().take(limit)) {
-    const newest = backups.at(-1);
-    const row = newest && (await history.blobIn(newest, blobId));
-    if (row !== undefined) files.push({ clientId: row.clientId, name: row.name, backups });
-  }
-  return files;
-}
-
-/** While `owner` is damaged, there is neither a backup nor a restore. @throws {DepositoError} if it cannot be repaired */
-async function verifyOwner(context: RemoteContext): Promise<void> {
+/** Returns false if the store's points lacked an intact `owner`. @throws {DepositoError} if that cannot be repaired */
+async function checkOwner(store: CheckedStore): Promise<boolean> {
   try {
-    await unlessForeign((await context.open()).findOwner(context.signal));
+    const owner = await (await store.reader.open()).findOwner(store.context.signal);
+    if (owner !== undefined || !store.record().backups.some(isFinished)) return true;
   } catch (error) {
+    if (hasCode(error, "remote-foreign")) return true;
     if (!hasCode(error, "remote-damaged")) throw error;
-    await context.openForDeleting();
   }
+  await store.openOwned();
+  return false;
 }
 
-export function parseCursor(text: string): Cursor {
-  const [, id = "", slices] = /^(.{36})\.(\d{1,9})$/.exec(text) ?? [];
+/** The point that a restore takes, unless the catalog knows it. A rehearsal expects the owner's later points. */
+async function findOtherPoint(store: CheckedStore): Promise<VerifiedPage["otherPoint"]> {
+  const { context } = store;
+  const remote = await store.reader.open();
+  const stored = await listBackupObjects(remote.store, context.signal);
+  const isUnknown = ({ id }: { readonly id: string }) => {
+    const { backups, mirrors = [] } = context.record();
+    const isPending = mirrors.some(({ pendingIds }) => pendingIds.includes(id));
+    return !isPending && [...backups, ...store.record().backups].every((each) => each.id !== id);
+  };
+  if (context.record().isReadOnly || !stored.some(isUnknown)) return undefined;
+  const ownerId = (await relatedOwner(remote.store, remote.keys, context.signal))?.clusterId;
+  const taken = defaultPoint((await readStoredPoints(remote, context.signal, { ownerId, stored })).points);
+  await context.barrier();
+  return taken !== undefined && isUnknown(taken) ? { id: taken.id, at: taken.cover.at } : undefined;
+}
+
+function parseCursor(text: string): Cursor {
+  const [, id = "", slices, since = Number.MAX_SAFE_INTEGER] = /^(.{36})\.(\d{1,9})(?:\.(\d{1,16}))?$/.exec(text) ?? [];
   const objectId = idInKey("", id);
-  if (objectId !== undefined) return { objectId, slices: Number(slices) };
+  if (objectId !== undefined) return { objectId, slices: Number(slices), since: Number(since) };
   throw new DepositoError(
     "invalid-request",
     "the cursor is not one that a verification returned: start again without it",

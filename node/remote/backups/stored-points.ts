@@ -1,5 +1,6 @@
 /** Reads which points a store holds, which of them a restore takes, and which objects they need. It uses no catalog. */
 
+import type { RowPages } from "../../backup/format.ts";
 import type { DepositoError } from "../../base/errors.ts";
 import type { ClusterId } from "../../base/ids.ts";
 import type { ObjectId, RemoteId, RemoteObject } from "../../catalog/model/remote-types.ts";
@@ -17,7 +18,7 @@ import {
   type StoredBackup,
 } from "./backup-object.ts";
 import { openRemoteBackup } from "./open-backup.ts";
-import { copiesOf } from "./runs.ts";
+import { copiesOf, type Run } from "./runs.ts";
 
 export type StoredPoint = StoredBackup & { readonly cover: BackupCover };
 
@@ -82,7 +83,12 @@ export async function* objectsOfPoint(
   after?: ObjectId,
 ): AsyncGenerator<RemoteObject, void> {
   const { cover, rowsIn } = await openRemoteBackup(backup, signal);
-  const runs = new Set(cover.runs?.flatMap(({ id }) => copiesOf(id)));
-  for await (const rows of rowsIn(objectRange(cover.remoteId as RemoteId, after)))
-    yield* rows.map(objectOfRow).filter(({ objectId, liveBlobs }) => liveBlobs > 0 || runs.has(objectId));
+  yield* neededObjects(cover.runs ?? [], rowsIn(objectRange(cover.remoteId as RemoteId, after)));
+}
+
+/** Like `objectsOfPoint`, for a reader that has opened the point: `pages` are its object rows. */
+export async function* neededObjects(runs: readonly Run[], pages: RowPages): AsyncGenerator<RemoteObject, void> {
+  const copies = new Set(runs.flatMap(({ id }) => copiesOf(id)));
+  for await (const rows of pages)
+    yield* rows.map(objectOfRow).filter(({ objectId, liveBlobs }) => liveBlobs > 0 || copies.has(objectId));
 }

@@ -1,7 +1,7 @@
 /** Builds `Service.remotes`. The code that talks to a store is loaded on first use, because most clusters have none. */
 
 import { DepositoError } from "../../base/errors.ts";
-import { readMirrorByName, readMirrors } from "../../catalog/remotes/mirrors.ts";
+import { mirrorAsRemote, readMirrorByName, readMirrors } from "../../catalog/remotes/mirrors.ts";
 import { readRemotes } from "../../catalog/remotes/read-remotes.ts";
 import type { BackupOptions } from "../../maintenance/remote-backup/write-backup.ts";
 import type { ServiceOptions } from "../options.ts";
@@ -47,11 +47,7 @@ export function remoteOperations(options: ServiceOptions & BackupOptions): Remot
       await replication.barrier();
       const { inStep } = await import("./try-store.ts");
       const found = readMirrorByName(replication.catalog, name);
-      if (found !== undefined) {
-        const { verifyMirror } = await import("../../maintenance/mirror/verify-mirror.ts");
-        return await inStep("verify", () => verifyMirror(options, found, after, signal));
-      }
-      const remote = findRemote(replication.catalog, name);
+      const remote = found ? mirrorAsRemote(found) : findRemote(replication.catalog, name);
       const { verifyRemote } = await import("../../maintenance/remote/verify-remote.ts");
       return await inStep("verify", () => verifyRemote(options, remote, after, signal));
     },

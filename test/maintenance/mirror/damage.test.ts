@@ -1,12 +1,17 @@
 /** What a mirror's row says about damage is true, and damage costs the mirror nothing that it has intact. */
 
 import assert from "node:assert/strict";
+import { randomUUID } from "node:crypto";
 import { type TestContext, test } from "node:test";
 import { DepositoError } from "../../../node/base/errors.ts";
+import { systemRandom } from "../../../node/base/random-source.ts";
 import { isRun } from "../../../node/catalog/remotes/backups.ts";
 import { readObject } from "../../../node/catalog/remotes/read-remotes.ts";
 import { idInKey } from "../../../node/maintenance/remote/unknown.ts";
+import { readBackupObject, writeBackupObject } from "../../../node/remote/backups/backup-object.ts";
 import { dataPrefix } from "../../../node/remote/layout.ts";
+import { readOwner } from "../../../node/remote/owner.ts";
+import type { MemoryRemote } from "../../remote/support/memory-remote.ts";
 import { signal } from "../remote/support/remote-cluster.ts";
 import { largeBytes, startWithBackup } from "./support.ts";
 
@@ -175,4 +180,130 @@ test("Mirror: a full one keeps its last point, although a loss has put that in d
   await cluster.until(() => !coverIds("usb").includes(first), "the backup has expired the point");
   await cluster.pass(10_000);
   await far.assertRestores("cloud", [first]);
+});
+
+/** The mirror's only point has expired in the backup, and the catalog has forgotten the object of its large file. */
+async function startWithExpiredPoint(t: TestContext) {
+  const far = await startWithBackup(t);
+  const { store, cluster } = far;
+  await far.settle(far.remotes.set("usb", { historyMs: 0 }, { consent: "all" }));
+  const first = await far.save({ large: largeBytes });
+  const { objectId } = (await cluster.record(0, "large")).remote?.location ?? assert.fail();
+  await far.addMirror("cloud");
+  await far.untilMirrored("cloud");
+  store("cloud").beforeCall = ({ method, key }) => {
+    if (method === "put" && key.startsWith("backups/")) throw new DepositoError("remote-refused", "AccessDenied");
+  };
+  await far.save({ large: 10 });
+  await cluster.until(() => !readObject(far.replication.catalog, far.backup().id, objectId), "the row is gone");
+  return { ...far, first, large: `data/${objectId}` };
+}
+
+test("Mirror: a check reads a point that the backup has expired, and a new point ends its damage", async (t) => {
+  const { verify, damage, large, first, mirror, store, untilMirrored } = await startWithExpiredPoint(t);
+  assert.partialDeepStrictEqual(await verify("cloud"), { historyBytes: largeBytes, damagedBackups: 0 });
+  damage("cloud", large);
+
+  const found = await verify("cloud");
+
+  assert.partialDeepStrictEqual(found, { damagedBackups: 1, losses: [{ name: "large", backups: [{ id: first }] }] });
+  assert.partialDeepStrictEqual(mirror("cloud")?.backups, [{ id: first, hasDamage: true }]);
+  store("cloud").beforeCall = undefined;
+  await untilMirrored("cloud");
+  assert.partialDeepStrictEqual(await verify("cloud"), { files: 1, damagedBackups: 0 });
+});
+
+test("Mirror: the cover of its last point counts as damaged, although the backup has expired that point", async (t) => {
+  const { verify, damage, first } = await startWithExpiredPoint(t);
+  damage("cloud", `backups/${first}`);
+
+  assert.partialDeepStrictEqual(await verify("cloud"), { damagedBackups: 1, skippedRemotes: [] });
+});
+
+for (const name of ["usb", "cloud"]) {
+  for (const fault of ["gone", "damaged"])
+    test(`Check: an owner that is ${fault} on ${name} is reported, and written again`, async (t) => {
+      const { mirrored, store, damage, verify } = await start(t);
+      await mirrored();
+      if (fault === "gone") store(name).objects.delete("owner");
+      else damage(name, "owner");
+
+      assert.equal((await verify(name)).damagedBackups, 2);
+
+      assert.equal((await verify(name)).damagedBackups, 0);
+    });
+
+  test(`Check: a point on ${name} counts once, however many of its objects are damaged`, async (t) => {
+    const { mirrored, store, damage, dataKeys, coverIds, verify } = await start(t);
+    await mirrored();
+    store(name === "usb" ? "cloud" : "usb").faults.set("down", 1);
+    for (const key of [...dataKeys(name), `backups/${coverIds(name)[0]}`]) damage(name, key);
+
+    assert.partialDeepStrictEqual(await verify(name), { backups: 2, damagedBackups: 2, skippedRemotes: [] });
+  });
+
+  test(`Check: it names the unknown point that a restore from ${name} would take`, async (t) => {
+    const { mirrored, store, secrets, verify, second } = await start(t);
+    await mirrored();
+    const { keys } = (await readOwner(store(name), secrets.recoveryKey, signal)) ?? assert.fail();
+    const later = { store: store(name), keys, id: randomUUID() };
+    assert.equal((await verify(name)).otherPoint, undefined);
+    // As the server would have written it before it was rolled back.
+    await readBackupObject({ ...later, id: second }, signal, (cover, file) =>
+      writeBackupObject(later, { cover: { ...cover, index: cover.index + 1000 }, file }, systemRandom, signal),
+    );
+
+    assert.equal((await verify(name)).otherPoint?.id, later.id);
+  });
+}
+
+const dayMs = 86_400_000;
+const dataReads = ({ calls }: MemoryRemote) =>
+  calls.flatMap(({ method, key }) => (method === "get" && key.startsWith(dataPrefix) ? key : []));
+
+test("Mirror: the scrub repairs it, and waits while it is away", async (t) => {
+  const far = await startWithBackup(t, { minScrubAgeMs: 5000, probeEveryMs: 1000 });
+  const { store, cluster } = far;
+  await far.save({ large: largeBytes });
+  await far.addMirror("cloud");
+  await far.untilMirrored("cloud");
+  const key = `data/${(await cluster.record(0, "large")).remote?.location?.objectId}`;
+  const intact = store("cloud").objects.get(key) ?? assert.fail();
+  far.damage("cloud", key);
+  store("cloud").faults.set("down", 1);
+  store("cloud").calls.length = 0;
+
+  await far.settle(far.remotes.set("usb", { settings: { scrubRequestsPerDay: 1e9, scrubBytesPerDay: 1e15 } }));
+
+  await cluster.pass(20_000);
+  assert.ok(dataReads(store("cloud")).length <= 1, "it stops asking");
+  store("cloud").faults.clear();
+  await cluster.until(() => Buffer.compare(intact, store("cloud").objects.get(key) ?? intact) === 0, "it is repaired");
+});
+
+test("Mirror: the scrub keeps to the backup's budget, and goes on where it was after a restart", async (t) => {
+  const far = await startWithBackup(t, { minScrubAgeMs: 1000, probeEveryMs: 1000 });
+  const { store, cluster } = far;
+  await far.save({ one: largeBytes, two: largeBytes });
+  await far.addMirror("cloud");
+  await far.untilMirrored("cloud");
+  store("cloud").calls.length = 0;
+  const startedMs = cluster.clock.monotonicMs();
+
+  await far.settle(
+    far.remotes.set("usb", { settings: { scrubRequestsPerDay: dayMs / 10_000, scrubBytesPerDay: 1e15 } }),
+  );
+
+  const keys = far.dataKeys("cloud");
+  for (let reads = 1; reads <= keys.length; reads++) {
+    await cluster.until(() => dataReads(store("cloud")).length >= reads, "the next object is read");
+    await cluster.pass(1000);
+    // This restarts the mirror's jobs.
+    await far.settle(far.remotes.mirrors.set("cloud", { settings: { maxBytesPerSecond: 1e12 + reads } }));
+  }
+  assert.deepEqual(dataReads(store("cloud")).sort(), keys);
+  assert.ok(
+    cluster.clock.monotonicMs() - startedMs >= (keys.length - 1) * 10_000,
+    "one read in 10 s of the fake clock",
+  );
 });

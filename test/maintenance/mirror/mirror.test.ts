@@ -127,7 +127,7 @@ test("Mirror: a check needs no backup", async (t) => {
   const sizeOf = (key: string) => store("cloud").objects.get(key)?.length ?? 0;
   damage("cloud", dataKeys("cloud").find((key) => sizeOf(key) > largeBytes) ?? "");
 
-  assert.equal((await verify("cloud")).damagedFiles, 1);
+  assert.equal((await verify("cloud")).lostFiles, 1);
 });
 
 test("Mirror: an emptied backup deletes nothing there, and gets its history back", async (t) => {

@@ -6,6 +6,7 @@ import { parseFileName } from "../../../node/catalog/model/names.ts";
 import { isPoint } from "../../../node/catalog/remotes/backups.ts";
 import { readMirrorByName } from "../../../node/catalog/remotes/mirrors.ts";
 import { readBackupRemote } from "../../../node/catalog/remotes/read-remotes.ts";
+import type { RemoteTuning } from "../../../node/maintenance/remote-tuning.ts";
 import { parseRecoveryKey } from "../../../node/remote/format/recovery-key.ts";
 import { MemoryRemote } from "../../remote/support/memory-remote.ts";
 import { restorePoint } from "../../simulator/points/restore-point.ts";
@@ -15,7 +16,7 @@ import { offsite, partBytes, signal } from "../remote/support/remote-cluster.ts"
 
 export const largeBytes = 3 * partBytes + 1;
 
-export async function startWithBackup(t: TestContext) {
+export async function startWithBackup(t: TestContext, tuning: Partial<RemoteTuning> = {}) {
   const stores = new Map<string, MemoryRemote>();
   const store = (name: string) => stores.getOrInsertComputed(name, () => new MemoryRemote({ minPartBytes: partBytes }));
   const remoteTuning = {
@@ -25,6 +26,7 @@ export async function startWithBackup(t: TestContext) {
     readerGraceMs: 2000,
     listEveryMs: 20_000,
     packQuietMs: 20,
+    ...tuning,
   };
   const cluster = await InProcessCluster.start(
     { nodes: 1, reconciling: true, remoteStore: ({ bucket }) => store(bucket), remoteTuning },

@@ -170,7 +170,8 @@ test("Runs: any one damaged object of rows costs no point, and is written again"
     far.store.objects.set(key, Buffer.from(intact).fill(0, 100, 120));
 
     assert.deepEqual(await far.restore(), { "far/a": 10, "far/b": 10 });
-    assert.equal((await far.verify()).damagedBackups, 1);
+    const isBase = key.includes((await far.open()).cover.runs?.[0]?.id.slice(0, -1) ?? assert.fail());
+    assert.equal((await far.verify()).damagedBackups, isBase ? 2 : 1);
     assert.deepEqual(far.store.objects.get(key), intact);
   }
 });

@@ -83,7 +83,7 @@ test("History check: it reads a replaced large file to its end, in pages", async
   far.flip(place, 19 * partBytes);
 
   assert.deepEqual(await far.verify(), {
-    damaged: 1,
+    damaged: 2,
     historyFiles: 1,
     losses: [["far/dump", ...points]],
     skipped: [],
@@ -92,6 +92,23 @@ test("History check: it reads a replaced large file to its end, in pages", async
   const { damagedAt } = far.record() ?? assert.fail();
   await far.verify();
   assert.deepEqual([far.marks(), far.record()?.damagedAt], [[true, true, false], damagedAt]);
+});
+
+test("History check: a file that is uploaded again during the check counts once", async (t) => {
+  const far = await start(t, { remoteTuning: { verifyPageMs: 0 } });
+  const names = Array.from({ length: 8 }, (_, n) => `far/${n}`);
+  for (const name of names) await far.put(name, 10).then(far.untilUploaded);
+  await far.point();
+  for (const name of names) far.flip(await far.placeOf(name));
+
+  const pages: VerifiedPage[] = [];
+  do {
+    pages.push(await far.service.remotes.verify(offsite.name, pages.at(-1)?.next, signal));
+    await far.untilUploaded();
+  } while (pages.at(-1)?.next !== undefined);
+
+  const total = (field: "files" | "historyFiles") => pages.reduce((sum, page) => sum + page[field], 0);
+  assert.deepEqual([total("files"), total("historyFiles"), (await far.verify()).historyFiles], [8, 0, 0]);
 });
 
 test("History check: its requests grow with the objects and the points, and not with their product", async (t) => {

@@ -54,6 +54,8 @@ export function protectionJson(record: RemoteRecord): RemoteJson["protection"] {
 }
 
 export function verificationJson({
+  damagedBackupIds,
+  otherPoint,
   damagedPoints,
   losses,
   skippedRemotes,
@@ -62,6 +64,8 @@ export function verificationJson({
 }: VerifiedPage): VerificationPage {
   return {
     ...counts,
+    damagedBackupIds: [...damagedBackupIds],
+    ...(otherPoint && { otherPoint: { id: otherPoint.id, at: isoTime(otherPoint.at) } }),
     damagedPoints: damagedPoints.map(({ remote, id, at }) => ({ remote: remote.name, id, at: isoTime(at) })),
     losses: losses.map(({ clientId, name, backups }) => {
       const times = backups.map(({ at }) => at);

@@ -156,6 +156,7 @@ test("remote: verify tells intact, damaged and unreadable apart by its exit code
     damagedFiles: 0,
     backups: 0,
     damagedBackups: 0,
+    damagedBackupIds: [],
     historyFiles: 0,
     historyBytes: 0,
     damagedPoints: [],
@@ -179,10 +180,19 @@ test("remote: verify exits with 7 if a backup is gone", async () => {
   const { objects } = api.cluster.remote;
   for (const key of objects.keys()) if (key.startsWith("backups/")) objects.delete(key);
   const { code, stdout } = await operate("verify offsite");
-  assert.deepEqual(
-    [code, stdout.endsWith("offsite: checked 1 backup; 1 of their objects damaged or missing\n")],
-    [7, true],
-  );
+  assert.deepEqual([code, stdout.endsWith("offsite: checked 1 backup; 1 damaged\n")], [7, true]);
+});
+
+test("remote: verify counts a point once, although several pages find its damage", async () => {
+  const { api, remotes } = await start();
+  await remotes.add({ name: "offsite", address, credentials });
+  const page = { ...(await api.service.remotes.verify("offsite", undefined, AbortSignal.any([]))), damagedBackups: 2 };
+  api.service.remotes.verify = async (_, after) =>
+    after === undefined
+      ? { ...page, damagedBackupIds: ["a", "b"], next: "more" }
+      : { ...page, damagedBackupIds: ["b", "c"] };
+
+  assert.partialDeepStrictEqual(await remotes.verify("offsite"), { damagedBackups: 3 });
 });
 
 test("remote: verify names the deleted file that a point has lost", async () => {
