@@ -11,7 +11,12 @@ import { join, matchesGlob, posix } from "node:path";
 import { filesOfTiers } from "./tiers.ts";
 
 const faults = ["simulator/**", "cluster/{failover,partition,rejoin,linearizability,snapshot-kill}.*"];
-const storedData = ["pins/**", "migrations/**", "cluster/{released-*,upgrade}.*", "released/{rolling-,unfinished-}*"];
+const storedData = [
+  "pins/**",
+  "migrations/**",
+  "cluster/{released-*,upgrade}.*",
+  "released/{rolling-,unfinished-,upgraded-}*",
+];
 const meaning = ["model/**", "{service,api}/**", "released/sequences*"];
 const disks = [
   "cluster/{*disk*,*damage*,*lost-*,log-write-failure*,data-directory-*,small-files*,large-file*}",
@@ -23,6 +28,7 @@ const backups = [
   "maintenance/{remote,remote-backup,mirror}/**",
   "cluster/{*backup*,remote-*,mirrors*,standby*,disaster-recovery*}",
   "{api,cli,console}/**/*{remote,backup,cold}*",
+  "released/upgraded-mirror.*",
 ];
 const requests = ["api/**", "inputs/**", "released/{requests,interfaces}*", "bench/counts*"];
 const s3Programs = ["cluster/{s3-clients,rclone-*,restic-*}.*", "cli/mc/**", "model/**"];
