@@ -25,10 +25,9 @@ export const mirrorMutants: readonly Mutant[] = [
     edits: [
       {
         file: "maintenance/mirror/prune-mirror.ts",
-        from: "await store.delete(ids.map(backupKey), signal);\n    await noteMirror",
-        to: `await store.delete(surplus.map(dataKey), signal);
-          await store.delete(ids.map(backupKey), signal);
-          await noteMirror`,
+        from: "await remote.store.delete(freedIds.map(backupKey), signal);",
+        to: `await remote.store.delete(this.#surplus.map(dataKey), signal);
+          await remote.store.delete(freedIds.map(backupKey), signal);`,
       },
     ],
   },
@@ -37,7 +36,11 @@ export const mirrorMutants: readonly Mutant[] = [
     ...shortRun,
     foundBy: ["NoSurplus"],
     edits: [
-      { file: "maintenance/mirror/prune-mirror.ts", from: "await store.delete(surplus.map(dataKey), signal);", to: "" },
+      {
+        file: "maintenance/mirror/prune-mirror.ts",
+        from: "if (knowsNeeds) await remote",
+        to: "if (false) await remote",
+      },
     ],
   },
 ];
