@@ -80,7 +80,8 @@ function hintOf({ slug, status, detail }: DepositoProblem, texts: Texts): string
   return texts.hints[slug];
 }
 
-function exitReasonOf({ slug, status }: DepositoProblem): ExitReason {
+function exitReasonOf({ slug, status, detail }: DepositoProblem): ExitReason {
+  if (detail.startsWith("an option does not apply to ")) return "usage";
   if (slug === "digest-mismatch") return "different";
   if (slug === "unexpected-answer") return status >= 502 && status <= 504 ? "unavailable" : "failed"; // the response is not from a node
   switch (status) {

@@ -12,9 +12,9 @@ import { remoteStateText } from "../../client/display/remote-status.ts";
 import { statusSizeText, usedText } from "../../client/display/sizes.ts";
 import type { ClusterNodeJson, ClusterStatusJson, StoreSettingsJson } from "../../client/index.ts";
 import { formatAddress } from "../../node/base/addresses.ts";
-import { mirrorStatusTable } from "./mirror-table.ts";
 import type { Output } from "./output.ts";
 import { problemLines } from "./problem-lines.ts";
+import { mirrorStatusTable } from "./store-tables.ts";
 import { webhookTable } from "./webhook-table.ts";
 
 /** Returns the lines of the status: the most important facts first, then one row for each node. */

@@ -2,18 +2,15 @@
 
 import { counted } from "../../client/display/counted.ts";
 
-const mirrorFlags = "--region, --addressing, --store-ca, --limit-rate, --copy-every, --warn-after";
-
 export const englishMirrors = {
   added: (name: string, address: string, backup: string) => `added the mirror ${name} of ${backup} at ${address}`,
   sameKey: (backup: string) => `The recovery key of ${backup} opens the mirror too. Keep these lines with it.`,
   fills: (name: string) =>
     `The server now copies the backup there. To wait for that: deposito remote backup ${name} --wait`,
-  notForMirror: (name: string) => `the mirror ${name} follows the backup, so one of these options does not apply to it`,
-  notForMirrorHint: `a mirror has only an address, credentials, and these settings: ${mirrorFlags}`,
-  onlyForMirror: (flags: string, name: string) => `only a mirror takes ${flags}, and ${name} is none`,
   statusColumns: ["mirror", "state", "backed up until", "last error"],
-  columns: ["mirror", "state", "address", "backed up until", "rate limit", "copies every", "warns after"],
+  label: "mirror",
+  rounds: (every: string, lag: string) => `copied every ${every}, warns after ${lag}`,
+  until: (time: string) => `until ${time}`,
   overdue: "overdue",
   promoting: "becoming the backup",
   emptying: "being emptied",
@@ -28,6 +25,9 @@ export const englishMirrors = {
   nothingToVerify: (name: string) => `${name} has no backup to restore from, so nothing was checked`,
   waitHint: (name: string) => `to wait for one: deposito remote backup ${name} --wait`,
   failing: (name: string, state: string, error: string) => `${name} is ${state}: ${error}`,
+  readsOn: (failure: string) => `${failure}. The copying goes on if the backup can still be read.`,
+  waitsForLevel: (level: number) =>
+    `Mirrors get nothing until the cluster has level ${level}: upgrade every node, and then run deposito node raise-level`,
   goesOn: "the server goes on by itself when that ends",
   gone: (name: string) => `${name} is no longer a mirror`,
   phases: {
@@ -37,27 +37,18 @@ export const englishMirrors = {
     switching: (name: string) => `the backup pauses while ${name} takes its last round`,
   },
   promotionHint: (name: string) =>
-    `the promotion goes on when that ends; to stop it, run deposito remote promote ${name} --cancel. If the backup is gone for good, add --accept-data-loss`,
+    `the server goes on trying until 24 hours have passed; to stop it, run deposito remote promote ${name} --cancel`,
+  ifGone: ". If the backup is gone for good, promote with --accept-data-loss",
   promoted: (name: string, isStandby: boolean) => `${name} is the backup${isStandby ? ", and stands by" : ""}`,
   formerBackup: (name: string) =>
     `${name} is now a mirror, and the recovery key stays the same. To do without it: deposito remote remove ${name}`,
-  cancelled: (name: string) => `the promotion or the removal of ${name} was cancelled`,
+  notPromoted: (name: string) =>
+    `${name} stays a mirror: its promotion was cancelled, or the server gave it up after 24 hours`,
   stays: (name: string) => `${name} stays a mirror`,
   wouldLose: (name: string, count: number) =>
     `${name} lacks ${counted(count, "recovery point", "recovery points")} of the backup${count > 0 ? ":" : "."}`,
   lossRisk:
     "The files that are neither on the mirror nor on a node are given up, such as deleted and replaced ones. The server uploads the others again.",
-  removalLosesNothing: "removing a mirror loses no file: leave out --accept-data-loss",
-  wouldForget: (name: string) => `would forget the mirror ${name}, and delete nothing`,
-  forgotten: (name: string, address: string) =>
-    `${name}  removed. Nothing was deleted: ${address} keeps what it has copied. The present recovery key opens it, and a later one will not`,
-  wouldEmpty: (name: string, count: number, backup: string) =>
-    `This deletes all objects of the mirror ${name}, with ${counted(count, "backup", "backups")}. ${backup} keeps its own.`,
-  emptyingStarted: (name: string) =>
-    `${name}  being emptied; after a start or a take-over, that first waits up to 150 s`,
-  emptied: (name: string) => `${name}  emptied and removed`,
-  isProtected: (backup: string) => `${backup} is protected, so its mirrors cannot be emptied`,
-  isProtectedHint: "leave out --delete, and then empty the store yourself",
   hasUnknown: (name: string) =>
     `${name} has backups that this cluster does not know, and its objects would stay for them`,
   hasUnknownHint: (name: string) => `first run deposito remote prune ${name}, or leave out --delete`,
@@ -67,11 +58,10 @@ export const portugueseMirrors: typeof englishMirrors = {
   added: (name, address, backup) => `espelho ${name} de ${backup} adicionado em ${address}`,
   sameKey: (backup) => `A chave de recuperação de ${backup} também abre o espelho. Guarde estas linhas com ela.`,
   fills: (name) => `O servidor agora copia o backup para lá. Para aguardar: deposito remote backup ${name} --wait`,
-  notForMirror: (name) => `o espelho ${name} segue o backup, então uma destas opções não se aplica a ele`,
-  notForMirrorHint: `um espelho tem só endereço, credenciais e estas configurações: ${mirrorFlags}`,
-  onlyForMirror: (flags, name) => `só um espelho aceita ${flags}, e ${name} não é um`,
   statusColumns: ["espelho", "estado", "backup até", "último erro"],
-  columns: ["espelho", "estado", "endereço", "backup até", "limite de taxa", "copia a cada", "avisa após"],
+  label: "espelho",
+  rounds: (every, lag) => `copiado a cada ${every}, avisa após ${lag}`,
+  until: (time) => `até ${time}`,
   overdue: "atrasado",
   promoting: "tornando-se o backup",
   emptying: "esvaziando",
@@ -86,6 +76,9 @@ export const portugueseMirrors: typeof englishMirrors = {
   nothingToVerify: (name) => `${name} não tem backup para restaurar, então nada foi verificado`,
   waitHint: (name) => `para aguardar um: deposito remote backup ${name} --wait`,
   failing: (name, state, error) => `${name} está ${state}: ${error}`,
+  readsOn: (failure) => `${failure}. A cópia continua se o backup ainda puder ser lido.`,
+  waitsForLevel: (level) =>
+    `Os espelhos não recebem nada até o cluster ter o nível ${level}: atualize todos os nós e depois execute deposito node raise-level`,
   goesOn: "o servidor continua sozinho quando isso passar",
   gone: (name) => `${name} não é mais um espelho`,
   phases: {
@@ -95,26 +88,18 @@ export const portugueseMirrors: typeof englishMirrors = {
     switching: (name) => `o backup pausa enquanto ${name} faz a última rodada`,
   },
   promotionHint: (name) =>
-    `a promoção continua quando isso passar; para interrompê-la, execute deposito remote promote ${name} --cancel. Se o backup não existe mais, acrescente --accept-data-loss`,
+    `o servidor continua tentando até completar 24 horas; para interromper, execute deposito remote promote ${name} --cancel`,
+  ifGone: ". Se o backup não existe mais, promova com --accept-data-loss",
   promoted: (name, isStandby) => `${name} é o backup${isStandby ? ", e está de reserva" : ""}`,
   formerBackup: (name) =>
     `${name} agora é um espelho, e a chave de recuperação continua a mesma. Para abrir mão dele: deposito remote remove ${name}`,
-  cancelled: (name) => `a promoção ou a remoção de ${name} foi cancelada`,
+  notPromoted: (name) =>
+    `${name} continua sendo um espelho: a promoção foi cancelada, ou o servidor desistiu dela após 24 horas`,
   stays: (name) => `${name} continua sendo um espelho`,
   wouldLose: (name, count) =>
     `${name} está sem ${counted(count, "ponto", "pontos")} de recuperação do backup${count > 0 ? ":" : "."}`,
   lossRisk:
     "Os arquivos que não estão no espelho nem em um nó são abandonados, como os apagados e substituídos. O servidor envia de novo os outros.",
-  removalLosesNothing: "remover um espelho não perde nenhum arquivo: omita --accept-data-loss",
-  wouldForget: (name) => `esqueceria o espelho ${name}, sem apagar nada`,
-  forgotten: (name, address) =>
-    `${name}  removido. Nada foi apagado: ${address} mantém o que copiou. A chave de recuperação atual o abre, e uma futura não`,
-  wouldEmpty: (name, count, backup) =>
-    `Isso apaga todos os objetos do espelho ${name}, com ${counted(count, "backup", "backups")}. ${backup} mantém os seus.`,
-  emptyingStarted: (name) => `${name}  esvaziando; após iniciar ou assumir o serviço, isso primeiro aguarda até 150 s`,
-  emptied: (name) => `${name}  esvaziado e removido`,
-  isProtected: (backup) => `${backup} está protegido, então seus espelhos não podem ser esvaziados`,
-  isProtectedHint: "omita --delete e depois esvazie o armazenamento você mesmo",
   hasUnknown: (name) => `${name} tem backups que este cluster não conhece, e seus objetos ficariam por causa deles`,
   hasUnknownHint: (name) => `primeiro execute deposito remote prune ${name}, ou omita --delete`,
 };

@@ -34,6 +34,7 @@ export const englishRemotes = {
   backupGoesOn: "the backup goes on; deposito status shows what it holds",
   endsBackup: (name: string, files: number, size: string) =>
     `removing ${name} ends the backup of ${versionsEn(files)}, ${size}; the nodes keep their replicas`,
+  endsMirror: (name: string, backup: string) => `removing ${name} ends that mirror; ${backup} keeps its own points`,
   oldKeyReplaced: "It replaces the previous recovery key, which opens only the existing recovery points.",
   needsOldKey: "the key is rotated, but the remote or a mirror could not be told yet",
   needsOldKeyHint: (name: string) =>
@@ -52,7 +53,7 @@ export const englishRemotes = {
     "backups",
     "history",
   ],
-  states: { active: "active", draining: "draining", lost: "given up" },
+  states: { active: "active", draining: "draining", lost: "given up" } as Readonly<Record<string, string>>,
   every: (age: string, kept: number) => `every ${age}, keep ${kept}`,
   nothingToChange: (name: string) => `nothing to change for ${name}`,
   nothingToChangeHint: "deposito remote set --help lists the settings",
@@ -227,6 +228,7 @@ export const portugueseRemotes: typeof englishRemotes = {
   backupGoesOn: "o backup continua; deposito status mostra o que ele contém",
   endsBackup: (name, files, size) =>
     `remover ${name} encerra o backup de ${versionsPt(files)}, ${size}; os nós mantêm suas réplicas`,
+  endsMirror: (name, backup) => `remover ${name} encerra esse espelho; ${backup} mantém os seus pontos`,
   oldKeyReplaced: "Ela substitui a chave de recuperação anterior, que só abre os pontos de recuperação existentes.",
   needsOldKey: "a chave foi trocada, mas o remoto ou um espelho ainda não pôde ser atualizado",
   needsOldKeyHint: (name) =>

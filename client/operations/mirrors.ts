@@ -16,8 +16,8 @@ const pathOf = (name: string, suffix = "") => `${path}/${encodeURIComponent(name
 const mirror = { name: "string", state: "string" } as const;
 
 /**
- * The backup's mirrors, for operators. `cluster().mirrors` has their state, and `verify`,
- * `prune` and `backups` of `remotes` take a mirror's name too.
+ * The backup's mirrors, for operators. `cluster().mirrors` has their state. The methods of `remotes` take a mirror's
+ * name too, except those that make or forget backups.
  */
 export class Mirrors {
   readonly #connection: Connection;

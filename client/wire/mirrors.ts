@@ -1,21 +1,9 @@
 /** JSON schemas of the HTTP API for mirrors: copies of the backup in other stores. */
 
 import { z } from "zod";
-import { addedRemote, addRemoteRequest, remoteEntry } from "./remotes.ts";
+import { addedRemote, addRemoteRequest, mirrorSettings, remoteEdit, remoteEntry } from "./remotes.ts";
 
-const seconds = z
-  .int()
-  .min(1)
-  .max(365 * 86_400);
-const settings = z.object({
-  maxBytesPerSecond: remoteEntry.shape.maxBytesPerSecond,
-  copyEverySeconds: seconds.meta({
-    description: "The least time between two rounds of copying, if the backup gets points more often. Default: 300",
-  }),
-  warnAfterSeconds: seconds.meta({
-    description: "For how long the mirror may lag before that is a problem. Default: a day, or 10 days for a folder",
-  }),
-});
+const settings = remoteEntry.pick({ maxBytesPerSecond: true }).extend(mirrorSettings.shape);
 
 /** The body of `POST /v1/cluster/mirrors`. */
 export const addMirrorRequest = addRemoteRequest
@@ -25,11 +13,15 @@ export const addMirrorRequest = addRemoteRequest
 export type AddMirrorRequest = z.infer<typeof addMirrorRequest>;
 
 /** The body of `PATCH /v1/cluster/mirrors/{mirror}`. Omitted fields are unchanged. */
-export const mirrorEdit = addMirrorRequest.omit({ name: true }).partial().meta({ id: "MirrorEdit" });
+export const mirrorEdit = addMirrorRequest
+  .omit({ name: true })
+  .partial()
+  .extend({ takeOver: remoteEdit.shape.takeOver })
+  .meta({ id: "MirrorEdit" });
 export type MirrorEdit = z.infer<typeof mirrorEdit>;
 
 export const mirrorEntry = remoteEntry
-  .pick({ name: true, address: true, region: true, addressing: true, hasCaCertificate: true })
+  .pick({ name: true, address: true, region: true, addressing: true, hasCaCertificate: true, unknownBackups: true })
   .extend({
     mirrorOf: z.string().meta({ description: "The backup's name. Its recovery key opens the mirror too" }),
     state: z.enum(["active", "promoting", "switching", "emptying"]).meta({
@@ -38,9 +30,6 @@ export const mirrorEntry = remoteEntry
         "`emptying`: its objects are being deleted for its removal",
     }),
     ...settings.shape,
-    unknownBackups: z.int().min(1).optional().meta({
-      description: "The backups there that the cluster does not know. Nothing is deleted there until they are pruned",
-    }),
   })
   .meta({ id: "Mirror" });
 export type MirrorJson = z.infer<typeof mirrorEntry>;

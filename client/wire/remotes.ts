@@ -91,6 +91,23 @@ const settings = z.object({
     }),
 });
 
+const seconds = z
+  .int()
+  .min(1)
+  .max(365 * 86_400);
+export const mirrorSettings = z.object({
+  copyEverySeconds: seconds.meta({
+    description:
+      "The least time between two rounds of copying to a mirror, if the backup gets points more often. Default: 300",
+  }),
+  warnAfterSeconds: seconds.meta({
+    description: "For how long a mirror may lag before that is a problem. Default: a day, or 10 days for a folder",
+  }),
+});
+const mirrorOf = z.string().optional().meta({
+  description: "For a mirror: the backup's name. The mirror has that backup's recovery key and history",
+});
+
 /** The body of `POST /v1/cluster/remotes`. */
 export const addRemoteRequest = z
   .strictObject({
@@ -128,6 +145,7 @@ export const remoteEdit = z
       description: "True refuses all changes, so that the standby's next point has everything. False cancels that",
     }),
     ...settings.partial().shape,
+    ...mirrorSettings.partial().shape,
   })
   .meta({ id: "RemoteEdit" });
 export type RemoteEdit = z.infer<typeof remoteEdit>;
@@ -139,8 +157,15 @@ export const remoteEntry = z
     region: z.string(),
     addressing: addressing.optional(),
     hasCaCertificate: z.boolean(),
-    state: z.enum(["active", "draining", "lost"]).meta({ description: "`lost`: given up, and about to be forgotten" }),
+    state: z.enum(["active", "draining", "lost", "promoting", "switching", "emptying"]).meta({
+      description: "`lost`: given up, and about to be forgotten. Only a `Mirror` has the last three",
+    }),
     backup,
+    mirrorOf,
+    ...mirrorSettings.partial().shape,
+    unknownBackups: z.int().min(1).optional().meta({
+      description: "For a mirror: the backups there that the cluster does not know",
+    }),
     standby: z.enum(["following", "handing-over"]).optional().meta({ description: standby }),
     protection: protection.optional(),
     readOnly: onlyTrue.optional().meta({ description: "The cluster was restored to rehearse. `takeOver` ends that" }),
@@ -335,6 +360,7 @@ export const remoteRemoval = z
     name,
     state: z.enum(["active", "draining", "lost", "removed"]).meta({ description: "The state after the request" }),
     backup,
+    mirrorOf,
     stored: filesAndBytes.meta({ description: "The files and versions that have a replica there" }),
     onlyThere: filesAndBytes.meta({ description: "Those of them that no node holds" }),
     neededBytes: count.meta({ description: "The most space that the nodes need to take the replicas back" }),

@@ -56,8 +56,8 @@ test("Mirrors: two disks take turns at one path, and either restores alone", asy
     (await problems()).flatMap(({ code }) => (/^mirror-(?!shares-disk)|^job/.test(code) ? code : []));
   assert.deepEqual(await mirrorCodes(), []);
   assert.doesNotMatch(await run("status --jobs"), /retrying/);
-  await run("remote set odd --keep-backups 3", 2);
-  await run("remote set main --warn-after 1s", 2);
+  assert.match(await run("remote set odd --keep-backups 3", 2), /Set the rest on main/);
+  assert.match(await run("remote set main --warn-after 1s", 2), /only a mirror/);
   await run("remote set odd --warn-after 1s");
   await until("it lags", async () => (await mirrorCodes()).includes("mirror-behind"));
   assert.match(await run("remote ls"), /odd +away, overdue .* 9.0 MiB\/s/);
@@ -69,7 +69,7 @@ test("Mirrors: two disks take turns at one path, and either restores alone", asy
   assert.match(await run("remote verify odd"), /checked 2 files.*0 damaged/);
   assert.doesNotMatch(await run("remote points odd"), /cannot be read/);
 
-  assert.match(await run("remote remove even"), /Nothing was deleted/);
+  assert.match(await run("remote remove even"), /even +removed\nnothing is deleted there/);
   await server.stop();
   fs.rmSync(at("main"), { recursive: true });
   const withKey = { DEPOSITO_RECOVERY_KEY: key };
@@ -92,6 +92,13 @@ test("Mirrors: one without a point passes no check, and a new rate limit holds f
 
   assert.match(await run("remote verify slow", 6), /slow has no backup/);
 
+  assert.match(await run("remote promote slow --wait-limit 1", 6), /not done after 1 s.*24 hours/s);
+  const since = (await status())?.promotion?.since;
+  const promoting = run("remote promote slow", 5);
+  await until("the command has asked again", async () => (await status())?.promotion?.since !== since);
+  await operator.mirrors.cancel("slow");
+  assert.match(await promoting, /slow stays a mirror/);
+
   await run("remote set slow --limit-rate 0");
   await until("it has the point", async () => (await status())?.until !== undefined);
   await run("remote verify slow");
@@ -101,12 +108,53 @@ test("Mirrors: a new address must have the mirror's objects, for which the statu
   const { run, move } = await start(t);
   await run("remote add spare @spare --mirror");
   await run("remote backup spare --wait");
+  assert.match(await run("remote set main --address @spare", 5), /this folder is spare already/);
   move("spare", "moved");
 
-  assert.match(await run("remote set spare --address @typo", 1), /holds no copy/);
+  assert.match(await run("remote set spare --address @typo", 1), /objects are not at this address/);
 
   await run("remote set spare --address @moved");
   await run("remote verify spare");
+});
+
+test("Mirrors: the routes for remotes take a mirror, and those for mirrors take nothing else", async (t) => {
+  const { operator, run } = await start(t);
+  const { remotes, mirrors } = operator;
+  await run("remote add spare @spare --mirror");
+  await run("remote backup spare --wait");
+
+  const changed = await remotes.set("SPARE", { copyEverySeconds: 60 });
+  const [listed] = await mirrors.list();
+  assert.deepEqual([listed?.copyEverySeconds, listed?.mirrorOf], [60, "main"]);
+  assert.partialDeepStrictEqual(changed, listed);
+  assert.deepEqual(await mirrors.set("spare", { maxBytesPerSecond: 0 }), listed);
+  assert.deepEqual(await mirrors.cancel("spare"), listed);
+  await assert.rejects(remotes.remove("spare", { deleteObjects: true }), { slug: "consent-required" });
+  await run("remote remove spare --accept-data-loss", 2);
+  assert.partialDeepStrictEqual(JSON.parse(await run("remote remove spare --dry-run --json")), { done: false });
+  for (const call of [() => mirrors.set("main", {}), () => mirrors.remove("main"), () => mirrors.cancel("main")])
+    await assert.rejects(call, { slug: "remote-unknown" });
+  assert.deepEqual(await mirrors.remove("spare", { deleteObjects: true }), { name: "spare", done: false });
+});
+
+test("Mirrors: one that a restored server has taken is neither promoted nor emptied, until it is taken back", async (t) => {
+  const { server, at, run, key } = await start(t);
+  await run("remote add spare @spare --mirror");
+  await run("remote backup spare --wait");
+  const other = await InProcessServer.create(t);
+  const restore = ["restore", other.directory, "--from-remote", at("spare"), "--take-over"];
+  assert.equal((await runDeposito(restore, { DEPOSITO_RECOVERY_KEY: key })).code, 0);
+  await other.start(rootVariables());
+  await operatorOf(other).remotes.completeBackup("spare");
+  await other.stop();
+
+  for (const line of ["promote spare --accept-data-loss --force", "promote spare", "remove spare --delete --force"])
+    assert.match(await run(`remote ${line}`, 5), /deposito remote set spare --take-over/);
+
+  await run("remote set spare --take-over");
+  await server.client().put("later", "later");
+  await run("remote backup spare --wait");
+  assert.match(await run("remote promote spare"), /spare is the backup/);
 });
 
 test("Mirrors: the dry run of a removal says what the mirrors and a protection mean for it", async (t) => {
@@ -123,7 +171,9 @@ test("Mirrors: a promotion waits for its disk and can be repeated, and a mirror 
   await run("remote add new @new --mirror");
   await run("remote backup new --wait");
   move("new", "drawer");
-  assert.match(await run("remote promote new", 6), /new is away/);
+  const away = await run("remote promote new", 6);
+  assert.match(away, /new is away/);
+  assert.doesNotMatch(away, /accept-data-loss/);
   assert.ok((await problems()).some(({ code }) => code === "mirror-promotion-stalled"));
   await run("remote promote new --cancel");
   assert.equal((await operator.mirrors.list())[0]?.state, "active");

@@ -2,14 +2,15 @@
 
 import type { Command } from "commander";
 import { backupText } from "../../../client/display/backup-status.ts";
-import { timeText, timeWithSeconds } from "../../../client/display/format.ts";
+import { ageText, timeText, timeWithSeconds } from "../../../client/display/format.ts";
 import { sizeText } from "../../../client/display/sizes.ts";
-import type { BackupStatusJson, ClusterStatusJson, RemoteBackup } from "../../../client/index.ts";
+import type { BackupStatusJson, ClusterStatusJson, MirrorJson, RemoteBackup } from "../../../client/index.ts";
 import { clusterCommand } from "../../cluster-command.ts";
 import { CommandError } from "../../errors/command-error.ts";
+import { untilText } from "../../output/store-tables.ts";
 import type { CommonOptions, Session } from "../../session.ts";
-import { awaitCopy } from "./mirror.ts";
-import { findMirror } from "./mirror-watch.ts";
+import { findMirror } from "./find-store.ts";
+import { watchMirror } from "./mirror-watch.ts";
 
 interface BackupOptions extends CommonOptions {
   readonly wait?: true;
@@ -49,6 +50,25 @@ async function backUp(session: Session, target: string, { wait }: BackupOptions)
   if (backup !== undefined) output.note(answerOf(session, backup));
   if (made.kind === "partial" || (backup?.missing.waiting ?? 0) > 0) output.note(texts.waitHint(made.name));
   if (mirror !== undefined) output.note(output.texts.mirrors.fills(mirror.name));
+}
+
+/** Waits until the mirror has the point, or a later one. */
+async function awaitCopy(session: Session, mirror: MirrorJson, { index = 0, at }: RemoteBackup): Promise<void> {
+  const { output, signal } = session;
+  const { mirrors: texts } = output.texts;
+  const { name } = mirror;
+  output.note(texts.copying(name, ageText(mirror.copyEverySeconds)));
+  for await (const status of watchMirror(session, mirror, () => texts.goesOn)) {
+    const backups = await session.operator().remotes.backups(name, { signal });
+    const point = backups.findLast((each) => each.kind === "point" && each.index >= index);
+    if (point?.hasDamage)
+      throw new CommandError("unavailable", texts.damagedPoint(name), texts.verifyHint(mirror.mirrorOf));
+    if (point !== undefined && status.archived)
+      return output.warning({ warning: "mirror-archived", remote: name }, texts.hasArchived(name));
+    if (point !== undefined && (status.until ?? "") >= at)
+      return output.note(texts.has(name, untilText(status, output)));
+  }
+  throw new CommandError("conflict", texts.gone(name));
 }
 
 /** @throws {DepositoProblem} if the store fails. @throws {CommandError} `unavailable` if files are still missing there */

@@ -11,7 +11,7 @@ import { DeletingPeriod } from "../../options/deleting-period.ts";
 import { parseTime } from "../../options/time.ts";
 import { requireConsent } from "../../output/confirm.ts";
 import type { CommonOptions, Session } from "../../session.ts";
-import { findMirror } from "./mirror-watch.ts";
+import { findStore } from "./find-store.ts";
 
 interface ForgetOptions extends CommonOptions {
   readonly before?: Date;
@@ -84,9 +84,7 @@ async function noteUnknownPoints(session: Session, name: string): Promise<void> 
   const error = await attempt(session, async ({ signal }) => {
     const points = await remotes.unknownPoints(name, { signal });
     if (points.length === 0) return;
-    const remote =
-      (await remotes.list({ signal })).find((each) => each.name.toLowerCase() === name.toLowerCase()) ??
-      (await findMirror(session, name));
+    const remote = await findStore(session, name);
     if (remote === undefined) return;
     const command = `deposito export ${sourceFlags(remote)} --backup ID --to DIR`;
     output.note(texts.unknown(points.length));

@@ -11,7 +11,7 @@ import { type WaitOptions, withWait } from "../../options/common-options.ts";
 import { requireConsent } from "../../output/confirm.ts";
 import type { CommonOptions, Session } from "../../session.ts";
 import { waitTimeoutError } from "../../stored-files/replica-status.ts";
-import { removeIfMirror } from "./mirror.ts";
+import { findStore } from "./find-store.ts";
 
 interface RemoveOptions extends CommonOptions, WaitOptions {
   readonly cancel?: boolean;
@@ -50,7 +50,6 @@ async function remove(session: Session, name: string, options: RemoveOptions): P
   const { remotes: texts } = output.texts;
   const { remotes } = session.operator();
   const { dryRun, acceptDataLoss } = options;
-  if (await removeIfMirror(session, name, options)) return;
   if (options.cancel === true) return output.result(await remotes.cancelRemoval(name, { signal }), texts.kept(name));
   const request = { acceptDataLoss, deleteObjects: options.delete, signal };
   const plan = await remotes.remove(name, { ...request, dryRun: true });
@@ -60,24 +59,34 @@ async function remove(session: Session, name: string, options: RemoveOptions): P
       texts.hasMirrors(plan.name, plan.mirrors.join(", ")),
       texts.hasMirrorsHint(plan.name, plan.mirrors[0] ?? ""),
     );
+  if (plan.mirrorOf !== undefined && plan.leavesObjects && options.delete)
+    throw new CommandError(
+      "conflict",
+      output.texts.mirrors.hasUnknown(name),
+      output.texts.mirrors.hasUnknownHint(name),
+    );
   if (dryRun) return showPlan(session, plan, options);
   if (acceptDataLoss && plan.onlyThere.files > 0)
     await requireConsent(session, describe(session, plan, { ...options, dryRun: true }));
   const removal = await remotes.remove(name, request);
   const lines = describe(session, removal, options);
-  if (options.wait !== true || removal.state === "removed") return output.result(removal, lines);
+  if (options.wait !== true || removal.state === "removed") return output.result(jsonOf(removal), lines);
   for (const line of lines) output.note(line);
   const { leavesObjects } = await waitUntilRemoved(session, removal, options);
-  output.result({ ...removal, state: "removed", leavesObjects }, texts.removed(removal.name));
+  output.result(jsonOf({ ...removal, state: "removed", leavesObjects }), texts.removed(removal.name));
   if (leavesObjects && options.delete)
     throw new CommandError("conflict", texts.objectsLeft(removal.name), texts.objectsLeftHint);
+}
+
+function jsonOf(removal: RemoteRemoval): RemoteRemoval & { readonly done: boolean } {
+  return { ...removal, done: removal.state === "removed" };
 }
 
 function showPlan(session: Session, plan: RemoteRemoval, options: RemoveOptions): void {
   const { output } = session;
   const { remotes: texts, locale } = output.texts;
   const consequences = (plan.consequences ?? []).map((each) => consequenceText(each, locale));
-  output.result(plan, [...describe(session, plan, options), ...consequences]);
+  output.result(jsonOf(plan), [...describe(session, plan, options), ...consequences]);
   if (plan.lacksSpace && !options.acceptDataLoss) throw new CommandError("unsafe", texts.noRoom, texts.noRoomHint);
 }
 
@@ -102,6 +111,8 @@ function describe({ output }: Session, removal: RemoteRemoval, { dryRun, acceptD
     : removal.leavesObjects
       ? texts.objectsStay
       : texts.deletesObjects(name);
+  if (removal.mirrorOf !== undefined)
+    return [removal.state === "removed" ? texts.removed(name) : texts.endsMirror(name, removal.mirrorOf), objects];
   if (removal.backup && onlyThere.files === 0) return [texts.endsBackup(name, stored.files, size), objects];
   return [state, space, ...(onlyThere.files > 0 ? [texts.keepOneReplica(onlyThere.files)] : []), objects, ...ruleLines];
 }
@@ -117,16 +128,17 @@ async function waitUntilRemoved(
   const { name, stored } = removal;
   const transfer = (await output.openProgress(1, undefined)).start(name);
   const deadlineMs = performance.now() + 1000 * options.waitLimit;
-  for (let leavesObjects = removal.leavesObjects === true; ;) {
-    const remote = (await session.operator().remotes.list({ signal })).find((each) => each.name === name);
+  for (let leavesObjects = removal.leavesObjects === true; ; await delay(pollMs, undefined, { signal })) {
+    const remote = await findStore(session, name);
     if (remote === undefined) return { leavesObjects };
-    leavesObjects = remote.leavesObjects === true;
     if (remote.state === "active") throw new CommandError("conflict", texts.cancelled(name));
+    if (performance.now() > deadlineMs) throw waitTimeoutError(session, name, options);
+    // A mirror has no replicas to count.
+    if (!("stored" in remote)) continue;
+    leavesObjects = remote.leavesObjects === true;
     if (remote.state === "draining" && remote.contested && !removal.detaches && remote.stored.files === 0)
       throw new CommandError("conflict", texts.contested(name), texts.contestedHint(name));
-    if (performance.now() > deadlineMs) throw waitTimeoutError(session, name, options);
     transfer.update(Math.max(0, stored.bytes - remote.stored.bytes), stored.bytes);
     transfer.phase(remote.stored.files > 0 ? progress.replicasLeft(remote.stored.files) : texts.finishingRemoval);
-    await delay(pollMs, undefined, { signal });
   }
 }

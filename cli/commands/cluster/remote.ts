@@ -8,13 +8,13 @@ import {
   remoteNameRule,
 } from "../../../client/base/remote-address.ts";
 import { ageText, timeText } from "../../../client/display/format.ts";
-import { remoteNeedsAttention } from "../../../client/display/problem-list.ts";
-import { remoteStateText } from "../../../client/display/remote-status.ts";
 import { restoreCommand, restoreNotes } from "../../../client/display/restore-command.ts";
 import { sizeText } from "../../../client/display/sizes.ts";
 import {
-  type ClusterStatusJson,
+  type AddedMirror,
+  type AddedRemote,
   DepositoProblem,
+  type MirrorJson,
   type RemoteEdit,
   type RemoteJson,
   type RemotePruning,
@@ -25,9 +25,10 @@ import { addressingOption, integerParser, parseByteSize } from "../../options/co
 import { DeletingPeriod } from "../../options/deleting-period.ts";
 import { durationParser } from "../../options/duration.ts";
 import { requireConsent } from "../../output/confirm.ts";
+import { storeTable } from "../../output/store-tables.ts";
 import { loadCaCertificates } from "../../profile/certificate-authority.ts";
 import type { CommonOptions, Session } from "../../session.ts";
-import { addMirror, changeIfMirror, type MirrorOptions, printMirrors } from "./mirror.ts";
+import { noteLevel } from "./mirror-watch.ts";
 import { addRemoteBackup, followBackup } from "./remote-backup.ts";
 import { type RemoteCredentials, readRegion, readRemoteCredentials } from "./remote-credentials.ts";
 import { withFolder } from "./remote-folder.ts";
@@ -37,18 +38,19 @@ import { addRemotePromote } from "./remote-promote.ts";
 import { addRemoteRemove } from "./remote-remove.ts";
 import { verify } from "./remote-verify.ts";
 
-interface SettingOptions extends CommonOptions, MirrorOptions {
+interface SettingOptions extends CommonOptions {
   readonly region?: string;
   readonly addressing?: RemoteEdit["addressing"];
   readonly storeCa?: string;
   readonly scrubRequests?: number;
   readonly scrubBytes?: number;
-  /** In seconds. */
-  readonly backupEvery?: number;
   readonly keepBackups?: number;
-  /** In seconds. */
-  readonly history?: number;
   readonly protect?: boolean;
+  /** These four are in seconds. */
+  readonly backupEvery?: number;
+  readonly history?: number;
+  readonly copyEvery?: number;
+  readonly warnAfter?: number;
 }
 
 interface AddOptions extends SettingOptions {
@@ -117,7 +119,19 @@ export function addRemote(program: Command): void {
     ...settingRules,
     "--backup": "always",
     "--standby": "always",
-    "--mirror": { conflicts: ["--standby", "--backup"] },
+    "--mirror": {
+      conflicts: [
+        "--standby",
+        "--backup",
+        "--scrub-requests",
+        "--scrub-bytes",
+        "--backup-every",
+        "--keep-backups",
+        "--history",
+        "--protect",
+        "--no-protect",
+      ],
+    },
     "--copy-every": { needs: ["--mirror"] },
     "--warn-after": { needs: ["--mirror"] },
     "--force": "always",
@@ -131,7 +145,7 @@ export function addRemote(program: Command): void {
   ).run(list);
   const set = remote
     .command("set <name>")
-    .summary("change a remote's credentials, address or settings")
+    .summary("change a remote's or mirror's credentials, address or settings")
     .description("Changes what is given and keeps the rest. New credentials and a new address are tried first.")
     .option("--credentials", "use the key in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY from now on")
     .option("--address <address>", "reach the same objects at this URL/BUCKET[/PREFIX], or in this folder")
@@ -234,12 +248,15 @@ function settingsOf({ output }: Session, options: SettingOptions): RemoteEdit {
     keepBackups: options.keepBackups,
     historySeconds: options.history,
     protect: options.protect,
+    copyEverySeconds: options.copyEvery,
+    warnAfterSeconds: options.warnAfter,
   };
 }
 
 async function addOne(session: Session, name: string, address: string, options: AddOptions): Promise<void> {
   const { output, signal } = session;
-  const { remotes: texts } = output.texts;
+  const { remotes: texts, mirrors: mirrorTexts, locale } = output.texts;
+  const operator = session.operator();
   const isFolder = isFolderAddress(address);
   const request = {
     ...settingsOf(session, options),
@@ -249,18 +266,25 @@ async function addOne(session: Session, name: string, address: string, options: 
     backup: options.backup,
     standby: options.standby,
   };
-  if (options.mirror) return await addMirror(session, request, options);
-  const add = (credentials: RemoteCredentials) =>
-    session.operator().remotes.add({ ...request, credentials }, { signal });
+  const add = (credentials: RemoteCredentials): Promise<AddedRemote | AddedMirror> =>
+    (options.mirror ? operator.mirrors : operator.remotes).add({ ...request, credentials }, { signal });
   const added = await (isFolder ? withFolder(session, address, add) : add(readRemoteCredentials(process.env)));
-  output.result(added, [
-    texts.added(added.name, added.address),
-    texts.recoveryKey(added.recoveryKey),
-    ...(added.backup ? [texts.restoreWith(restoreCommand(added)), ...restoreNotes(output.texts.locale, address)] : []),
-  ]);
-  output.note(added.backup ? texts.keepForRestore : texts.keepKey);
+  const restore = [texts.restoreWith(restoreCommand(added)), ...restoreNotes(locale, address)];
   if (added.keepsVersions)
     output.warning({ warning: "bucket-keeps-versions", remote: added.name }, texts.keepsVersions);
+  if ("recoveryKey" in added) return await introduce(session, added, restore, options);
+  output.result(added, [mirrorTexts.added(added.name, added.address, added.mirrorOf), ...restore]);
+  output.note(mirrorTexts.sameKey(added.mirrorOf));
+  output.note(mirrorTexts.fills(added.name));
+  noteLevel(session, await operator.cluster({ signal }));
+}
+
+async function introduce(session: Session, added: AddedRemote, restore: string[], options: AddOptions): Promise<void> {
+  const { output } = session;
+  const { remotes: texts } = output.texts;
+  const lines = [texts.added(added.name, added.address), texts.recoveryKey(added.recoveryKey)];
+  output.result(added, added.backup ? [...lines, ...restore] : lines);
+  output.note(added.backup ? texts.keepForRestore : texts.keepKey);
   output.note(added.backup ? texts.backupCovers : texts.nextStep(added.name));
   if (added.standby) output.note(texts.standsBy);
   if (added.historySeconds) output.note(texts.keepsHistory(added.name, ageText(added.historySeconds)));
@@ -283,7 +307,6 @@ async function change(session: Session, name: string, options: SetOptions): Prom
     standby: options.standby,
     acceptDataLoss: options.acceptDataLoss,
   };
-  if (await changeIfMirror(session, name, edit, options)) return;
   if (Object.values(edit).every((value) => value === undefined))
     throw new CommandError("usage", texts.nothingToChange(name), texts.nothingToChangeHint);
   const set = (credentials = edit.credentials) =>
@@ -303,11 +326,10 @@ async function list(session: Session): Promise<void> {
   const { output, signal } = session;
   let count: number;
   try {
-    const remotes = await session.operator().remotes.list({ signal });
-    const showsTable = !output.isJson && remotes.length > 0;
-    await print(session, remotes, showsTable ? await session.operator().cluster({ signal }) : undefined);
-    await printMirrors(session, await session.operator().mirrors.list({ signal: session.signal }), [""]);
-    count = remotes.length;
+    const { remotes, mirrors } = session.operator();
+    const stores = [...(await remotes.list({ signal })), ...(await mirrors.list({ signal }))];
+    await print(session, stores);
+    count = stores.length;
   } catch (error) {
     if (!(error instanceof DepositoProblem && error.slug === "forbidden")) throw error;
     const names = await session.client().rules.remotes({ signal });
@@ -317,35 +339,16 @@ async function list(session: Session): Promise<void> {
   if (count === 0) output.note(output.texts.remotes.none);
 }
 
-async function print(session: Session, remotes: readonly RemoteJson[], cluster?: ClusterStatusJson): Promise<void> {
-  const { output } = session;
-  if (output.isJson) for (const remote of remotes) output.result(remote, "");
-  if (output.isJson || remotes.length === 0) return;
-  const { remotes: texts, locale } = output.texts;
-  const stateOf = ({ name, state, readOnly }: RemoteJson) => {
-    if (readOnly) return texts.readOnly;
-    const status = cluster?.remotes?.find((each) => each.name === name);
-    return cluster !== undefined && status !== undefined && remoteNeedsAttention(cluster, name)
-      ? remoteStateText(status, output.texts.remoteStatus)
-      : texts.states[state];
-  };
-  const rows = remotes.map((remote) => [
-    remote.name,
-    remote.backup ? `${stateOf(remote)} (${remote.standby ? "standby" : "backup"})` : stateOf(remote),
-    remote.address,
-    remote.stored.files,
-    sizeText(remote.stored.bytes, locale),
-    remote.pending.files,
-    remote.maxBytesPerSecond === 0 ? "-" : `${sizeText(remote.maxBytesPerSecond, locale)}/s`,
-    texts.scrub(remote.scrubRequestsPerDay, sizeText(remote.scrubBytesPerDay, locale)),
-    remote.backupEverySeconds === 0 ? "-" : texts.every(ageText(remote.backupEverySeconds), remote.keepBackups),
-    [
-      remote.historySeconds ? ageText(remote.historySeconds) : texts.historyOff,
-      ...(remote.protection ? [texts.protection.label] : []),
-      ...(remote.history ? [texts.backTo(timeText(remote.history.since)), sizeText(remote.history.bytes, locale)] : []),
-    ].join(", "),
-  ]);
-  output.result(remotes, await output.table(texts.columns, rows));
+async function print(session: Session, stores: readonly (RemoteJson | MirrorJson)[]): Promise<void> {
+  const { output, signal } = session;
+  if (output.isJson) for (const store of stores) output.result(store, "");
+  if (output.isJson || stores.length === 0) return;
+  // The status only adds detail, and a new recovery key must be printed without it too.
+  const cluster = await session
+    .operator()
+    .cluster({ signal })
+    .catch(() => undefined);
+  output.result(stores, await storeTable(stores, cluster, output));
 }
 
 interface PruneOptions extends CommonOptions {

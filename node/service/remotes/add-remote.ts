@@ -1,31 +1,34 @@
 /**
- * Adds a remote: tries the store, commits the record, and then claims the prefix. In this order, a request that breaks
- * off leaves no `owner` object whose key nobody has.
+ * Adds a store: tries it, commits the record, and then claims the prefix. In this order, a request that breaks off
+ * leaves no `owner` object whose key nobody has. The leader claims a mirror, which has the backup's key.
  */
 
 import { hash } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
 import { asExpectedError, DepositoError } from "../../base/errors.ts";
 import { logIndex } from "../../base/ids.ts";
-import type { RemoteRecord, RemoteSettings } from "../../catalog/model/remote-types.ts";
+import type { MirrorSettings, RemoteRecord, RemoteSettings } from "../../catalog/model/remote-types.ts";
 import { defaultHistoryMs, defaultKeepBackups } from "../../catalog/remotes/backups.ts";
-import { mirrorAsRemote, readMirrorByName, readMirrors } from "../../catalog/remotes/mirrors.ts";
-import { readBackupRemote, readRemoteByName, readRemotes } from "../../catalog/remotes/read-remotes.ts";
+import { readBackupRemote } from "../../catalog/remotes/read-remotes.ts";
 import { backupEveryMs } from "../../catalog/remotes/standby.ts";
+import { readLineage } from "../../catalog/tables/lineage.ts";
 import { takeOwnership } from "../../maintenance/remote-ownership.ts";
 import { keyCheckOf, newKeyring } from "../../remote/format/keyring.ts";
 import { formatRecoveryKey } from "../../remote/format/recovery-key.ts";
-import { type Deletion, isFolder, type RemoteCredentials } from "../../remote/types.ts";
+import { relatedOwner } from "../../remote/owner.ts";
+import { type Deletion, isFolder, type RemoteAddress, type RemoteCredentials } from "../../remote/types.ts";
 import type { ServiceOptions } from "../options.ts";
 import { requireConsent } from "../request/consent.ts";
 import { type MembershipContext, proposeOnce } from "../request/propose-once.ts";
-import { findRemote, summaryOf } from "./find-remote.ts";
+import { findRemote, findStore, storeNamed, summaryOf } from "./find-remote.ts";
 import { checkFolder, onDataDisk } from "./folder-remote.ts";
 import { changeOnce, requireUnchanged } from "./operator-request.ts";
+import { requireOwned } from "./ownership.ts";
+import { refuseTakenPlace } from "./place.ts";
 import { requireTokenIfProtected } from "./protection.ts";
 import { requireStandbyFit } from "./standby.ts";
-import { inStep, refuseEnclosingRemote, requireEmpty, tryStore, withDeadline } from "./try-store.ts";
-import type { NewRemote, RemoteOperations, RemotePlace } from "./types.ts";
+import { inStep, refuseEnclosingRemote, requireEmpty, type Trial, tryStore, withDeadline } from "./try-store.ts";
+import type { AddedStore, NewRemote, RemoteOperations } from "./types.ts";
 
 const defaultSettings: RemoteSettings = {
   maxBytesPerSecond: 0,
@@ -37,15 +40,69 @@ const defaultSettings: RemoteSettings = {
 /** `none` exempts a folder. S3 tools give the others a meaning as storage classes. */
 const reservedNames = ["none", "standard", "glacier"];
 
+/** A disk may be connected only once a week, while a bucket should always answer. */
+export function defaultMirrorSettings(address: Pick<RemoteAddress, "url">): MirrorSettings {
+  return { maxBytesPerSecond: 0, copyEveryMs: 5 * 60_000, warnAfterMs: (isFolder(address) ? 10 : 1) * 86_400_000 };
+}
+
+function addressOf(request: Omit<NewRemote, "credentials">): RemoteAddress {
+  const { url, bucket, prefix, region = "us-east-1", addressing, caCertificate } = request;
+  return { url, bucket, prefix, region, addressing, caCertificate: caCertificate || undefined };
+}
+
+/** Tries a new store, and returns its row's place. The store must be empty, unless it has a copy of `backup`. */
+async function admit(options: ServiceOptions, name: string, trial: Trial, backup?: RemoteRecord) {
+  const { address, credentials } = trial;
+  const secrets = await options.remotes.secrets();
+  const keys = backup && (await inStep("open the backup", async () => secrets.openKeys(backup.sealedKeys)));
+  const deletion = await tryStore(options, { ...trial, isThorough: true }, async (store, signal, seen) => {
+    const owner = keys && (await inStep("read the store's owner", () => relatedOwner(store, keys, signal)));
+    const isCopy = readLineage(options.replication.catalog).some(({ clusterId }) => clusterId === owner?.clusterId);
+    if (!isCopy) await requireEmpty(store, signal);
+    await refuseEnclosingRemote(options, trial, signal);
+    return seen;
+  });
+  return { deletion, place: { name, ...address, sealedCredentials: secrets.sealCredentials(credentials) } };
+}
+
+export async function addMirror(
+  options: ServiceOptions,
+  { credentials, ...request }: NewRemote,
+  context: MembershipContext,
+): Promise<AddedStore> {
+  const { replication, clock, logger } = options;
+  const { name, url, bucket, prefix } = request;
+  const address = addressOf(request);
+  const sharesDisk = await checkFolder(options, address, credentials, { ...request, isBackup: true });
+  let deletion: Deletion = { keepsVersions: false };
+  await changeOnce(replication, context, ["add-mirror", request], async () => {
+    const backup = readBackupRemote(replication.catalog);
+    if (backup === undefined)
+      throw new DepositoError(
+        "precondition-failed",
+        "a mirror copies the backup, and there is none: add this store with --backup instead",
+      );
+    requireOwned(backup);
+    requireFreeName(options, name);
+    await refuseTakenPlace(options, address, credentials);
+    requireConsent(context.consent, onDataDisk(address, sharesDisk));
+    const { place, ...tried } = await admit(options, name, { address, credentials }, backup);
+    deletion = tried.deletion;
+    const settings = { ...defaultMirrorSettings(address), ...request.settings };
+    return { type: "add-mirror", place, settings, at: clock.wallMs() };
+  });
+  logger.info({ mirror: name, url, bucket, prefix }, "added a mirror");
+  return { ...summaryOf(replication.catalog, findStore(replication.catalog, name)), ...deletion, sharesDisk };
+}
+
 export async function addRemote(
   options: ServiceOptions,
   { credentials, ...request }: NewRemote,
   context: MembershipContext,
 ): ReturnType<RemoteOperations["add"]> {
   const { replication, remotes, random, logger } = options;
-  const { name, url, bucket, prefix, region = "us-east-1", addressing, caCertificate, isBackup, historyMs } = request;
-  const address = { url, bucket, prefix, region, addressing, caCertificate: caCertificate || undefined };
-  const { isStandby, isProtected } = request;
+  const { name, url, bucket, prefix, isBackup, isStandby, isProtected, historyMs } = request;
+  const address = addressOf(request);
   if (isStandby) requireStandbyFit(request);
   const interval = isStandby && { backupEveryMs: backupEveryMs.standby };
   const settings = { ...defaultSettings, ...interval, ...request.settings };
@@ -57,26 +114,23 @@ export async function addRemote(
   if (repeated && [undefined, repeated.protection !== undefined].includes(isProtected)) {
     const { keys } = await inStep("open the remote", () => remotes.open(repeated));
     const seen = await tryAgain(options, { address, credentials });
-    return { ...summaryOf(replication.catalog, repeated), recoveryKey: formatRecoveryKey(keys), ...seen, sharesDisk };
+    const summary = summaryOf(replication.catalog, { record: repeated });
+    return { ...summary, recoveryKey: formatRecoveryKey(keys), ...seen, sharesDisk };
   }
   let deletion: Deletion | undefined;
   const earlier = await changeOnce(replication, context, ["add-remote", request], async () => {
     if (isBackup) requireNoBackup(options);
     requireFreeName(options, name);
     requireTokenIfProtected(options, context, "adding a remote other than a mirror");
-    refuseOverlap(options, address);
+    await refuseTakenPlace(options, address, credentials);
     requireConsent(context.consent, onDataDisk(address, sharesDisk));
-    deletion = await tryStore(options, { address, credentials, isThorough: true }, async (store, signal, seen) => {
-      await requireEmpty(store, signal);
-      await refuseEnclosingRemote(options, { address, credentials }, signal);
-      return seen;
-    });
+    const { place, ...tried } = await admit(options, name, { address, credentials });
+    deletion = tried.deletion;
     const [secrets, keys] = [await remotes.secrets(), newKeyring(random)];
-    const sealed = { sealedCredentials: secrets.sealCredentials(credentials), sealedKeys: secrets.sealKeys(keys) };
     const getsHistory = isBackup && request.settings?.keepBackups === undefined;
     return {
       type: "add-remote",
-      remote: { name, ...address, ...sealed, keyCheck: keyCheckOf(keys), settings },
+      remote: { ...place, sealedKeys: secrets.sealKeys(keys), keyCheck: keyCheckOf(keys), settings },
       isBackup,
       isStandby,
       isProtected: (isProtected ?? isBackup) || undefined,
@@ -97,7 +151,7 @@ export async function addRemote(
   const { keepsVersions } = deletion ?? (await tryAgain(options, { address, credentials }));
   logger.info({ remote: name, url, bucket, prefix, keepsVersions }, "added a remote");
   return {
-    ...summaryOf(replication.catalog, record),
+    ...summaryOf(replication.catalog, { record }),
     recoveryKey: formatRecoveryKey(remote.keys),
     keepsVersions,
     sharesDisk,
@@ -105,7 +159,7 @@ export async function addRemote(
 }
 
 /** A retry has skipped the trial. It needs the warning too, but it needs the recovery key whatever the store does. */
-async function tryAgain(options: ServiceOptions, trial: Parameters<typeof tryStore>[1]): Promise<Deletion> {
+async function tryAgain(options: ServiceOptions, trial: Trial): Promise<Deletion> {
   const deletion = await tryStore(options, trial, async (_store, _signal, seen) => seen).catch(
     (error: unknown) => void asExpectedError(error),
   );
@@ -158,33 +212,11 @@ async function undo(options: ServiceOptions, record: RemoteRecord): Promise<bool
   return true;
 }
 
-export function requireFreeName({ replication }: ServiceOptions, name: string): void {
+function requireFreeName({ replication }: ServiceOptions, name: string): void {
   const lowerCase = name.toLowerCase();
   const refuse = (cause: string) => new DepositoError("name-taken", `${cause}: choose another name`);
   if (reservedNames.includes(lowerCase)) throw refuse(`${name} has a meaning in rules or as an S3 storage class`);
   if (replication.members().some(({ id }) => id === lowerCase)) throw refuse(`a node is named ${lowerCase}`);
-  if ((readRemoteByName(replication.catalog, name) ?? readMirrorByName(replication.catalog, name)) !== undefined)
+  if (storeNamed(replication.catalog, name) !== undefined)
     throw new DepositoError("name-taken", `a remote is named ${name}: choose another name, or use deposito remote set`);
-}
-
-/** One remote's prefix would list the objects of the other as its own. */
-export function refuseOverlap(
-  { replication }: ServiceOptions,
-  place: RemotePlace,
-  self?: Pick<RemoteRecord, "id">,
-): void {
-  const other = [...readRemotes(replication.catalog), ...readMirrors(replication.catalog).map(mirrorAsRemote)].find(
-    ({ id, url, bucket, prefix }) =>
-      id !== self?.id &&
-      url === place.url &&
-      // Disks that take turns at one path are told apart by their markers.
-      !isFolder(place) &&
-      bucket === place.bucket &&
-      (prefix.startsWith(place.prefix) || place.prefix.startsWith(prefix)),
-  );
-  if (other !== undefined)
-    throw new DepositoError(
-      "remote-unusable",
-      `this prefix overlaps that of the remote ${other.name}: choose another one`,
-    );
 }

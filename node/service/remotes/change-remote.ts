@@ -1,12 +1,12 @@
-/** Changes a remote's address, credentials, settings, key or owner. What could cut the cluster off is tried first. */
+/** Changes a store's address, credentials, settings, key or owner. What could cut the cluster off is tried first. */
 
 import { asExpectedError, DepositoError, hasCode } from "../../base/errors.ts";
 import type { ClusterId } from "../../base/ids.ts";
 import type { CommandOf } from "../../catalog/commands/command-types.ts";
-import type { RemoteBackup, RemoteRecord } from "../../catalog/model/remote-types.ts";
+import { placeOf, type RemoteBackup, type RemoteRecord, type StorePlace } from "../../catalog/model/remote-types.ts";
 import { mayRefer } from "../../catalog/remotes/backups.ts";
 import { readMeta } from "../../catalog/tables/meta.ts";
-import { openOwnedMirror } from "../../maintenance/mirror/open-mirror.ts";
+import { openOwnedMirror, takeOverMirror } from "../../maintenance/mirror/open-mirror.ts";
 import { RemoteContext } from "../../maintenance/remote/context.ts";
 import { compareObjects } from "../../maintenance/remote/inventory.ts";
 import { unknownBackups } from "../../maintenance/remote/unknown.ts";
@@ -20,18 +20,21 @@ import { noPreviousOwner, type Owner, readOwner } from "../../remote/owner.ts";
 import { isFolder, type RemoteCredentials, type RemoteStore } from "../../remote/types.ts";
 import type { ServiceOptions } from "../options.ts";
 import { type Consequence, requireConsent } from "../request/consent.ts";
-import { type MembershipContext, proposeOnce } from "../request/propose-once.ts";
-import { refuseOverlap } from "./add-remote.ts";
-import { findRemote, summaryOf } from "./find-remote.ts";
+import { proposeOnce } from "../request/propose-once.ts";
+import { findStore, summaryOf } from "./find-remote.ts";
 import { checkFolder, onDataDisk } from "./folder-remote.ts";
 import { shortenedReach } from "./history.ts";
-import { changeOnce, requireUnchanged } from "./operator-request.ts";
+import { changeOnce, notApplicable, requireUnchanged } from "./operator-request.ts";
+import { refuseTakenPlace } from "./place.ts";
 import { protectionFields, requireTokenIfProtected } from "./protection.ts";
 import { standbyFields } from "./standby.ts";
-import { inStep, tryStore, withDeadline } from "./try-store.ts";
-import type { RemoteChange, RemoteOperations } from "./types.ts";
+import { inStep, requireEmpty, tryStore, withDeadline } from "./try-store.ts";
+import type { RemoteChange, RemoteOperations, Store, StoreContext } from "./types.ts";
 
-type Tried = Omit<CommandOf<"set-remote">, "type" | "remoteId"> & { readonly consequences?: readonly Consequence[] };
+type Tried = Omit<CommandOf<"set-remote">, "type" | "remoteId"> & {
+  readonly consequences?: readonly Consequence[];
+  readonly place?: StorePlace;
+};
 
 const comparisonMs = 10_000;
 /** The record's own credentials may be the ones that the request replaces. */
@@ -41,42 +44,35 @@ export async function changeRemote(
   options: ServiceOptions,
   name: string,
   change: RemoteChange,
-  context: MembershipContext,
+  context: StoreContext,
 ): ReturnType<RemoteOperations["set"]> {
   const { replication, remotes, clock, logger } = options;
-  const {
-    settings: _,
-    isStandby: __,
-    isHandingOver: ___,
-    historyMs,
-    isProtected,
-    acknowledgesLoss,
-    ...others
-  } = change;
+  const { settings, isStandby: _, isHandingOver: __, historyMs, isProtected, acknowledgesLoss, ...others } = change;
   const { credentials, rotateKey, takeOver } = others;
-  const fingerprint = ["set-remote", name, { ...change, credentials: credentials !== undefined }];
+  const hasCredentials = { credentials: credentials !== undefined };
+  const fingerprint = context.onlyMirrors
+    ? ["set-mirror", name, settings, { ...others, ...hasCredentials }]
+    : ["set-remote", name, { ...change, ...hasCredentials }];
   const earlier = await changeOnce(replication, context, fingerprint, async () => {
-    const before = findRemote(replication.catalog, name);
+    const store = findStore(replication.catalog, name, context);
+    const { record: before, mirror } = store;
+    requireApplicable(store, change);
     if (rotateKey) requireTokenIfProtected(options, context, "a new recovery key");
+    // The new host would get requests that are signed with the store's key, and could pass them on.
     if (change.address !== undefined) requireTokenIfProtected(options, context, "a new address");
     const protection = protectionFields(options, isProtected);
     const standby = await standbyFields(options, before, change);
     const needsTrial = Object.values(others).some((value) => value !== undefined);
-    const { consequences = [], ...tried } = needsTrial ? await tryChange(options, before, change) : {};
+    const { consequences = [], place, ...tried } = needsTrial ? await tryChange(options, store, change) : {};
     const shortened = shortenedReach(before, { ...standby.settings, historyMs }, clock.wallMs());
     requireConsent(context.consent, [...consequences, ...shortened]);
-    return {
-      type: "set-remote",
-      remoteId: before.id,
-      ...standby,
-      ...protection,
-      historyMs,
-      acknowledgesLoss,
-      ...tried,
-    };
+    const fields = { ...standby, ...protection, historyMs, acknowledgesLoss, ...tried };
+    if (mirror === undefined) return { type: "set-remote", remoteId: before.id, ...fields };
+    const changed = { settings: { ...mirror.settings, ...settings }, ...(place && { place }) };
+    return { type: "set-mirror", mirrorId: mirror.id, seen: mirror.changedBy, ...changed };
   });
-  const record = findRemote(replication.catalog, name);
-  const summary = summaryOf(replication.catalog, record);
+  const summary = summaryOf(replication.catalog, findStore(replication.catalog, name, context));
+  const { record } = summary;
   if (!rotateKey && !takeOver) return summary;
   if (rotateKey) requireUnchanged(record, earlier);
   const remote = await inStep("open the remote", () => remotes.open(record));
@@ -84,6 +80,7 @@ export async function changeRemote(
   const claim = inStep("write the remote's owner", () =>
     withDeadline(options, async (signal) => {
       if (!takeOver) return void (await openOwned(options, record.id, signal));
+      if (summary.mirror) return await takeOverMirror(options, summary, signal);
       await takeOwnership(options, record.id, signal);
       await endTakeOver(options, record);
       keptBackups = (await unknownBackups(new RemoteContext(options, record, signal), remote.store)).length;
@@ -100,6 +97,21 @@ export async function changeRemote(
   };
 }
 
+const periods = ["copyEveryMs", "warnAfterMs"];
+const placeFields = ["address", "region", "addressing", "caCertificate", "credentials"];
+const mirrorFields = [...placeFields, ...periods, "takeOver", "maxBytesPerSecond"];
+
+function requireApplicable({ record: { name }, backup }: Store, { settings, ...change }: RemoteChange): void {
+  const given = Object.entries({ ...change, ...settings }).flatMap(([key, value]) => (value === undefined ? [] : key));
+  if (backup === undefined && given.some((key) => periods.includes(key)))
+    throw notApplicable(name, "only a mirror has --copy-every and --warn-after");
+  if (backup !== undefined && given.some((key) => !mirrorFields.includes(key)))
+    throw notApplicable(
+      name,
+      `a mirror has only an address, credentials, --take-over, --limit-rate, --copy-every and --warn-after. Set the rest on ${backup.name}`,
+    );
+}
+
 /** Only the old recovery key opens a mirror until its `owner` has the new one. */
 async function rekeyMirrors(options: ServiceOptions, record: RemoteRecord): Promise<void> {
   for (const { id } of record.mirrors ?? [])
@@ -112,7 +124,8 @@ async function endTakeOver({ replication }: ServiceOptions, { id: remoteId }: Re
 }
 
 /** Returns the command's fields, which apply only to the record as it was tried. */
-async function tryChange(options: ServiceOptions, before: RemoteRecord, change: RemoteChange): Promise<Tried> {
+async function tryChange(options: ServiceOptions, changed: Store, change: RemoteChange): Promise<Tried> {
+  const { record: before, mirror } = changed;
   const { replication, remotes, random } = options;
   const { address, region = before.region, addressing = before.addressing, rotateKey, takeOver } = change;
   const secrets = await remotes.secrets();
@@ -120,8 +133,8 @@ async function tryChange(options: ServiceOptions, before: RemoteRecord, change: 
     keys: secrets.openKeys(before.sealedKeys),
     credentials: change.credentials ?? secrets.openCredentials(before.sealedCredentials),
   }));
-  if (address !== undefined) refuseOverlap(options, address, before);
-  const consequences = await checkChangedFolder(options, before, change, credentials);
+  if (address !== undefined) await refuseTakenPlace(options, address, credentials, before);
+  const consequences = await checkChangedFolder(options, changed, change, credentials);
   const newCertificate = address !== undefined && isFolder(address) ? "" : change.caCertificate;
   const caCertificate = (newCertificate ?? before.caCertificate) || undefined;
   const trial = {
@@ -132,25 +145,31 @@ async function tryChange(options: ServiceOptions, before: RemoteRecord, change: 
     isThorough: (change.credentials ?? address) !== undefined,
   };
   const owner = await tryStore(options, trial, async (store, signal) => {
-    if ((address ?? takeOver ?? rotateKey) === undefined) return undefined;
+    if (address === undefined && (mirror !== undefined || (takeOver ?? rotateKey) === undefined)) return undefined;
     const found = await inStep("read the remote's owner", () => findOwner(store, keys, signal));
-    if (address !== undefined && found !== undefined && change.acceptLoss !== true)
+    if (address === undefined) return found;
+    // A mirror that counts no point yet may start anew.
+    if (found === undefined && mirror?.backups.length === 0) await requireEmpty(store, signal);
+    else if (found === undefined)
+      throw new DepositoError("remote-unusable", "the remote's objects are not at this address: copy them there first");
+    // The leader copies what a mirror lacks.
+    else if (mirror === undefined && change.acceptLoss !== true)
       await requireComplete(new RemoteContext(options, before, signal), store);
     return found;
   });
-  if (address !== undefined && owner === undefined)
-    throw new DepositoError("remote-unusable", "the remote's objects are not at this address: copy them there first");
   const { clusterId } = readMeta(replication.catalog);
   if (rotateKey && !takeOver) await requireOwnedForRotation(options, before, owner, clusterId);
   const newKeys = rotateKey && rotateKeyring(keys, random);
+  const sealed = change.credentials && { sealedCredentials: secrets.sealCredentials(credentials) };
   return {
     consequences,
+    place: placeOf({ ...trial.address, ...sealed }),
     seen: before.changedBy,
     ...address,
     region,
     addressing,
     caCertificate: newCertificate,
-    ...(change.credentials && { sealedCredentials: secrets.sealCredentials(credentials) }),
+    ...sealed,
     ...(newKeys && { sealedKeys: secrets.sealKeys(newKeys), keyCheck: keyCheckOf(newKeys) }),
     ...(takeOver && { takeOverFrom: owner && owner.clusterId !== clusterId ? owner.clusterId : noPreviousOwner }),
   };
@@ -158,13 +177,13 @@ async function tryChange(options: ServiceOptions, before: RemoteRecord, change: 
 
 async function checkChangedFolder(
   options: ServiceOptions,
-  before: RemoteRecord,
+  { record: before, mirror }: Store,
   change: RemoteChange,
   credentials: RemoteCredentials,
 ): Promise<readonly Consequence[]> {
   const { address } = change;
   if ((address ?? change.credentials ?? change.region ?? change.addressing) === undefined) return [];
-  const isBackup = before.isBackup || isFolder(before);
+  const isBackup = before.isBackup || isFolder(before) || mirror !== undefined;
   const sharesDisk = await checkFolder(options, { ...before, ...address }, credentials, { ...change, isBackup });
   return address === undefined ? [] : onDataDisk(address, sharesDisk);
 }

@@ -1,49 +1,61 @@
-/** Looks up remotes in the local catalog. */
+/** Looks up stores in the local catalog: the backup, cold storage and mirrors. */
 
 import { DepositoError } from "../../base/errors.ts";
 import type { RemoteRecord } from "../../catalog/model/remote-types.ts";
 import type { CatalogView } from "../../catalog/model/types.ts";
-import { type FoundMirror, readMirrorByName, readMirrors } from "../../catalog/remotes/mirrors.ts";
+import { mirrorAsRemote, readMirrors } from "../../catalog/remotes/mirrors.ts";
 import { isDetaching } from "../../catalog/remotes/protection.ts";
-import { readRemoteByName, readRemotes, readRemoteTotals } from "../../catalog/remotes/read-remotes.ts";
+import { readRemotes, readRemoteTotals } from "../../catalog/remotes/read-remotes.ts";
 import { describeHistory } from "../cluster/remote-status.ts";
-import type { RemoteSummary } from "./types.ts";
+import type { RemoteSummary, Store, StoreContext } from "./types.ts";
+
+export function listStores(catalog: CatalogView, { onlyMirrors }: StoreContext = {}): readonly Store[] {
+  const mirrors = readMirrors(catalog).map((found) => ({ ...found, record: mirrorAsRemote(found) }));
+  return onlyMirrors ? mirrors : [...readRemotes(catalog).map((record) => ({ record })), ...mirrors];
+}
+
+export function storeNamed(catalog: CatalogView, name: string, context?: StoreContext): Store | undefined {
+  return listStores(catalog, context).find(({ record }) => record.name.toLowerCase() === name.toLowerCase());
+}
 
 /** @throws {DepositoError} `remote-unknown`, which lists the names */
+export function findStore(catalog: CatalogView, name: string, context: StoreContext = {}): Store {
+  const store = storeNamed(catalog, name, context);
+  if (store !== undefined) return store;
+  const names = listStores(catalog, context).map(({ record }) => record);
+  throw unknownName(name, names, context);
+}
+
+/** For what a mirror cannot do. @throws {DepositoError} `remote-unknown` */
 export function findRemote(catalog: CatalogView, name: string): RemoteRecord {
-  const remote = readRemoteByName(catalog, name);
-  if (remote !== undefined) return remote;
-  const found = readMirrorByName(catalog, name);
-  if (found !== undefined)
-    throw new DepositoError(
-      "remote-unknown",
-      `${found.mirror.name} is a mirror, which only follows the backup: name ${found.backup.name} instead`,
-    );
-  const names = readRemotes(catalog).map((each) => each.name);
-  const others =
-    names.length === 0 ? "an operator adds one with deposito remote add" : `use one of ${names.join(", ")}`;
-  throw new DepositoError("remote-unknown", `no remote is named '${name.slice(0, 64)}': ${others}`);
+  const store = storeNamed(catalog, name);
+  if (store === undefined) throw unknownName(name, readRemotes(catalog));
+  if (store.mirror === undefined) return store.record;
+  throw new DepositoError(
+    "remote-unknown",
+    `${store.mirror.name} is a mirror, which only follows the backup: name ${store.backup.name} instead`,
+  );
 }
 
-/** @throws {DepositoError} `remote-unknown`, which lists the names */
-export function findMirror(catalog: CatalogView, name: string): FoundMirror {
-  const found = readMirrorByName(catalog, name);
-  if (found !== undefined) return found;
-  const names = readMirrors(catalog).map(({ mirror }) => mirror.name);
-  const others = names.length === 0 ? "add one with deposito remote add --mirror" : `use one of ${names.join(", ")}`;
-  throw new DepositoError("remote-unknown", `no mirror is named '${name.slice(0, 64)}': ${others}`);
+function unknownName(name: string, known: readonly RemoteRecord[], { onlyMirrors }: StoreContext = {}): DepositoError {
+  const [kind, flag] = onlyMirrors ? ["mirror", " --mirror"] : ["remote", ""];
+  const names = known.map((each) => each.name).join(", ");
+  const others = names === "" ? `an operator adds one with deposito remote add${flag}` : `use one of ${names}`;
+  return new DepositoError("remote-unknown", `no ${kind} is named '${name.slice(0, 64)}': ${others}`);
 }
 
-export function summaryOf(catalog: CatalogView, record: RemoteRecord): RemoteSummary {
+export function summaryOf(catalog: CatalogView, store: Store): RemoteSummary {
+  const { record } = store;
   const totals = readRemoteTotals(catalog, record.id);
   return {
-    record,
+    ...store,
     stored: { files: totals.presentFiles + totals.leavingFiles, bytes: totals.presentBytes + totals.leavingBytes },
     pending: { files: totals.missingFiles, bytes: totals.missingBytes },
     history: describeHistory(record, totals),
-    leavesObjects:
-      (record.isForeign ?? record.isReadOnly ?? record.unknown) !== undefined ||
-      isDetaching(catalog, record) ||
-      readRemotes(catalog).some(({ unknown }) => (unknown?.backups ?? 0) > 0),
+    leavesObjects: store.mirror
+      ? store.mirror.unknownBackups !== undefined
+      : (record.isForeign ?? record.isReadOnly ?? record.unknown) !== undefined ||
+        isDetaching(catalog, record) ||
+        readRemotes(catalog).some(({ unknown }) => (unknown?.backups ?? 0) > 0),
   };
 }

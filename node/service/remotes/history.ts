@@ -10,14 +10,13 @@ import {
   listedBackups,
   policyOf,
 } from "../../catalog/remotes/backups.ts";
-import { mirrorAsRemote, readMirrorByName } from "../../catalog/remotes/mirrors.ts";
 import { backupEveryMs } from "../../catalog/remotes/standby.ts";
 import { expireBackups } from "../../maintenance/remote-backup/expire.ts";
 import { applyPolicy, keptBackups, reasonsToKeep } from "../../maintenance/remote-backup/retention.ts";
 import { requireUnshared } from "../../maintenance/remote-ownership.ts";
 import type { ServiceOptions } from "../options.ts";
 import { type Consequence, consequence } from "../request/consent.ts";
-import { findRemote } from "./find-remote.ts";
+import { findRemote, findStore } from "./find-remote.ts";
 import { requireUnprotected } from "./protection.ts";
 import { inStep } from "./try-store.ts";
 import type { BackupList, ForgetRequest, Retention } from "./types.ts";
@@ -29,18 +28,13 @@ export async function listBackups(
 ): Promise<BackupList> {
   await replication.barrier();
   const nowMs = clock.wallMs();
-  const found = readMirrorByName(replication.catalog, name);
-  if (found !== undefined) {
-    const mirror = mirrorAsRemote(found);
-    const reasons = new Map([...reasonsToKeep(found.backup, nowMs)].map(([{ id }, why]) => [id, why]));
-    return { ...listOf(mirror, listedBackups(mirror)), reasons };
-  }
-  const record = findRemote(replication.catalog, name);
-  const reasons = reasonsToKeep(record, nowMs);
+  // A mirror keeps a point for the backup's reasons.
+  const { record, backup: source = record } = findStore(replication.catalog, name);
+  const reasons = reasonsToKeep(source, nowMs);
   return {
     ...listOf(record, listedBackups(record)),
-    reasons: new Map(record.backups.map((backup) => [backup.id, reasons.get(backup) ?? []])),
-    expiringIds: expiringBackups(record, retention, nowMs).map(({ id }) => id),
+    reasons: new Map(source.backups.map((backup) => [backup.id, reasons.get(backup) ?? []])),
+    expiringIds: expiringBackups(source, retention, nowMs).map(({ id }) => id),
   };
 }
 

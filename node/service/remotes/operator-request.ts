@@ -53,3 +53,8 @@ export function requireUnchanged({ name, changedBy }: RemoteRecord, earlierIndex
       `this request succeeded earlier, and ${name} has changed since: get a new recovery key with deposito remote set ${name} --rotate-key`,
     );
 }
+
+/** The command recognizes the first words, and reports wrong usage. */
+export function notApplicable(name: string, reason: string): DepositoError {
+  return new DepositoError("invalid-request", `an option does not apply to ${name}: ${reason}`);
+}

@@ -1,4 +1,4 @@
-/** Starts and cancels the removal of a remote, and reports what it takes. The leader carries it out. */
+/** Starts and cancels the removal of a store, and reports what it takes. The leader carries it out. */
 
 import { DepositoError } from "../../base/errors.ts";
 import type { ClientId } from "../../base/ids.ts";
@@ -8,8 +8,9 @@ import { hasFeature } from "../../catalog/model/level.ts";
 import type { RemoteRecord } from "../../catalog/model/remote-types.ts";
 import { storingMembers } from "../../catalog/placement/members.ts";
 import { isFinished } from "../../catalog/remotes/backups.ts";
+import type { FoundMirror } from "../../catalog/remotes/mirrors.ts";
 import { readProtected } from "../../catalog/remotes/protection.ts";
-import { readRemote, readRemoteByName, readRemotes, readRemoteTotals } from "../../catalog/remotes/read-remotes.ts";
+import { readRemotes, readRemoteTotals } from "../../catalog/remotes/read-remotes.ts";
 import { prefixRange, table } from "../../catalog/tables/key-space.ts";
 import { textAfterClient } from "../../catalog/tables/keys.ts";
 import { type Row, readLevel } from "../../catalog/tables/read-rows.ts";
@@ -17,12 +18,12 @@ import { usableBytesOf } from "../../maintenance/disk/capacity.ts";
 import { throttledScan } from "../../maintenance/holder/throttled-scan.ts";
 import type { ServiceOptions } from "../options.ts";
 import { type Consequence, consequence, requireConsent } from "../request/consent.ts";
-import type { MembershipContext } from "../request/propose-once.ts";
-import { findRemote, summaryOf } from "./find-remote.ts";
+import { findStore, listStores, storeNamed, summaryOf } from "./find-remote.ts";
 import { pointsDeleted } from "./history.ts";
-import { changeOnce } from "./operator-request.ts";
+import { changeOnce, notApplicable } from "./operator-request.ts";
+import { requireOwned, requireUncontested } from "./ownership.ts";
 import { protectionFields, requireTokenIfProtected, requireUnprotected } from "./protection.ts";
-import type { RemoteSummary, Removal, RemovalRequest } from "./types.ts";
+import type { RemoteSummary, Removal, RemovalRequest, Store, StoreContext } from "./types.ts";
 
 const maxListedRules = 100;
 
@@ -30,31 +31,54 @@ export async function removeRemote(options: ServiceOptions, name: string, reques
   const { replication, logger } = options;
   const { isDryRun = false, acceptLoss = false, deletesObjects = false } = request;
   await replication.barrier();
-  const record = isDryRun ? findRemote(replication.catalog, name) : readRemoteByName(replication.catalog, name);
-  if (record !== undefined) requireRemovable(options, record, request);
-  // Without a record, only the retry of a removal that has finished gets a response.
-  const removal = record === undefined ? emptyRemoval(name) : await describeRemoval(options, record, request);
+  const store = (isDryRun ? findStore : storeNamed)(replication.catalog, name, request);
+  if (store !== undefined) requireRemovable(options, store, request);
+  // Without a store, only the retry of a removal that has finished gets a response.
+  const removal = store === undefined ? emptyRemoval(name) : await describeRemoval(options, store, request);
   if (isDryRun) return removal;
-  const fingerprint = ["remove-remote", name, acceptLoss, ...(deletesObjects ? ["delete"] : [])];
+  const fingerprint = request.onlyMirrors
+    ? ["set-mirror", name, "remove", deletesObjects]
+    : ["remove-remote", name, acceptLoss, ...(deletesObjects ? ["delete"] : [])];
   await changeOnce(replication, request, fingerprint, () => {
-    const { id: remoteId, state } = findRemote(replication.catalog, name);
+    const { record, mirror } = findStore(replication.catalog, name, request);
+    const { id: remoteId, state } = record;
     if (acceptLoss || state === "lost")
       return { type: "forget-remote", remoteId, acceptLoss: true, ...protectionFields(options) };
     requireSpace(removal);
-    requireConsent(request.consent, removal.consequences);
+    // The route for mirrors deletes only copies, and only those that it names.
+    if (!request.onlyMirrors) requireConsent(request.consent, removal.consequences);
+    if (mirror !== undefined)
+      return { type: "set-mirror", mirrorId: mirror.id, request: deletesObjects ? "empty" : "remove" };
     const isDetaching = !deletesObjects && canDetach(options);
     return { type: "set-remote", remoteId, state: "draining", ...(isDetaching && { isDetaching }) };
   });
   if (acceptLoss) logger.warn({ remote: name, lostFiles: removal.onlyThere.files }, "gave up a remote");
-  else logger.info({ remote: name, deletesObjects }, "draining a remote");
-  return { ...removal, state: (record && readRemote(replication.catalog, record.id)?.state) ?? "removed" };
+  else logger.info({ remote: name, deletesObjects }, "removing a remote");
+  const after = listStores(replication.catalog).find(({ record }) => record.id === store?.record.id);
+  return { ...removal, state: after === undefined ? "removed" : stateOf(after) };
+}
+
+function stateOf({ record, mirror }: Store): RemoteRecord["state"] {
+  return mirror?.state === "emptying" ? "draining" : record.state;
 }
 
 function canDetach({ replication }: ServiceOptions): boolean {
   return hasFeature(readLevel(replication.catalog), "harmlessRemovals");
 }
 
-function requireRemovable(options: ServiceOptions, record: RemoteRecord, request: RemovalRequest): void {
+function mayDetach(options: ServiceOptions): boolean {
+  return canDetach(options) || readProtected(options.replication.catalog) !== undefined;
+}
+
+function requireRemovable(options: ServiceOptions, { record, backup }: Store, request: RemovalRequest): void {
+  if (backup !== undefined) {
+    if (request.acceptLoss)
+      throw notApplicable(record.name, "removing a mirror loses no file, so leave out --accept-data-loss");
+    if (!request.deletesObjects) return;
+    requireUnprotected(backup);
+    requireOwned(backup);
+    return requireUncontested(record);
+  }
   // The protection goes with its remote.
   if (record.protection !== undefined) requireTokenIfProtected(options, request, "removing it");
   if (request.acceptLoss || record.state === "lost") return;
@@ -106,17 +130,19 @@ function mayNeed(store: RemoteRecord, other: RemoteRecord): boolean {
   return store.backups.some(({ index }) => index > other.id);
 }
 
-export async function cancelRemoval(
+export async function cancelChange(
   { replication }: ServiceOptions,
   name: string,
-  context: MembershipContext,
+  context: StoreContext,
 ): Promise<RemoteSummary> {
-  await changeOnce(replication, context, ["keep-remote", name], () => ({
-    type: "set-remote",
-    remoteId: findRemote(replication.catalog, name).id,
-    state: "active",
-  }));
-  return summaryOf(replication.catalog, findRemote(replication.catalog, name));
+  const fingerprint = context.onlyMirrors ? ["set-mirror", name, "cancel"] : ["keep-remote", name];
+  await changeOnce(replication, context, fingerprint, () => {
+    const { record, mirror } = findStore(replication.catalog, name, context);
+    return mirror === undefined
+      ? { type: "set-remote", remoteId: record.id, state: "active" }
+      : { type: "set-mirror", mirrorId: mirror.id, request: "cancel" };
+  });
+  return summaryOf(replication.catalog, findStore(replication.catalog, name, context));
 }
 
 function emptyRemoval(name: string): Removal {
@@ -134,15 +160,28 @@ function emptyRemoval(name: string): Removal {
   };
 }
 
-async function describeRemoval(
-  options: ServiceOptions,
-  record: RemoteRecord,
-  request: RemovalRequest,
-): Promise<Removal> {
+/** No file and no rule names a mirror. */
+function describeMirrorRemoval(store: Store & FoundMirror, { deletesObjects }: RemovalRequest): Removal {
+  const { name, backups, unknownBackups } = store.mirror;
+  return {
+    ...emptyRemoval(name),
+    state: stateOf(store),
+    mirrorOf: store.backup.name,
+    backups: backups.length,
+    leavesObjects: !deletesObjects || unknownBackups !== undefined,
+    ...(deletesObjects ? { consequences: pointsDeleted(name, backups) } : { detaches: true }),
+  };
+}
+
+async function describeRemoval(options: ServiceOptions, store: Store, request: RemovalRequest): Promise<Removal> {
+  if (store.mirror !== undefined) return describeMirrorRemoval(store, request);
   const { replication, gossip, self, limits } = options;
+  const { record } = store;
   const totals = readRemoteTotals(replication.catalog, record.id);
   // An earlier request may have chosen otherwise.
-  const { stored, leavesObjects, history } = summaryOf(replication.catalog, { ...record, isDetaching: undefined });
+  const { stored, leavesObjects, history } = summaryOf(replication.catalog, {
+    record: { ...record, isDetaching: undefined },
+  });
   const nodes = storingMembers(replication.members());
   let freeBytes = 0;
   let assignedBytes = 0;
@@ -153,7 +192,7 @@ async function describeRemoval(
     freeBytes += Math.max(0, usableBytesOf(free ?? 0, limits));
     assignedBytes += replication.totals().nodes.get(id)?.missingBytes ?? 0;
   }
-  const detaches = !request.deletesObjects && (canDetach(options) || readProtected(replication.catalog) !== undefined);
+  const detaches = !request.deletesObjects && mayDetach(options);
   const others = readRemotes(replication.catalog).filter(({ id }) => id !== record.id);
   const removal: Omit<Removal, "consequences"> = {
     name: record.name,

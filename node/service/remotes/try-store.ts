@@ -54,7 +54,7 @@ export async function withDeadline<T>(
   }
 }
 
-interface Trial {
+export interface Trial {
   readonly address: RemoteAddress;
   readonly credentials: RemoteCredentials;
   /** A store that has filled up still has replicas to read, so it must be able to get new credentials. */

@@ -15,7 +15,15 @@ import type { MembershipContext } from "../request/propose-once.ts";
 
 export type RemoteName = Pick<RemoteRecord, "id" | "name" | "state">;
 export type RemotePlace = Pick<RemoteRecord, "url" | "bucket" | "prefix">;
-export type SettingsChange = Partial<RemoteSettings>;
+export type SettingsChange = Partial<RemoteSettings & MirrorSettings>;
+
+/** The backup, cold storage or a mirror. A mirror's `record` shows it as a remote without files. */
+export type Store = { readonly record: RemoteRecord } & (FoundMirror | Partial<Record<keyof FoundMirror, undefined>>);
+
+export interface StoreContext extends MembershipContext {
+  /** The request names a mirror, so it finds no other store. Its retries have ids of their own. */
+  readonly onlyMirrors?: true;
+}
 
 export interface ConnectionChange extends Pick<RemoteRecord, "addressing"> {
   readonly region?: string | undefined;
@@ -52,15 +60,16 @@ export interface RemoteChange extends ConnectionChange {
   readonly settings?: SettingsChange;
 }
 
-export interface RemoteSummary {
-  readonly record: RemoteRecord;
+export type RemoteSummary = Store & {
   /** Files and versions that have a replica there, and those that wait for their upload. */
   readonly stored: FilesAtStake;
   readonly pending: FilesAtStake;
   readonly history: History | undefined;
   /** Whether a removal leaves objects there: another cluster owns them, they are unknown, or a backup may need them. */
   readonly leavesObjects: boolean;
-}
+};
+
+export type AddedStore = RemoteSummary & Deletion & { readonly sharesDisk: boolean };
 
 export interface KeyRotation {
   readonly recoveryKey: string;
@@ -68,7 +77,7 @@ export interface KeyRotation {
   readonly needsOldKey?: true;
 }
 
-export interface RemovalRequest extends MembershipContext {
+export interface RemovalRequest extends StoreContext {
   readonly isDryRun?: boolean;
   readonly acceptLoss?: boolean;
   /** Otherwise the store keeps its objects and backups. */
@@ -80,6 +89,7 @@ export interface Removal {
   readonly name: string;
   readonly state: RemoteRecord["state"] | "removed";
   readonly backup?: true;
+  readonly mirrorOf?: string;
   readonly stored: FilesAtStake;
   readonly onlyThere: FilesAtStake;
   /** The most space that the nodes need to take the replicas back, and the space that they have. */
@@ -136,44 +146,24 @@ export interface ForgetRequest {
 
 export type { VerifiedPage };
 
-export interface NewMirror extends RemotePlace, ConnectionChange {
-  readonly name: string;
-  readonly credentials: RemoteCredentials;
-  readonly settings?: Partial<MirrorSettings>;
-}
-
-export interface MirrorChange extends ConnectionChange {
-  readonly address?: RemotePlace | undefined;
-  readonly credentials?: RemoteCredentials | undefined;
-  readonly settings?: Partial<MirrorSettings>;
-}
-
 export interface PromotionRequest extends MembershipContext {
   readonly isStandby?: boolean;
   /** Switches at once, without what the mirror has not copied yet. For a backup that is gone for good. */
   readonly acceptLoss?: boolean;
 }
 
-/** For operators. They pass the read barrier, and throw as `RemoteOperations` do. */
-export interface MirrorOperations {
-  list(): Promise<readonly FoundMirror[]>;
+/** The operations for all stores, limited to mirrors, and those that only a mirror has. */
+interface MirrorOperations extends Pick<RemoteOperations, "list" | "set" | "remove" | "cancel"> {
   /** @throws `name-taken`, `node-mismatch`, `precondition-failed` */
-  add(
-    mirror: NewMirror,
-    context?: MembershipContext,
-  ): Promise<FoundMirror & Deletion & { readonly sharesDisk: boolean }>;
-  set(name: string, change: MirrorChange, context?: MembershipContext): Promise<FoundMirror>;
-  /** With `deletesObjects`, the leader empties the mirror first. */
-  remove(name: string, request?: MembershipContext & { readonly deletesObjects?: boolean }): Promise<void>;
+  add(mirror: NewRemote, context?: MembershipContext): Promise<AddedStore>;
   /** Returns the mirror until the leader has switched, and then undefined. It can be repeated. */
   promote(name: string, request?: PromotionRequest): Promise<FoundMirror | undefined>;
-  /** Ends a promotion or an emptying. */
-  cancel(name: string, context?: MembershipContext): Promise<FoundMirror>;
 }
 
 /**
- * All but the first two are for operators, and pass the read barrier. Names ignore case. Operations throw
- * `remote-unknown` for a wrong name, and `remote-unusable` if the store fails.
+ * All but the first two are for operators, and pass the read barrier. Names ignore case, and all but `resolve`, `forget`
+ * and `backUp` take a mirror's too. Operations throw `remote-unknown` for a wrong name, and `remote-unusable` if the
+ * store fails.
  */
 export interface RemoteOperations {
   /** The remotes that a rule or a storage class can name, which the backup is not. */
@@ -183,21 +173,18 @@ export interface RemoteOperations {
   list(): Promise<readonly RemoteSummary[]>;
   /** A machine that joins gets the cluster's secret. @throws `forbidden` for a password while a backup is protected */
   allowInvitation(context: MembershipContext): Promise<void>;
-  /** `verify`, `prune` and `backups` take a mirror's name too. */
   readonly mirrors: MirrorOperations;
   /** A retry with the same idempotency key returns the recovery key again. @throws `name-taken`, `node-mismatch` */
-  add(
-    remote: NewRemote,
-    context?: MembershipContext,
-  ): Promise<RemoteSummary & Deletion & { readonly recoveryKey: string; readonly sharesDisk: boolean }>;
+  add(remote: NewRemote, context?: MembershipContext): Promise<AddedStore & { readonly recoveryKey: string }>;
   set(
     name: string,
     change: RemoteChange,
-    context?: MembershipContext,
+    context?: StoreContext,
   ): Promise<RemoteSummary & { readonly rotation?: KeyRotation; readonly keptBackups?: number | undefined }>;
   /** Starts to drain the remote, or gives it up. The leader does the rest. @throws `node-mismatch`, `not-enough-space` */
   remove(name: string, request?: RemovalRequest): Promise<Removal>;
-  cancelRemoval(name: string, context?: MembershipContext): Promise<RemoteSummary>;
+  /** Ends a removal, or a mirror's promotion. */
+  cancel(name: string, context?: StoreContext): Promise<RemoteSummary>;
   /** Checks the replicas after the cursor `after`, for a few seconds. */
   verify(name: string, after: string | undefined, signal: AbortSignal): Promise<VerifiedPage>;
   /** Deletes a page of what the catalog does not know. */

@@ -108,8 +108,8 @@ export async function searchPoints(options: ServiceOptions, request: PointSearch
   try {
     const found = isListable(prefix) ? await findFiles(options, request, points) : { files: [], next: undefined };
     const unknownPoints: UnknownPoint[] = [];
-    for (const remote of after === undefined ? readRemotes(replication.catalog) : [])
-      unknownPoints.push(...(await readUnknownPoints(options, remote, signal)));
+    for (const record of after === undefined ? readRemotes(replication.catalog) : [])
+      unknownPoints.push(...(await readUnknownPoints(options, { record }, signal)));
     // A point that was thinned meanwhile is not damaged.
     const kept = new Set(listPoints(replication.catalog, grant).map(({ id }) => id));
     return { ...found, points: points.filter(({ id }) => kept.has(id)), unknownPoints };

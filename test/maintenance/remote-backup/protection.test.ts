@@ -73,7 +73,7 @@ async function withstand(t: TestContext, seed: number, isProtected: boolean): Pr
     () => remotes.mirrors.set(otherName(), { address: address() }),
     () => remotes.mirrors.remove(otherName(), { deletesObjects: random.happens(0.7) }),
     () => remotes.mirrors.promote(otherName(), { ...accepted, acceptLoss: random.happens(0.5) }),
-    () => remotes.cancelRemoval(backupName()),
+    () => remotes.cancel(backupName()),
     () => remotes.add({ ...place(anyName()), isBackup: true, historyMs: 0 }),
     // This one store is the intruder's, who can also fill the others.
     async () => {

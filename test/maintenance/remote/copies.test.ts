@@ -55,7 +55,7 @@ test("Copies: after an election, a removal and a prune wait until a copy has had
   const pruned = far.prune();
   await far.pass(objectionMs - 1000);
   assert.deepEqual(far.stored(), before);
-  await far.service.remotes.cancelRemoval("offsite");
+  await far.service.remotes.cancel("offsite");
   await far.cluster.until(() => far.stored().length < before.length, "the wait is over");
   await pruned;
   await far.service.remotes.remove("offsite", emptying);

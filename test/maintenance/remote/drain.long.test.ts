@@ -65,7 +65,7 @@ test("Drain: after a cancellation the remote is used again", async (t) => {
   far.store.beforeCall = async ({ method, key }) => {
     if (method !== "delete" || key !== "owner") return;
     far.store.beforeCall = undefined;
-    await far.service.remotes.cancelRemoval("offsite");
+    await far.service.remotes.cancel("offsite");
     await followRules(far, "far/file");
   };
   await far.service.remotes.remove("offsite", emptying);
@@ -138,6 +138,6 @@ for (const state of ["full", "being removed"])
     await far.pass(20_000);
     assert.equal(far.dataKeys().length, 1);
     far.cluster.remote.faults.clear();
-    await remotes.cancelRemoval("other");
+    await remotes.cancel("other");
     await far.cluster.until(() => far.record() === undefined, "the remote is forgotten");
   });

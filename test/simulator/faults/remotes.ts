@@ -108,7 +108,7 @@ export const drainRemote: Fault = {
     const { name } = random.pick(world.buckets);
     operate(world, random, ({ remotes }) => remotes.remove(name, { deletesObjects: true, consent: "all" }));
     return () => {
-      if (random.happens(0.8)) operate(world, random, ({ remotes }) => remotes.cancelRemoval(name));
+      if (random.happens(0.8)) operate(world, random, ({ remotes }) => remotes.cancel(name));
     };
   },
 };

@@ -9,10 +9,13 @@ import {
   type RemoteAddress,
 } from "../../../../../client/base/remote-address.ts";
 import {
+  type AddedRemote,
+  type AddRemoteRequest,
   addedRemote,
   addRemoteRequest,
   backupList,
   backupSelection,
+  type ChangedRemote,
   changedRemote,
   type PruningPage,
   type RemoteBackup,
@@ -31,8 +34,16 @@ import {
 } from "../../../../../client/wire/remotes.ts";
 import { editQuery, flag } from "../../../../../client/wire.ts";
 import { DepositoError } from "../../../../base/errors.ts";
-import type { ConnectionChange, RemoteSummary, SettingsChange } from "../../../../service/remotes/types.ts";
+import type {
+  AddedStore,
+  ConnectionChange,
+  NewRemote,
+  RemoteOperations,
+  RemoteSummary,
+  SettingsChange,
+} from "../../../../service/remotes/types.ts";
 import type { AuditChange } from "../../../../service/request/audit-changes.ts";
+import type { Consent } from "../../../../service/request/consent.ts";
 import type { Exchange } from "../../../exchange.ts";
 import type { ApiOptions } from "../../../options.ts";
 import { sendJson } from "../../../response.ts";
@@ -47,9 +58,12 @@ import { randomIdempotencyHeader as headers, membershipContextOf } from "./nodes
 
 const path = "/v1/cluster/remotes";
 const onePath = `${path}/{remote}`;
-const remoteParameter = pathSegment(z.string().meta({ description: "The remote's name" }), (remoteName) => ({
-  remoteName,
-}));
+export const remoteParameter = pathSegment(
+  z.string().meta({ description: "The name of the remote or mirror" }),
+  (remoteName) => ({
+    remoteName,
+  }),
+);
 const removeQuery = z.strictObject({
   ...editQuery.shape,
   "accept-data-loss": z.enum(["", "1", "true"]).optional().meta({
@@ -92,38 +106,19 @@ export function remoteRoutes({ service, config }: ApiOptions): readonly Route[] 
       .consent()
       .body(addRemoteRequest, config.limits)
       .json(201, "The remote and its recovery key", addedRemote, async ({ exchange, body, consent }) => {
-        const { name, credentials } = body;
-        refuseStorageClass(config, name);
-        const request = {
-          name,
-          ...addressOf(body.address),
-          ...connectionOf(body),
-          credentials,
-          settings: settingsOf(body),
-          ...(body.backup && { isBackup: body.backup }),
-          ...(body.standby && { isBackup: body.standby, isStandby: body.standby }),
-          ...(body.protect !== undefined && { isProtected: body.protect }),
-          ...historyOf(body),
-        };
-        const { recoveryKey, keepsVersions, sharesDisk, ...remote } = await service.remotes.add(request, {
-          ...membershipContextOf(exchange),
-          consent,
-        });
-        audit(exchange, "add-remote", name);
-        return {
-          ...remoteJson(remote),
-          recoveryKey,
-          ...(keepsVersions && { keepsVersions }),
-          ...(sharesDisk && { sharesDisk }),
-        };
+        const context = { ...membershipContextOf(exchange), consent };
+        const added = await service.remotes.add(newStoreOf(config, body), context);
+        audit(exchange, "add-remote", body.name);
+        return { ...addedJson(added), recoveryKey: added.recoveryKey };
       }),
     operatorRoute("editRemote", "patch", onePath)
       .describe(
-        "Change a remote's credentials, address, settings or key. New credentials and addresses are tried first",
+        "Change a remote's or mirror's credentials, address, settings or key. New credentials and addresses are tried first",
       )
       .problems(
         "remote-unknown",
         "remote-unusable",
+        "name-taken",
         "limit-reached",
         "node-mismatch",
         "precondition-failed",
@@ -133,33 +128,9 @@ export function remoteRoutes({ service, config }: ApiOptions): readonly Route[] 
       .consent()
       .body(remoteEdit, config.limits)
       .parameter(remoteParameter)
-      .json(200, "The changed remote", changedRemote, async ({ exchange, body, remoteName, consent }) => {
-        const { credentials, rotateKey, takeOver, acceptDataLoss: acceptLoss } = body;
-        const address = body.address === undefined ? undefined : addressOf(body.address);
-        if (acceptLoss && address === undefined)
-          throw new DepositoError("invalid-body", "'acceptDataLoss': needs 'address'");
-        if (body.standby !== undefined && body.handOver !== undefined)
-          throw new DepositoError("invalid-body", "'handOver': cannot be combined with 'standby'");
-        const change = {
-          address,
-          ...connectionOf(body),
-          credentials,
-          rotateKey,
-          takeOver,
-          acceptLoss,
-          settings: settingsOf(body),
-          ...historyOf(body),
-          ...(body.standby !== undefined && { isStandby: body.standby }),
-          ...(body.protect !== undefined && { isProtected: body.protect }),
-          ...(body.handOver !== undefined && { isHandingOver: body.handOver }),
-          ...(body.acknowledgeLoss && { acknowledgesLoss: body.acknowledgeLoss }),
-        };
-        const remote = await service.remotes.set(remoteName, change, { ...membershipContextOf(exchange), consent });
-        audit(exchange, rotateKey ? "rotate-remote-key" : "set-remote", remote.record.name);
-        return { ...remoteJson(remote), ...remote.rotation, keptBackups: remote.keptBackups };
-      }),
+      .json(200, "The changed remote", changedRemote, (input) => editStore(service.remotes, input)),
     operatorRoute("removeRemote", "delete", onePath)
-      .describe("Remove a remote. Its replicas move to the nodes first, and its store keeps its objects")
+      .describe("Remove a remote or mirror. Its replicas move to the nodes first, and its store keeps its objects")
       .problems("remote-unknown", "node-mismatch", "not-enough-space", "precondition-failed", "invalid-header")
       .headers(headers)
       .consent()
@@ -176,7 +147,9 @@ export function remoteRoutes({ service, config }: ApiOptions): readonly Route[] 
           if (how.acceptLoss && deletesObjects)
             throw new DepositoError("invalid-query", "'deleteObjects': cannot be combined with 'accept-data-loss'");
           const removal = await service.remotes.remove(remoteName, { ...membershipContextOf(exchange), ...how });
-          if (!how.isDryRun) audit(exchange, how.acceptLoss ? "give-up-remote" : "drain-remote", removal.name);
+          const ofRemote = how.acceptLoss ? "give-up-remote" : "drain-remote";
+          const ofMirror = deletesObjects ? "empty-mirror" : "remove-mirror";
+          if (!isDryRun) audit(exchange, removal.mirrorOf === undefined ? ofRemote : ofMirror, removal.name);
           const json: RemoteRemoval = {
             ...removal,
             history: historyJson(removal.history),
@@ -187,14 +160,11 @@ export function remoteRoutes({ service, config }: ApiOptions): readonly Route[] 
         },
       ),
     operatorRoute("cancelRemoteRemoval", "delete", `${onePath}/drain`)
-      .describe("Stop removing a remote")
+      .describe("Stop removing a remote or mirror")
       .problems("remote-unknown", "precondition-failed", "invalid-header")
       .headers(headers)
       .parameter(remoteParameter)
-      .json(200, "The remote takes replicas again", remoteEntry, async ({ exchange, remoteName }) => {
-        const remote = await service.remotes.cancelRemoval(remoteName, membershipContextOf(exchange));
-        return remoteJson(remote);
-      }),
+      .json(200, "The remote takes replicas again", remoteEntry, (input) => cancelChange(service.remotes, input)),
     operatorRoute("verifyRemote", "post", `${onePath}/verify`)
       .describe(
         "Read and check a remote's backups and some of its replicas. Damaged ones are repaired. Repeat until `next` is null",
@@ -297,22 +267,76 @@ export function remoteRoutes({ service, config }: ApiOptions): readonly Route[] 
   ];
 }
 
-export function refuseStorageClass({ s3 }: ApiOptions["config"], name: string): void {
+export function newStoreOf({ s3 }: ApiOptions["config"], body: AddRemoteRequest): NewRemote {
+  const { name, credentials } = body;
   if (Object.hasOwn(s3?.storageClasses ?? {}, name.toUpperCase()))
     throw new DepositoError("name-taken", `${name} is a storage class in the configuration: choose another name`);
+  return {
+    name,
+    ...addressOf(body.address),
+    ...connectionOf(body),
+    credentials,
+    settings: settingsOf(body),
+    ...(body.backup && { isBackup: body.backup }),
+    ...(body.standby && { isBackup: body.standby, isStandby: body.standby }),
+    ...(body.protect !== undefined && { isProtected: body.protect }),
+    ...historyOf(body),
+  };
+}
+
+interface Named {
+  readonly exchange: Exchange;
+  readonly remoteName: string;
+}
+
+export async function editStore(
+  stores: Pick<RemoteOperations, "set">,
+  { exchange, body, remoteName, consent }: Named & { readonly body: RemoteEdit; readonly consent: Consent },
+): Promise<ChangedRemote> {
+  const { credentials, rotateKey, takeOver, acceptDataLoss: acceptLoss } = body;
+  const address = body.address === undefined ? undefined : addressOf(body.address);
+  if (acceptLoss && address === undefined) throw new DepositoError("invalid-body", "'acceptDataLoss': needs 'address'");
+  if (body.standby !== undefined && body.handOver !== undefined)
+    throw new DepositoError("invalid-body", "'handOver': cannot be combined with 'standby'");
+  const change = {
+    address,
+    ...connectionOf(body),
+    credentials,
+    rotateKey,
+    takeOver,
+    acceptLoss,
+    settings: settingsOf(body),
+    ...historyOf(body),
+    ...(body.standby !== undefined && { isStandby: body.standby }),
+    ...(body.protect !== undefined && { isProtected: body.protect }),
+    ...(body.handOver !== undefined && { isHandingOver: body.handOver }),
+    ...(body.acknowledgeLoss && { acknowledgesLoss: body.acknowledgeLoss }),
+  };
+  const store = await stores.set(remoteName, change, { ...membershipContextOf(exchange), consent });
+  audit(exchange, store.mirror ? "set-mirror" : rotateKey ? "rotate-remote-key" : "set-remote", store.record.name);
+  return { ...remoteJson(store), ...store.rotation, keptBackups: store.keptBackups };
+}
+
+export async function cancelChange(
+  stores: Pick<RemoteOperations, "cancel">,
+  { exchange, remoteName }: Named,
+): Promise<RemoteJson> {
+  const store = await stores.cancel(remoteName, membershipContextOf(exchange));
+  if (store.mirror) audit(exchange, "set-mirror", store.record.name);
+  return remoteJson(store);
 }
 
 export function audit({ response }: Exchange, change: AuditChange["change"], name: string): void {
   response.locals.audit?.onChange({ change, name }, true);
 }
 
-export function addressOf(text: string): RemoteAddress {
+function addressOf(text: string): RemoteAddress {
   const address = parseRemoteAddress(text);
   if ("problem" in address) throw new DepositoError("invalid-body", `'address': ${address.problem}`);
   return address;
 }
 
-export function connectionOf(edit: RemoteEdit): ConnectionChange {
+function connectionOf(edit: RemoteEdit): ConnectionChange {
   const implied = readProviderAddress(edit.address ?? "");
   const { region = implied.region, addressing = implied.addressing, caCertificate } = edit;
   return { region, addressing, caCertificate: caCertificate && certificatesOf(caCertificate) };
@@ -332,16 +356,34 @@ function certificatesOf(pem: string): string {
 
 function settingsOf(body: RemoteEdit): SettingsChange {
   const { maxBytesPerSecond, scrubRequestsPerDay, scrubBytesPerDay, backupEverySeconds, keepBackups } = body;
-  const backupEveryMs = backupEverySeconds && 1000 * backupEverySeconds;
+  const [backupEveryMs, copyEveryMs, warnAfterMs] = [
+    backupEverySeconds,
+    body.copyEverySeconds,
+    body.warnAfterSeconds,
+  ].map((seconds) => seconds && 1000 * seconds);
   const settings = { maxBytesPerSecond, scrubRequestsPerDay, scrubBytesPerDay, backupEveryMs, keepBackups };
-  return Object.fromEntries(Object.entries(settings).filter(([, value]) => value !== undefined));
+  const all = Object.entries({ ...settings, copyEveryMs, warnAfterMs });
+  return Object.fromEntries(all.filter(([, value]) => value !== undefined));
 }
 
 function historyOf({ historySeconds }: RemoteEdit): { readonly historyMs?: number } {
   return historySeconds === undefined ? {} : { historyMs: 1000 * historySeconds };
 }
 
-function remoteJson({ record, stored, pending, history, leavesObjects }: RemoteSummary): RemoteJson {
+export function addedJson(added: AddedStore): Omit<AddedRemote, "recoveryKey"> {
+  const { keepsVersions, sharesDisk } = added;
+  return { ...remoteJson(added), ...(keepsVersions && { keepsVersions }), ...(sharesDisk && { sharesDisk }) };
+}
+
+export function remoteJson({
+  record,
+  backup,
+  mirror,
+  stored,
+  pending,
+  history,
+  leavesObjects,
+}: RemoteSummary): RemoteJson {
   const { name, region, addressing, state, keyCheck } = record;
   const { backupEveryMs, ...settings } = record.settings;
   const address = formatRemoteAddress(record);
@@ -365,5 +407,12 @@ function remoteJson({ record, stored, pending, history, leavesObjects }: RemoteS
     protection: protectionJson(record),
     ...(leavesObjects && { leavesObjects }),
     ...(record.contestedAt !== undefined && { contested: true }),
+    ...(mirror && {
+      state: mirror.state,
+      mirrorOf: backup.name,
+      copyEverySeconds: mirror.settings.copyEveryMs / 1000,
+      warnAfterSeconds: mirror.settings.warnAfterMs / 1000,
+      unknownBackups: mirror.unknownBackups,
+    }),
   };
 }
