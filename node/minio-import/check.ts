@@ -1,7 +1,6 @@
 /** The check before the first write, which a dry run shares with the start. */
 
 import { existsSync } from "node:fs";
-import { stat, statfs } from "node:fs/promises";
 import { dirname } from "node:path";
 import { shellQuote } from "../../client/display/shell-quote.ts";
 import { sizeText } from "../../client/display/sizes.ts";
@@ -10,6 +9,7 @@ import { minioStamp } from "../server/directory/minio-state.ts";
 import { serverLayout } from "../server/directory/server-directory.ts";
 import { refusal } from "../server/refusal.ts";
 import { memoryForDisks } from "../server/settings/memory-limit.ts";
+import { systemFiles } from "../storage/system/system-files.ts";
 import type { Job } from "./job.ts";
 import { totalsText } from "./progress.ts";
 import { Report } from "./report.ts";
@@ -135,8 +135,6 @@ async function checkSpace({ directories, config, print }: Job, { totals, readabl
     );
 }
 
-async function freeSpaceOf(path: string): Promise<{ readonly device: number; readonly freeBytes: number }> {
-  if (!existsSync(path)) return await freeSpaceOf(dirname(path));
-  const [{ dev }, { bavail, bsize }] = await Promise.all([stat(path), statfs(path)]);
-  return { device: dev, freeBytes: bavail * bsize };
+function freeSpaceOf(path: string): ReturnType<typeof systemFiles.space> {
+  return existsSync(path) ? systemFiles.space(path) : freeSpaceOf(dirname(path));
 }

@@ -4,6 +4,7 @@
  */
 
 import { mkdir, open, readdir, realpath, rename, rm, stat, statfs, truncate, unlink } from "node:fs/promises";
+import { systemFiles } from "./system-files.ts";
 
 const pieceBytes = 1024 ** 2;
 const fatType = 0x4d44;
@@ -32,8 +33,8 @@ export const folderFiles = {
 
   /** Undefined if the file system does not tell, like some FUSE mounts. */
   async space(path: string) {
-    const { bsize = 0, blocks = 0, bavail = 0 } = (await statfs(path).catch(() => undefined)) ?? {};
-    return blocks > 0 ? { freeBytes: bavail * bsize, totalBytes: blocks * bsize } : undefined;
+    const { freeBytes = 0, totalBytes = 0 } = (await systemFiles.space(path).catch(() => undefined)) ?? {};
+    return totalBytes > 0 ? { freeBytes, totalBytes } : undefined;
   },
 
   /** Reads up to `length` bytes. `sizeBytes` is the size of the file. */

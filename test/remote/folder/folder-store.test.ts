@@ -168,6 +168,16 @@ test("FolderStore: it knows its disk's space, and refuses a larger upload before
   await assert.rejects(store.putPart("data/b", id, 1, bytes, signal), { code: "remote-full" });
 });
 
+test("FolderStore: it counts its disk's space in fragments, not in the preferred size of a read", async (t) => {
+  const { store } = await start(t);
+  const disk = { bsize: 1_048_576, frsize: 4096, blocks: 100, bfree: 10, bavail: 10, files: 0, ffree: 0 };
+  t.mock.method(fs, "statfs", (_path: string, done: (error: null, disk: object) => void) => done(null, disk));
+
+  await store.put("data/a", bytes, signal);
+
+  assert.deepEqual(store.space, { freeBytes: 40_960, totalBytes: 409_600 });
+});
+
 test("FolderStore: an unreadable object is damaged, unless the whole disk fails", async (t) => {
   const { store } = await start(t);
   await store.put("owner", bytes, signal);
