@@ -2,14 +2,16 @@
  * Finds what all recovery points have of a file or a folder, one page of names per request.
  *
  * The points share most of their runs, so it reads each run once, and works out what each point has only for the names
- * that are wanted. It reads a *window* at a time: about `windowRows` rows of each run, from the same name on. The window
- * ends where the first run stopped, so every name in it is known in all points, and memory does not grow with the folder.
+ * that are wanted. It reads about `aheadRows` rows ahead in each run. A *window* of names ends where the first run
+ * stopped, so every name in it is known in all points, and memory does not grow with the folder. The other runs keep
+ * their later rows for the next window.
  *
  * A search keeps no point from being thinned, or searching would keep them all.
  */
 
 import { isTombstone } from "../../backup/merge.ts";
 import { Pacer } from "../../base/flow/pacer.ts";
+import { partitionPoint } from "../../base/partition-point.ts";
 import type { FileName } from "../../catalog/model/names.ts";
 import type { RemoteBackup } from "../../catalog/model/remote-types.ts";
 import { sizeOf } from "../../catalog/model/seal.ts";
@@ -85,7 +87,14 @@ interface Saved {
   readonly values: Map<string, Uint8Array>;
 }
 
-const windowRows = 1000;
+/** The rows of a layer that are read, and were in no window yet. */
+interface Ahead {
+  rows: readonly Row[];
+  /** Whether the layer has no further rows in the range. */
+  readonly isLast: boolean;
+}
+
+const aheadRows = 1000;
 /** Hides the round trips to a distant remote. */
 const concurrentReads = 6;
 /** So that the client sees progress, and can stop. */
@@ -132,9 +141,10 @@ async function findFiles(
     range = rangeFrom({ ...range, before: fileRange(grant.clientId, prefix, prefix).from }, range.from);
   if (Buffer.compare(range.from, range.before) >= 0) return { files, next: undefined };
   await forEach(points, (point) => openPoint(point, range, pacer));
+  const ahead = new Map<string, Ahead>();
   for (const endMs = clock.monotonicMs() + pageMs; ;) {
     signal.throwIfAborted();
-    const { window, lastKey } = await readWindow(points, range, pacer);
+    const { window, lastKey } = await readWindow(points, ahead, range, pacer);
     for (const saved of window) {
       const name = parseFileKeyName(saved.key);
       requireAction(grant, "list", name);
@@ -184,43 +194,45 @@ async function openPoint(point: Source, range: KeyRange, pacer: Pacer): Promise<
 /** `lastKey` is undefined if the window reaches to the end of the range. */
 async function readWindow(
   points: readonly Source[],
+  ahead: Map<string, Ahead>,
   range: KeyRange,
   pacer: Pacer,
 ): Promise<{ readonly window: readonly Saved[]; readonly lastKey: Uint8Array | undefined }> {
-  // In Latin-1, texts have the order of their bytes.
-  const textOf = (key: Uint8Array) => asBuffer(key).toString("latin1");
-  const byKey = new Map<string, Saved>();
-  let lastKey: Uint8Array | undefined;
-  const layers = new Map(points.flatMap((point) => point.layers).map((layer) => [layer.id, layer]));
-  await forEach(layers.values(), async (layer) => {
-    const part = lastKey === undefined ? range : { ...range, before: keyAfter(lastKey) };
-    const rows = await unlessDamaged(() => firstRows(layer, part));
-    if (rows === undefined) {
+  const layers = new Map(points.flatMap((point) => point.layers.map((layer) => [layer.id, layer] as const)));
+  const spent = layers.values().filter(({ id }) => !ahead.has(id));
+  await forEach(spent, async (layer) => {
+    const rows = await unlessDamaged(() => firstRows(layer, range));
+    await pacer.next();
+    if (rows !== undefined) ahead.set(layer.id, { rows, isLast: rows.length < aheadRows });
+    else
       for (const point of points.filter((each) => each.layers.some(({ id }) => id === layer.id)))
         Object.assign(point, { isDamaged: true, layers: [] });
-      return;
-    }
-    await pacer.next();
-    const stop = rows.length >= windowRows ? rows.at(-1)?.key : undefined;
-    if (stop !== undefined && Buffer.compare(stop, lastKey ?? range.before) < 0) lastKey = stop;
-    for (const { key, value } of rows) {
-      const text = textOf(key);
-      const saved = byKey.get(text) ?? { key, values: new Map() };
-      saved.values.set(layer.id, value);
-      byKey.set(text, saved);
-    }
   });
-  const end = lastKey && textOf(lastKey);
-  const entries = [...byKey].filter(([text]) => text <= (end ?? text)).sort(([one], [other]) => (one < other ? -1 : 1));
+  const stops = [...ahead.values()].flatMap(({ rows, isLast }) => (isLast ? [] : (rows.at(-1)?.key ?? [])));
+  const [lastKey] = stops.sort((one, other) => Buffer.compare(one, other));
+  const byKey = new Map<string, Saved>();
+  for (const [id, layer] of ahead) {
+    const { rows } = layer;
+    const count = partitionPoint(rows, ({ key }) => Buffer.compare(key, lastKey ?? key) <= 0);
+    // In Latin-1, texts have the order of their bytes.
+    for (const { key, value } of rows.slice(0, count))
+      byKey
+        .getOrInsertComputed(asBuffer(key).toString("latin1"), () => ({ key, values: new Map() }))
+        .values.set(id, value);
+    layer.rows = rows.slice(count);
+    if (count === rows.length && !layer.isLast) ahead.delete(id);
+    await pacer.next();
+  }
+  const entries = [...byKey].sort(([one], [other]) => (one < other ? -1 : 1));
   return { window: entries.map(([, saved]) => saved), lastKey };
 }
 
-/** All rows in the range, or at least `windowRows`. */
+/** All rows in the range, or at least `aheadRows`. */
 async function firstRows(layer: Layer, range: KeyRange): Promise<readonly Row[]> {
   let rows: readonly Row[] = [];
   for await (const page of layer.rowsIn(range)) {
     rows = rows.concat(page);
-    if (rows.length >= windowRows) break;
+    if (rows.length >= aheadRows) break;
   }
   return rows;
 }
