@@ -4,6 +4,7 @@
  */
 
 import { minPooledBytes, recycle, takeBuffer } from "./buffer-pool.ts";
+import type { Chunks } from "./byte-reader.ts";
 import { totalLength } from "./chunks.ts";
 import { invariant } from "./invariant.ts";
 
@@ -11,7 +12,7 @@ import { invariant } from "./invariant.ts";
 const transientBuffers = new WeakMap<ArrayBuffer, number>();
 
 /**
- * Marks client bytes that only pass through this node, and transfers them to a new buffer without copying. V8 frees
+ * Marks bytes that only pass through this node, and transfers them to a new buffer without copying. V8 frees
  * young buffers soon after their last use, but old ones only in a full collection. The original buffer is detached.
  */
 export function markTransient(bytes: Uint8Array): Uint8Array {
@@ -62,6 +63,14 @@ export function joinTransient(chunks: readonly Uint8Array[]): Buffer {
 /** Immediately frees those of the chunks that are transient; they must not be used afterwards. */
 export function freeTransient(chunks: readonly Uint8Array[]): void {
   for (const chunk of chunks) if (isTransient(chunk) && transientBuffers.delete(chunk.buffer)) recycle(chunk.buffer);
+}
+
+/** Frees each transient chunk when the next is asked for. V8 would collect them only after tens of megabytes. */
+export async function* freedAfterUse(chunks: Chunks): AsyncGenerator<Uint8Array> {
+  for await (const chunk of chunks) {
+    yield chunk;
+    freeTransient([chunk]);
+  }
 }
 
 /** Frees a chunk's buffer if it holds only the chunk and `headerBytes` before it. Nothing else may use that buffer. */

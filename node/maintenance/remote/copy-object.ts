@@ -7,6 +7,7 @@
 
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import type { BlobId } from "../../base/ids.ts";
+import { freedAfterUse } from "../../base/transient-buffers.ts";
 import type { RemoteObject } from "../../catalog/model/remote-types.ts";
 import { isBackupDamage, readTwice } from "../../remote/backups/backup-object.ts";
 import { blockBytes } from "../../remote/format/blocks.ts";
@@ -149,7 +150,7 @@ function readPart(
 /** Reads `chunks` until they end, or `bytes` is full. */
 async function fill(bytes: Buffer, chunks: AsyncIterable<Uint8Array>): Promise<void> {
   let filled = 0;
-  for await (const chunk of chunks) {
+  for await (const chunk of freedAfterUse(chunks)) {
     bytes.set(chunk, filled);
     filled += chunk.length;
     if (filled === bytes.length) return;

@@ -13,14 +13,14 @@
 import { deflateRawSync, inflateRawSync } from "node:zlib";
 import type { RowPages } from "../../backup/format.ts";
 import { encodeRows, inBatches } from "../../backup/write.ts";
-import { ByteReader } from "../../base/byte-reader.ts";
 import { asExpectedError } from "../../base/errors.ts";
 import { partitionPoint } from "../../base/partition-point.ts";
 import type { RandomSource } from "../../base/random-source.ts";
+import { freeBuffer } from "../../base/transient-buffers.ts";
 import type { ObjectId } from "../../catalog/model/remote-types.ts";
 import { asBuffer, type KeyRange } from "../../catalog/tables/key-space.ts";
 import type { Row } from "../../catalog/tables/read-rows.ts";
-import { checkedStream, openSpan, openStream, streamSealer } from "../format/sealed-stream.ts";
+import { checkedStream, openSpan, streamSealer } from "../format/sealed-stream.ts";
 import { dataKey } from "../layout.ts";
 import { type ByteSpan, type RemoteStore, uploadLimits } from "../types.ts";
 import { abortUploads, uploadStream } from "../upload-stream.ts";
@@ -137,9 +137,12 @@ export class RunReader {
   /** If the page must be downloaded, the request covers the bytes between `from` and `before`. */
   #readPage(start: number, end: number, from: number, before: number): Promise<RunPage> {
     const read = async () => {
-      let held = this.#held;
-      if (start < held.start || end > held.start + held.bytes.length)
-        this.#held = held = { start: from, bytes: await this.#download({ offset: from, length: before - from }) };
+      if (start < this.#held.start || end > this.#held.start + this.#held.bytes.length) {
+        const bytes = await this.#download({ offset: from, length: before - from });
+        freeBuffer(this.#held.bytes);
+        this.#held = { start: from, bytes };
+      }
+      const held = this.#held;
       return new RunPage(inflateRawSync(held.bytes.subarray(start - held.start, end - held.start)));
     };
     return this.#source.cache?.page(this.#run.id, start, read) ?? read();
@@ -174,14 +177,8 @@ async function* readRanges(
 /** Authenticates one copy, and returns its size. @throws {DepositoError} the errors of `RemoteStore` */
 export async function verifyCopy({ store, keys }: Source, copy: ObjectId, signal: AbortSignal): Promise<number> {
   let sizeBytes = 0;
-  async function* counted(): AsyncGenerator<Uint8Array> {
-    for await (const chunk of store.get(dataKey(copy), undefined, signal)) {
-      sizeBytes += chunk.length;
-      yield chunk;
-    }
-  }
-  await using plain = new ByteReader(openStream(keys, dataKey(copiesOf(copy)[0]), counted()));
-  await plain.skip(Number.POSITIVE_INFINITY);
+  const chunks = store.get(dataKey(copy), undefined, signal);
+  for await (const { length } of checkedStream(keys, dataKey(copiesOf(copy)[0]), chunks)) sizeBytes += length;
   return sizeBytes;
 }
 

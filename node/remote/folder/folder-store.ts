@@ -13,6 +13,7 @@
 import { dirname } from "node:path";
 import { DepositoError } from "../../base/errors.ts";
 import { partitionPoint } from "../../base/partition-point.ts";
+import { markTransient } from "../../base/transient-buffers.ts";
 import { diskNameOf } from "../../storage/system/disk-name.ts";
 import { errnoOf, folderFiles as files, ignoring } from "../../storage/system/folder-files.ts";
 import { ownerKey } from "../layout.ts";
@@ -93,7 +94,7 @@ export class FolderStore implements RemoteStore {
       if (sizeBytes < end || bytes.length === 0)
         throw new DepositoError("remote-damaged", `${key} in ${this.#folder.path} is too short`);
       at += bytes.length;
-      yield bytes;
+      yield markTransient(bytes);
     }
   }
 

@@ -11,6 +11,7 @@ import { ByteReader, type Chunks } from "../../base/byte-reader.ts";
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import type { BlobId } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
+import { freedAfterUse } from "../../base/transient-buffers.ts";
 import { dataKey } from "../layout.ts";
 import type { ByteSpan, RemoteStore } from "../types.ts";
 import { blockBytes, keyDeriver, openBlock, sealBlock, sealedBlockBytes, tagBytes } from "./blocks.ts";
@@ -97,7 +98,7 @@ export async function* readSealed(
   const sealedEnd = Math.min(endBlock * sealedBlockBytes, sealedSize(blob.sizeBytes));
   const span = { offset: location.offset + sealedStart, length: sealedEnd - sealedStart };
   const key = blobKeys(masterKey, location.objectId)(location.sealedId ?? blob.blobId, blob.sizeBytes);
-  await using reader = new ByteReader(store.get(dataKey(location.objectId), span, signal));
+  await using reader = new ByteReader(freedAfterUse(store.get(dataKey(location.objectId), span, signal)));
   for (let number = first; number < endBlock; number++) {
     const plain = await readBlock(reader, key, blob, number);
     if (plain === undefined)
@@ -150,7 +151,7 @@ async function* readGroup<Entry extends PackedBlob>(
   const [first, last] = [sorted[0], sorted.at(-1)];
   if (first === undefined || last === undefined) return;
   const span = { offset: first.offset, length: last.offset + sealedSize(last.sizeBytes) - first.offset };
-  await using reader = new ByteReader(store.get(dataKey(objectId), span, signal));
+  await using reader = new ByteReader(freedAfterUse(store.get(dataKey(objectId), span, signal)));
   const keyOf = blobKeys(masterKey, objectId);
   let position = first.offset;
   for (const entry of sorted) {

@@ -10,6 +10,7 @@
 import { ByteReader, type Chunks } from "../../base/byte-reader.ts";
 import { DepositoError } from "../../base/errors.ts";
 import type { RandomSource } from "../../base/random-source.ts";
+import { freeBuffer, freedAfterUse } from "../../base/transient-buffers.ts";
 import type { ByteSpan } from "../types.ts";
 import { blockBytes, deriveKey, openBlock, sealBlock, sealedBlockBytes } from "./blocks.ts";
 import { type Keyring, newestKey } from "./keyring.ts";
@@ -79,7 +80,10 @@ export async function keyNumberOf(chunks: Chunks): Promise<number> {
 
 /** Yields a whole sealed stream unchanged, and no byte before it is authenticated. @throws as `openStream` */
 export async function* checkedStream(keys: Keyring, name: string, chunks: Chunks): AsyncGenerator<Uint8Array> {
-  for await (const { sealed } of openBlocks(keys, name, chunks, 0)) yield* sealed;
+  for await (const { plain, sealed } of openBlocks(keys, name, chunks, 0)) {
+    freeBuffer(plain);
+    yield* sealed;
+  }
 }
 
 /** `sealed` is valid until the next block. The first has the header too, since that block's key depends on it. */
@@ -90,7 +94,7 @@ async function* openBlocks(
   firstBlock: number,
 ): AsyncGenerator<{ readonly plain: Uint8Array; readonly sealed: readonly Uint8Array[] }> {
   const damaged = (why: string) => new DepositoError("remote-damaged", `the remote's object ${name} ${why}`);
-  await using reader = new ByteReader(chunks);
+  await using reader = new ByteReader(freedAfterUse(chunks));
   const header = Buffer.from(await reader.take(headerBytes));
   if (header.length < headerBytes || header[0] !== format) throw damaged("is damaged, or has an unknown format");
   const keyNumber = header.readUInt16BE(1);
@@ -116,9 +120,17 @@ export async function openSpan(
   const first = Math.floor(offset / blockBytes);
   const start = first === 0 ? 0 : headerBytes + first * sealedBlockBytes;
   const end = Math.min(sizeBytes, headerBytes + Math.ceil((offset + length) / blockBytes) * sealedBlockBytes);
-  const header = first === 0 ? [] : await Array.fromAsync(read({ offset: 0, length: headerBytes }));
-  const blocks = await Array.fromAsync(read({ offset: start, length: end - start }));
-  await using plain = new ByteReader(openStream(keys, name, [...header, ...blocks], first));
-  await plain.skip(offset - first * blockBytes);
-  return await plain.take(length);
+  async function* sealed(): AsyncGenerator<Uint8Array> {
+    if (first > 0) yield* read({ offset: 0, length: headerBytes });
+    yield* read({ offset: start, length: end - start });
+  }
+  const span = Buffer.allocUnsafeSlow(length);
+  let at = first * blockBytes - offset;
+  for await (const plain of openStream(keys, name, sealed(), first)) {
+    span.set(plain.subarray(Math.max(0, -at), length - at), Math.max(0, at));
+    at += plain.length;
+    freeBuffer(plain);
+    if (at >= length) return span;
+  }
+  return span.subarray(0, Math.max(0, at));
 }

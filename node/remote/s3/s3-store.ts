@@ -4,6 +4,7 @@ import type { IncomingMessage } from "node:http";
 import { unescape as unescapeQuery } from "node:querystring";
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import { invariant } from "../../base/invariant.ts";
+import { markTransient } from "../../base/transient-buffers.ts";
 import {
   type ByteSpan,
   type Deletion,
@@ -74,7 +75,7 @@ export class S3Store implements RemoteStore {
         for await (const chunk of exchange.chunks()) {
           position += chunk.length;
           if (position > end) throw notS3("more bytes than were requested");
-          yield chunk;
+          yield markTransient(chunk);
         }
         if (range === undefined || position === end) return;
         throw new DepositoError("remote-damaged", `the remote's object ${key} ends ${end - position} bytes early`);

@@ -4,9 +4,11 @@ import { test } from "node:test";
 import * as fc from "fast-check";
 import { hasCode } from "../../../node/base/errors.ts";
 import { systemRandom } from "../../../node/base/random-source.ts";
+import { copyTransient } from "../../../node/base/transient-buffers.ts";
 import { blockBytes, sealedBlockBytes } from "../../../node/remote/format/blocks.ts";
 import { newKeyring, rotateKeyring } from "../../../node/remote/format/keyring.ts";
-import { openStream, sealStream, streamSealer } from "../../../node/remote/format/sealed-stream.ts";
+import { openSpan, openStream, sealStream, streamSealer } from "../../../node/remote/format/sealed-stream.ts";
+import type { ByteSpan } from "../../../node/remote/types.ts";
 import { bytesOf, countingBytes, inChunks, noiseBytes, readUntilError, sizesNearBlocks } from "../support/bytes.ts";
 
 const keys = [{ number: 258, key: countingBytes(32) }];
@@ -92,4 +94,31 @@ test("Sealed stream: a sealer repeats its bytes, and yields no other block under
     const start = Buffer.concat(yielded);
     assert.deepEqual(start, first.subarray(0, start.length));
   }
+});
+
+test("Sealed stream: a store's chunks are freed once they are read, so a large run leaves no garbage", async () => {
+  const plain = noiseBytes(3 * blockBytes);
+  const sealed = await seal(plain);
+  const chunks = [0, 1].map((half) => copyTransient(sealed.subarray(half * 100_000, (half + 1) * 100_000)));
+
+  const opened = await bytesOf(openStream(keys, name, chunks));
+
+  assert.ok(opened.equals(plain));
+  assert.deepEqual(
+    chunks.map(({ length }) => length),
+    [0, 0],
+  );
+});
+
+test("Sealed stream: a span has exactly its bytes, wherever it begins and ends", async () => {
+  const plain = noiseBytes(3 * blockBytes);
+  const sealed = await seal(plain);
+  const read = ({ offset, length }: ByteSpan) => [sealed.subarray(offset, offset + length)];
+  const edges = [0, 1, blockBytes - 1, blockBytes, blockBytes + 1, 2 * blockBytes, plain.length];
+
+  for (const offset of edges)
+    for (const end of edges.filter((each) => each > offset)) {
+      const span = await openSpan(keys, { name, sizeBytes: sealed.length }, { offset, length: end - offset }, read);
+      assert.ok(plain.subarray(offset, end).equals(span), `${offset} to ${end}`);
+    }
 });
