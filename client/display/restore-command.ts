@@ -26,7 +26,7 @@ export function restoreNotes(locale: string, address = ""): readonly string[] {
   return (locale.startsWith("pt") ? pt : en).filter(applies).map((note) => `# ${note}`);
 }
 
-/** It has no `--take-over`, so that somebody who tries it out is stopped while the cluster makes backups. */
+/** It has no `--take-over`, so that somebody who tries it out is stopped while the cluster may be running. */
 export function restoreCommand(remote: Place): string {
   return `deposito restore DIR ${sourceFlags(remote)}`;
 }

@@ -44,7 +44,7 @@ const en = {
     "move-backup-folder": ({ remote }: Remote) =>
       `Add a folder on another disk with “deposito remote add NAME PATH --mirror”, and let it replace ${remote} with “deposito remote promote NAME”.`,
     "replace-standby": ({ remote }: Remote) =>
-      `Add a store elsewhere with “deposito remote add NAME ADDRESS --mirror”, and let it replace ${remote} with “deposito remote promote NAME” (“The way back” in docs/how-to/standby.md).`,
+      `Add a store elsewhere with “deposito remote add NAME ADDRESS --mirror”, and let it replace ${remote} with “deposito remote promote NAME” (“The way back” in docs/how-to/standby.md). If you move its disk to another machine instead, run “deposito remote set ${remote} --address URL”.`,
     "reach-remote": () => "Check that the remote runs, and that the server can reach its address.",
     "renew-remote-key": () =>
       "Check the rights of the remote's access key, or set a new key with “deposito remote set”.",
@@ -85,7 +85,7 @@ const pt: typeof en = {
     "move-backup-folder": ({ remote }) =>
       `Adicione uma pasta em outro disco com “deposito remote add NOME CAMINHO --mirror”, e ponha-a no lugar de ${remote} com “deposito remote promote NOME”.`,
     "replace-standby": ({ remote }) =>
-      `Adicione um destino em outro lugar com “deposito remote add NOME ENDEREÇO --mirror”, e ponha-o no lugar de ${remote} com “deposito remote promote NOME” (“The way back” em docs/how-to/standby.md).`,
+      `Adicione um destino em outro lugar com “deposito remote add NOME ENDEREÇO --mirror”, e ponha-o no lugar de ${remote} com “deposito remote promote NOME” (“The way back” em docs/how-to/standby.md). Se, em vez disso, levar o disco para outra máquina, execute “deposito remote set ${remote} --address URL”.`,
     "reach-remote": () => "Verifique se o remoto está no ar e se o servidor alcança o endereço dele.",
     "renew-remote-key": () =>
       "Verifique os direitos da chave de acesso do remoto, ou defina uma nova com “deposito remote set”.",

@@ -215,6 +215,7 @@ function switchPlaces(
     ...(keepsMarks && evidenceOf(backup)),
     settings: { ...formerSettings, maxBytesPerSecond: backup.settings.maxBytesPerSecond },
     isOnOwnMachine: backup.isOnOwnMachine,
+    networkUrl: backup.networkUrl,
     backups: backups.filter((each) => isFinished(each) && !each.isAwaited),
     pendingIds: backup.backups.filter((each) => !isFinished(each) || each.isAwaited).map(({ id }) => id),
   };
@@ -225,6 +226,7 @@ function switchPlaces(
     settings: { ...backup.settings, backupEveryMs, maxBytesPerSecond: mirror.settings.maxBytesPerSecond },
     standby: isStandby ? "following" : undefined,
     isOnOwnMachine: mirror.isOnOwnMachine,
+    networkUrl: mirror.networkUrl,
     changedBy: index,
     backups: backups.map((each) => ({ ...each, ...marksOn(mirror, each), isAwaited: undefined })),
     mirrors: [...(backup.mirrors ?? []).filter(({ id }) => id !== mirror.id), former],

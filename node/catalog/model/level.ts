@@ -264,6 +264,8 @@ export const featureLevels = {
   copiedMoves: 11,
   /** A deleted bucket's settings last as long as its trash (`folders/deleted-buckets.ts`). */
   deletedBuckets: 11,
+  /** A store on the machine that has taken over remembers its address for other machines. */
+  networkUrls: 11,
   /** An edit can drop a file's explicit replica count. */
   countResets: 11,
   /** A remote remembers lost history until an operator acknowledges it (`remotes/lost-history.ts`). */

@@ -243,6 +243,8 @@ export interface RemoteRecord extends RemoteInfo, RemoteEvidence {
   readonly standby?: StandbyState | undefined;
   /** The store has taken over on the machine that holds this remote. A new address ends that. */
   readonly isOnOwnMachine?: true | undefined;
+  /** With `isOnOwnMachine`: the `url` at which the predecessor reached it. A restore elsewhere goes back to that. */
+  readonly networkUrl?: string | undefined;
   readonly state: RemoteState;
   /** The remote is being removed, and keeps its objects and backups. */
   readonly isDetaching?: true | undefined;
@@ -300,6 +302,7 @@ export interface MirrorRecord extends StorePlace, StoreEvidence {
   readonly behindSince?: number | undefined;
   readonly promotion?: Promotion | undefined;
   readonly isOnOwnMachine?: true | undefined;
+  readonly networkUrl?: string | undefined;
 }
 
 /** The leader must read these objects on a mirror, and the covers of its marked backups, and copy the damaged ones again. */

@@ -201,6 +201,7 @@ type MirrorExtras = Pick<
   | "behindSince"
   | "promotion"
   | "isOnOwnMachine"
+  | "networkUrl"
   | "isOutranked"
   | "isArchived"
 > &
@@ -223,6 +224,7 @@ const mirrorField = rowWithExtras<Omit<MirrorRecord, keyof MirrorExtras>, Mirror
     behindSince: { number: 3, level: featureLevels.mirrors, ...integer },
     promotion: { number: 4, level: featureLevels.mirrors, ...promotionField },
     isOnOwnMachine: { number: 5, level: featureLevels.mirrors, ...verbatim(flagOf) },
+    networkUrl: { number: 30, level: featureLevels.networkUrls, ...remoteText },
     suspects: { number: 6, level: featureLevels.mirrors, ...suspectsField },
     mark: { number: 7, level: oneKindOfStore, ...markField },
     markedAt: { number: 8, level: oneKindOfStore, ...logIndex },
@@ -244,6 +246,7 @@ type RemoteExtras = RemoteEvidence &
     | "agedMs"
     | "standby"
     | "isOnOwnMachine"
+    | "networkUrl"
     | "mirrors"
     | "protection"
     | "isDetaching"
@@ -274,6 +277,7 @@ const remoteExtras = new OptionalFields<RemoteExtras>({
   isOnDemand: { number: 14, level: featureLevels.recoveryPoints, ...verbatim(flagOf) },
   standby: { number: 15, level: featureLevels.standby, ...choice(standbyStates) },
   isOnOwnMachine: { number: 16, level: featureLevels.standby, ...verbatim(flagOf) },
+  networkUrl: { number: 30, level: featureLevels.networkUrls, ...remoteText },
   agedMs: { number: 17, level: featureLevels.historyEvidence, ...integer },
   mirrors: { number: 18, level: featureLevels.mirrors, ...repeated<MirrorRecord>(mirrorField) },
   protection: { number: 19, level: featureLevels.protection, ...protectionField },

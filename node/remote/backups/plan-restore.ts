@@ -240,11 +240,17 @@ function requireConsent({ ownership, nowMs, asOfMs, backupId }: BackupChoice, su
       "remote-foreign",
       "--as-of needs --read-only if the cluster still runs, or --take-over if it is gone for good",
     );
+  if (survey.owner?.mirrorId !== undefined) requireChoice(ownership, "this store is a mirror");
   const recent = candidates.find(({ cover }) => nowMs - cover.at < idleMs);
-  if (ownership === "take-if-idle" && recent !== undefined)
+  if (recent !== undefined) requireChoice(ownership, `a cluster wrote to this remote at ${timeOf(recent.cover)}`);
+}
+
+/** An idle store speaks for a dead cluster only if that cluster has no other store to go on with. */
+function requireChoice(ownership: RestoreRequest["ownership"], sign: string): void {
+  if (ownership === "take-if-idle")
     throw new DepositoError(
       "remote-foreign",
-      `a cluster wrote to this remote at ${timeOf(recent.cover)}, and may still be running: pass --take-over if it is gone for good, or --read-only to rehearse`,
+      `${sign}, so the old cluster may still be running: pass --take-over if it is gone for good, or --read-only to rehearse`,
     );
 }
 
@@ -256,8 +262,6 @@ async function verify(request: RestoreRequest, survey: Survey, chosen: Candidate
   const { cover, fileBytes = 0 } = opened;
   const takeOver = request.ownership === "leave" ? undefined : { owner: owner?.clusterId };
   const lacksRoom = fileBytes > (request.roomBytes ?? fileBytes);
-  if (request.isOnOwnMachine === true && cover.runs === undefined)
-    throw new DepositoError("config-invalid", "this backup is of a release before 0.9: use deposito restore");
   const isOnDemand = request.isOnDemand === true || lacksRoom;
   const restoreRow = restoredRows(cover, {
     ...request,
@@ -297,6 +301,8 @@ async function verify(request: RestoreRequest, survey: Survey, chosen: Candidate
       const remotes = readRemotes({ get: () => row.value });
       others = remotes.filter((remote) => remote.id !== cover.remoteId);
       ownName = remotes.find((remote) => remote.id === cover.remoteId)?.name;
+      const names = [...others, ...remotes.flatMap(({ mirrors = [] }) => mirrors)].map(({ name }) => name);
+      if (names.length > 0) requireChoice(request.ownership, `the backup names other stores (${names.join(", ")})`);
     }
   });
   return {

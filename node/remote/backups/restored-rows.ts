@@ -7,12 +7,14 @@
  */
 
 import { createHmac } from "node:crypto";
+import { isDeepStrictEqual } from "node:util";
 import type { ReviseRow } from "../../backup/revise.ts";
 import { asExpectedError } from "../../base/errors.ts";
 import { type ClusterId, logIndex } from "../../base/ids.ts";
 import type { RandomSource } from "../../base/random-source.ts";
 import { seal, unseal } from "../../base/sealing.ts";
 import { encodeWebhooks, readWebhooks } from "../../catalog/events/webhooks.ts";
+import { firstLevel, hasFeature } from "../../catalog/model/level.ts";
 import type { MirrorRecord, RemoteId, RemoteRecord } from "../../catalog/model/remote-types.ts";
 import type { CatalogView } from "../../catalog/model/types.ts";
 import { mirrorAsRemote } from "../../catalog/remotes/mirrors.ts";
@@ -22,13 +24,13 @@ import { encodeRemotes } from "../../catalog/remotes/write-remotes.ts";
 import { decodeAccessKey, encodeAccessKey } from "../../catalog/tables/access-keys.ts";
 import { table } from "../../catalog/tables/key-space.ts";
 import { parseAccessKeyKey } from "../../catalog/tables/keys.ts";
-import { clientOfRow } from "../../catalog/tables/read-rows.ts";
+import { clientOfRow, readLevel } from "../../catalog/tables/read-rows.ts";
 import { isRemotesKey } from "../../catalog/tables/remote-keys.ts";
 import { encodeClient } from "../../catalog/tables/row-codec.ts";
 import { encodeStoreSettings, readStoreSettings } from "../../catalog/tables/store-settings.ts";
 import { encodeKeyring, type Keyring, keyCheckOf } from "../format/keyring.ts";
 import { RemoteSecrets } from "../secrets.ts";
-import { isFolder, type RemoteAddress, type RemoteCredentials } from "../types.ts";
+import type { RemoteAddress, RemoteCredentials } from "../types.ts";
 import type { BackupCover } from "./backup-object.ts";
 
 /** What `deriveKeys` gives for a cluster's secret. */
@@ -63,8 +65,11 @@ export function restoredRows(cover: BackupCover, changes: RowChanges): ReviseRow
     const secret = sealed && oldKeys.map((key) => unseal(key, sealed, id)).find((text) => text !== undefined);
     return secret === undefined ? sealed : seal(newKey, secret, nonceFor(newKey, `${id} ${secret}`), id);
   };
+  let level = firstLevel;
   return (row) => {
     const { key, value } = row;
+    // This row comes before that of the remotes.
+    if (key[0] === table.level) level = readLevel({ get: () => value });
     if (key[0] === table.client) {
       const client = clientOfRow(row);
       return encodeClient({ ...client, sealedSecret: reseal(client.clientId, client.sealedSecret) });
@@ -86,7 +91,9 @@ export function restoredRows(cover: BackupCover, changes: RowChanges): ReviseRow
       return sealedTargets && encodeStoreSettings({ ...settings, sealedTargets });
     }
     if (!isRemotesKey(key)) return undefined;
-    return encodeRemotes(readRemotes({ get: () => value }).map((remote) => restoredRemote(remote, cover, changes)));
+    return encodeRemotes(
+      readRemotes({ get: () => value }).map((remote) => restoredRemote(remote, cover, changes, level)),
+    );
   };
 }
 
@@ -102,13 +109,14 @@ function restoredToken(
   return old.resealToken(sealed, (token) => new RemoteSecrets([newKey], nonceFor(newKey, `token ${token}`))) ?? sealed;
 }
 
-function restoredRemote(remote: RemoteRecord, cover: BackupCover, changes: RowChanges): RemoteRecord {
+function restoredRemote(remote: RemoteRecord, cover: BackupCover, changes: RowChanges, level: number): RemoteRecord {
   const { takeOver } = changes;
   const isSource = remote.id === cover.remoteId;
-  const isOnOwnMachine = isSource && changes.isOnOwnMachine === true;
-  const { mirrors, ...secrets } = resealedSecrets(remote, cover, changes);
+  const isOnOwnMachine = isSource && changes.isOnOwnMachine === true && hasFeature(level, "standby");
+  const secrets = resealedSecrets(remote, cover, changes);
+  const { url: networkUrl } = fromOtherMachine(remote.mirrors?.find(({ id }) => id === changes.mirrorId) ?? remote);
   return {
-    ...remote,
+    ...fromOtherMachine(remote),
     ...(isSource && { addressing: undefined, caCertificate: undefined, ...changes.address }),
     ...secrets,
     // The other remotes are presumed to have this one's owner: they were taken over together.
@@ -116,9 +124,8 @@ function restoredRemote(remote: RemoteRecord, cover: BackupCover, changes: RowCh
     isReadOnly: takeOver === undefined || undefined,
     isOnDemand: changes.isOnDemand || undefined,
     ...(remote.standby !== undefined && { standby: takeOver && !isOnOwnMachine ? "following" : undefined }),
-    ...((isOnOwnMachine || remote.isOnOwnMachine) && { isOnOwnMachine: isOnOwnMachine || undefined }),
-    ...(remote.mirrors &&
-      restoredMirrors({ ...remote, mirrors: mirrors ?? remote.mirrors }, isSource ? changes : undefined)),
+    ...(isOnOwnMachine && { isOnOwnMachine, ...(hasFeature(level, "networkUrls") && { networkUrl }) }),
+    ...(remote.mirrors && restoredMirrors({ ...remote, ...secrets }, isSource ? changes : undefined)),
     // Any later backups are unknown to the new cluster. They stay, and so do the objects that they may need.
     heldUpTo: logIndex(cover.index),
     backups: remote.backups.map((backup) => ({
@@ -135,23 +142,30 @@ function restoredRemote(remote: RemoteRecord, cover: BackupCover, changes: RowCh
   };
 }
 
+/** The new cluster may run on any machine, where the old one's address for its own lent disk leads elsewhere. */
+function fromOtherMachine<Store extends RemoteRecord | MirrorRecord>(store: Store): Store {
+  if (!store.isOnOwnMachine) return store;
+  return { ...store, url: store.networkUrl ?? store.url, isOnOwnMachine: undefined, networkUrl: undefined };
+}
+
 /** A mirror that is restored from becomes the backup. The former backup is left alone, since its cluster may live. */
 function restoredMirrors(
-  { mirrors = [], settings }: RemoteRecord,
+  { mirrors = [], settings, sealedCredentials }: RemoteRecord,
   source: RowChanges | undefined,
 ): Partial<RemoteRecord> {
   const { url, bucket, prefix } = source?.address ?? {};
   const own = mirrors.find(({ id }) => id === source?.mirrorId);
+  // A promoted mirror has lost its id. The address alone would not tell it, because every machine has a 127.0.0.1.
+  const isPromoted = (each: MirrorRecord) =>
+    source?.mirrorId === undefined &&
+    isDeepStrictEqual([each.url, each.bucket, each.prefix], [url, bucket, prefix]) &&
+    Buffer.compare(each.sealedCredentials, sealedCredentials) === 0;
   const others = mirrors
-    .filter(
-      (each) =>
-        each !== own && (isFolder(each) || each.url !== url || each.bucket !== bucket || each.prefix !== prefix),
-    )
+    .filter((each) => each !== own && !isPromoted(each))
     // The old cluster may have promoted one since, and only the mirror's own `owner` shows that it has not.
     .map((each): MirrorRecord => ({ ...each, state: "active", promotion: undefined, unclaimedAt: undefined }))
     .map((each) => ({ ...each, isForeign: undefined, provenInTerm: undefined }))
-    // The new cluster may run on any machine.
-    .map((each) => ({ ...each, isOnOwnMachine: undefined }));
+    .map(fromOtherMachine);
   const ordinary = {
     ...settings,
     backupEveryMs: settings.backupEveryMs && Math.max(settings.backupEveryMs, backupEveryMs.ordinary),

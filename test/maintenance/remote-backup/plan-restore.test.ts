@@ -259,6 +259,18 @@ test("Restore plan: a recent backup needs consent, and a rehearsal takes over no
   assert.deepEqual([source.takeOverFrom, source.isReadOnly], [undefined, true]);
 });
 
+test("Restore plan: however old its points, a mirror needs consent, and so does a backup that names another store", async (t) => {
+  const { store, keys, clusterId, add, backUp, plan } = await clusterWithRemote(t);
+  const alone = await backUp();
+  await add("second");
+  const { at } = await backUp();
+  const idle = { ownership: "take-if-idle", nowMs: at + 30 * 86_400_000 } as const;
+
+  await assert.rejects(plan(idle), /other stores \(second\).*--take-over.*--read-only/);
+  await claimOwner(store, { self: { clusterId, keys, mirrorId: 7 }, found: "damaged" }, systemRandom, signal);
+  await assert.rejects(plan({ ...idle, backupId: alone.id }), /is a mirror.*--take-over.*--read-only/);
+});
+
 test("Restore plan: after a key rotation, the new recovery key opens an older backup", async (t) => {
   const { store, keys, clusterId, backUp, plan } = await clusterWithRemote(t);
   await backUp();
