@@ -72,11 +72,15 @@ export async function backup(options: node.RecoveryTarget & BackupOptions, outpu
 }
 
 export async function restore(options: node.RecoveryTarget & RestoreOptions, output: Output): Promise<void> {
-  const { readRemoteSource, describeRemoteBackup } = await import("./remote-restore.ts");
+  const { readRemoteSource, describeRemoteBackup, describeLoan } = await import("./remote-restore.ts");
+  let source: node.RemoteSource | undefined;
   const restored = await node.restore({
     ...options,
     warn: (line) => warn(output, { warning: "restore" }, line),
-    from: "from" in options ? options.from : (variables, stop) => readRemoteSource(options, variables, stop, output),
+    from:
+      "from" in options
+        ? options.from
+        : async (variables, stop) => (source = await readRemoteSource(options, variables, stop, output)),
   });
   const { directory, header, others, advice, keyNotes, remoteBackup } = restored;
   const same = "from" in options ? "from the same file" : "from the same backup with the same options and variables";
@@ -90,6 +94,7 @@ export async function restore(options: node.RecoveryTarget & RestoreOptions, out
     ...describeAccess(restored),
     ...advice,
     ...keyNotes,
+    ...(source !== undefined && "fromRemote" in options ? describeLoan(options, source) : []),
   ];
   const isRehearsal = "fromRemote" in options && options.readOnly === true;
   output.result({ ...restoreFields(restored), isRehearsal, notes }, [

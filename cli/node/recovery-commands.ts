@@ -101,7 +101,7 @@ function addRestoreCommand(program: Command): void {
       .option("--from <file>", "the backup file; use the same one on every node")
       .option(
         "--from-remote <address>",
-        "restore the newest recovery point in this folder, or in this bucket with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY",
+        "restore the newest recovery point in this folder or lent directory, or in this bucket with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY",
       )
       .option("--recovery-key-file <file>", "the remote's recovery key; default: DEPOSITO_RECOVERY_KEY, or a prompt")
       .option("--region <name>", "the S3 service's region; default: AWS_REGION, the address's, or us-east-1")
@@ -122,7 +122,7 @@ function addRestoreCommand(program: Command): void {
       )
       .option("--read-only", "rehearse: the new cluster never writes to its remotes or deletes there")
       .option("--on-demand", "with --read-only: read files from the remote when asked, and do not refill the disk")
-      .option("--take-over", "confirm that the old cluster is gone, although it made a backup in the last day")
+      .option("--take-over", "confirm that the old cluster is gone for good, and take over all its remotes and mirrors")
       .option(
         "--encryption-key-lost",
         "let the new cluster read plain files from its remotes without the encryption key",

@@ -1,11 +1,12 @@
 /** `deposito restore --from-remote`: reads the address, the credentials and the recovery key, and describes the backup. */
 
 import { readProviderAddress } from "../../client/base/provider-address.ts";
-import { isFolderAddress, parseRemoteAddress } from "../../client/base/remote-address.ts";
+import { formatRemoteAddress, isFolderAddress, parseRemoteAddress } from "../../client/base/remote-address.ts";
+import { shellQuote } from "../../client/display/shell-quote.ts";
 import { remoteEdit } from "../../client/wire/remotes.ts";
 import { DepositoError } from "../../node/base/errors.ts";
 import { readTextFile } from "../../node/config/settings-file.ts";
-import type { RemoteBackup, RemoteSource } from "../../node/server/server.ts";
+import { lentSource, type RemoteBackup, type RemoteSource } from "../../node/server/server.ts";
 import { noFolderKey } from "../../node/storage/system/folder-marker.ts";
 import { readRegion, readRemoteCredentials } from "../commands/cluster/remote-credentials.ts";
 import { CommandError } from "../errors/command-error.ts";
@@ -48,9 +49,14 @@ export async function readRemoteSource(
   stop: AbortSignal,
   output: Output,
 ): Promise<RemoteSource> {
+  const [address, isPath] = [addressOf(flags, variables), isFolderAddress(flags.fromRemote)];
+  const lent = isPath ? await lentSource(address.bucket) : undefined;
   return {
-    address: addressOf(flags, variables),
-    credentials: isFolderAddress(flags.fromRemote) ? noFolderKey : readRemoteCredentials(variables),
+    address: lent ? { ...lent.address, caCertificate: address.caCertificate } : address,
+    credentials: lent?.credentials ?? (isPath ? noFolderKey : readRemoteCredentials(variables)),
+    stoppedLoan: lent?.stoppedLoan,
+    onDamagedLoan: (line) => warn(output, { warning: "restore" }, line),
+    isOnOwnMachine: lent !== undefined && !flags.readOnly,
     recoveryKey: await readRecoveryKey(flags.recoveryKeyFile, variables, stop),
     backupId: flags.backup,
     asOfMs: flags.asOf?.getTime(),
@@ -106,6 +112,16 @@ export function describeLostFiles(lost: RemoteBackup["lost"]): readonly string[]
     `files and versions that were on no remote: ${lost.count}, with ${lost.bytes} bytes. They are lost, unless a restored disk has them:`,
     ...lost.examples.map(({ clientId, name, isCurrent }) => `  ${clientId} ${name}${isCurrent ? "" : " (a version)"}`),
     ...(unnamed > 0 ? [`  and ${unnamed} more; once the cluster runs, deposito status --files lists lost files`] : []),
+  ];
+}
+
+/** A restore writes only the metadata, so the server needs the lent disk for the files. */
+export function describeLoan({ fromRemote }: RemoteRestoreFlags, { address, stoppedLoan }: RemoteSource): string[] {
+  if (!isFolderAddress(fromRemote) || isFolderAddress(formatRemoteAddress(address))) return [];
+  const command = `deposito lend ${shellQuote(fromRemote)} --address ${new URL(address.url).host}`;
+  return [
+    `the new cluster reads its files from this lent disk, at ${formatRemoteAddress(address)}. ` +
+      (stoppedLoan === undefined ? "Keep deposito lend running" : `Before you start the server, run: ${command}`),
   ];
 }
 

@@ -29,6 +29,7 @@ export { readVariables } from "./settings/variables.ts";
 
 export const server = onDemand(async () => (await import("./start-server.ts")).startServer);
 export const lend = onDemand(async () => (await import("./lend/lend.ts")).lend);
+export const lentSource = onDemand(async () => (await import("./lend/lent-bucket.ts")).lentSource);
 export const standbySource = onDemand(async () => (await import("./lend/lent-bucket.ts")).standbySource);
 export const serve = onDemand(async () => (await loadUnoptimized(() => import("./serve.ts"))).serve);
 export const s3Codecs = onDemand(async () => (await import("./s3-codecs.ts")).s3Codecs);

@@ -1,9 +1,13 @@
 /** A server and its standby, as real processes and through the commands. */
 
 import assert from "node:assert/strict";
+import { randomBytes } from "node:crypto";
+import { once } from "node:events";
 import fs from "node:fs";
+import net from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { pipeline } from "node:stream";
 import { type TestContext, test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
 import { DepositoClient, OperatorClient } from "../../client/index.ts";
@@ -82,6 +86,16 @@ async function startPair(t: TestContext, quota?: string) {
   return { first, second, lender, key: await addStandby(first, second, "second") };
 }
 
+/** A second address for the server at `url`. */
+async function relayTo(t: TestContext, url: string) {
+  const { hostname, port } = new URL(url);
+  const relay = net.createServer((from) => pipeline(from, net.connect(Number(port), hostname), from, () => undefined));
+  await once(relay.listen(0, "127.0.0.1"), "listening");
+  const close = () => void relay.close();
+  t.after(close);
+  return { url: `http://127.0.0.1:${(relay.address() as net.AddressInfo).port}`, close };
+}
+
 const textOf = async ({ client }: Machine, name: string) => await (await client.get(name)).text();
 const codesOf = async ({ operator }: Machine) => (await operator.cluster()).problems?.map(({ code }) => code) ?? [];
 
@@ -128,6 +142,46 @@ test("Standby: it takes over from a dead server, which steps aside at its next s
   const exported = await runDeposito(["export", first.data, "--to", saved, "--changed-since", lateAt], {});
   assert.equal(exported.code, 0, exported.stderr);
   assert.deepEqual(fs.readdirSync(saved), ["late"]);
+});
+
+test("Lent disk: export and restore read its directory, running or stopped, and it stays the backup", async (t) => {
+  const { first, second, lender, key } = await startPair(t);
+  const large = randomBytes(20 << 20);
+  await first.client.put("large", large);
+  await first.operator.remotes.completeBackup("second");
+  await first.server.stop("SIGKILL");
+  const fromDisk = async (...args: string[]) => {
+    const { code, stdout, stderr } = await runDeposito([...args, "--from-remote", second.lent], {
+      DEPOSITO_RECOVERY_KEY: key,
+    });
+    assert.equal(code, 0, stderr);
+    return stdout;
+  };
+  const assertExports = async (folder: string) => {
+    const to = join(second.folder, folder);
+    await fromDisk("export", "--to", to);
+    assert.equal(fs.readFileSync(join(to, "early"), "utf8"), "early");
+    assert.ok(large.equals(fs.readFileSync(join(to, "large"))));
+  };
+  const changeTimes = () =>
+    fs
+      .readdirSync(second.lent, { recursive: true, encoding: "utf8" })
+      .map((name) => fs.statSync(join(second.lent, name)).ctimeMs);
+
+  await assertExports("running");
+  lender.child.kill("SIGKILL");
+  await lender.ended;
+  const before = changeTimes();
+  await assertExports("stopped");
+  const printed = await fromDisk("restore", second.data, "--take-over");
+
+  assert.deepEqual(changeTimes(), before);
+  assert.ok(printed.includes(`deposito lend ${second.lent} --address 127.0.0.1:`), printed);
+  await second.lend();
+  await second.server.start([second.data]);
+  assert.equal(await textOf(second, "early"), "early");
+  assert.equal((await second.operator.remotes.completeBackup("second")).kind, "point");
+  assert.ok((await codesOf(second)).includes("remote-shares-machine"));
 });
 
 test("Standby: a rehearsal harms nothing, and a planned move tells of gaps, links and a missing key", async (t) => {
@@ -247,7 +301,9 @@ test("Standby: a move there and back under load loses no acknowledged write and 
   };
 
   await handOver(first, "second");
-  const successor = await second.takeOver(key, second.data);
+  // This address works only until the way back, like 127.0.0.1 on a real machine.
+  const local = await relayTo(t, readLoan(second.lent).url);
+  const successor = await second.takeOver(key, second.data, "--lender", local.url);
   await first.server.exited();
   assert.match(first.server.stderr, /standby has taken over/);
 
@@ -257,6 +313,7 @@ test("Standby: a move there and back under load loses no acknowledged write and 
   await handOver(second, "first");
   await first.takeOver(key, join(first.folder, "new"));
   assert.match((await successor.ended).stderr, /standby has taken over/);
+  local.close();
   assert.ok(acknowledged.length > 4);
   const reverted = await first.run(["revert", "early", "--from-backup"]);
   assert.equal(reverted.code, 0, reverted.stderr);

@@ -426,7 +426,6 @@ export const pages: Readonly<Record<string, Page>> = {
           [0, 1].map((each) => [`10.0.0.${machine + 1}:900${each}`, `127.0.0.1:$(port ${machine} ${each})`]),
         ),
       ),
-      "10.0.0.9:9700": "127.0.0.1:$(port 4 0)",
       "10.0.0.": "127.0.0.",
       "listen 443": "listen 127.0.0.1:$(port 0 7)",
       "https://files.example.org": "https://127.0.0.1:$(port 0 7)",
@@ -434,9 +433,7 @@ export const pages: Readonly<Record<string, Page>> = {
       "/etc/letsencrypt/live/files.example.org/": "",
       "s3.example.org": "localhost",
       "--config settings.json": "--config settings.json --machine store-1",
-      "deposito lend /mnt/usb/backup --quota": "start 3 lend /mnt/usb/backup --quota",
-      "deposito lend": "start 4 lend",
-      "AWS_ACCESS_KEY_ID=… AWS_SECRET_ACCESS_KEY=…": "$(lent_line | sed 's| deposito .*||')",
+      "deposito lend": "start 3 lend",
       "store-2 --wait": "store-2 --wait --force",
       "deposito node remove store-4": "eventually deposito node remove store-4",
       "deposito status --check": "eventually deposito status --check",
@@ -450,7 +447,7 @@ export const pages: Readonly<Record<string, Page>> = {
       "deposito login http:": `kill $nginx; wait $nginx; ${adminToken}`,
       "deposito status": `lent_line() { "$NODE" "$MAIN" lend /mnt/usb/backup --show --json | jq -r .command; }
         eval "$(lent_line) --backup" | sed -n 's|^recovery key: ||p' > key.txt`,
-      "deposito lend /mnt/usb/backup\n": `for each in 0 1 2 3; do stop $each; done
+      "deposito restore": `for each in 0 1 2 3; do stop $each; done
         rm -r /data /mnt/store-2 /mnt/store-3`,
       "deposito node remove store-3": `kill -KILL \${servers[2]}; wait \${servers[2]} || true; ${throughProxy}
         join 2 store-4`,
@@ -465,9 +462,11 @@ export const pages: Readonly<Record<string, Page>> = {
         [[ $(deposito share photos/cat.jpg) == https://localhost:$(port 0 7)/* ]]
         [[ $(deposito share photos/) == https://127.0.0.1:$(port 0 7)/* ]]
         run_nginx deposito.conf`,
-      "export AWS": `${adminToken}
+      "deposito server": `${adminToken}
         DEPOSITO_CLIENT_SECRET="$DEPOSITO_ROOT_PASSWORD" deposito login http://127.0.0.1:9001 --user admin --operator
         unset DEPOSITO_ADMIN_TOKEN; holds photos/cat.jpg miaow; deposito node prune "$(node_id /data)" --force
+        stop 3; start 4 lend /mnt/usb/backup
+        deposito remote set "$(lent_line | sed 's|.* remote add ||; s| .*||')" --address "http://127.0.0.1:$(port 4 0)/lent"
         join 1 store-2; join 2 store-3; eventually status_is .failureCost.costsNothing; eventually deposito status --check`,
       "deposito node remove store-3": "status_is .failureCost.costsNothing",
       "deposito node remove store-2": `status_is '.nodes | length == 1'; ${throughProxy}

@@ -1,15 +1,17 @@
-/** Reaches a lent bucket from its own machine, through the `deposito lend` that serves it. */
+/** Reaches a lent bucket from its own machine, usually through the `deposito lend` that serves it. */
 
-import { statfs } from "node:fs/promises";
+import { existsSync } from "node:fs";
 import { dirname } from "node:path";
 import { baseUrlOf } from "../../base/addresses.ts";
 import { ByteReader } from "../../base/byte-reader.ts";
 import { asExpectedError } from "../../base/errors.ts";
 import { newestPointKey } from "../../remote/layout.ts";
 import { decodeNewestPoint, type NewestPoint } from "../../remote/newest-point.ts";
+import { layoutOf } from "../../storage/disk/layout.ts";
 import { firstMissingAncestor } from "../../storage/system/directory-owner.ts";
-import { freeBytesOf } from "../../storage/system/system-files.ts";
-import { readServerDirectory } from "../directory/server-directory.ts";
+import { systemFiles } from "../../storage/system/system-files.ts";
+import { findServerDirectory, readServerDirectory, serverLayout } from "../directory/server-directory.ts";
+import { isRunning } from "../recovery/export/directory-source.ts";
 import { openSourceStore, type RemoteSource } from "../recovery/remote-restore.ts";
 import { lentBucket, readLoan } from "./loan.ts";
 
@@ -28,6 +30,21 @@ function lentBucketOf(directory: string): Pick<RemoteSource, "address" | "creden
   };
 }
 
+/**
+ * How a restore or an export reads `directory`, or undefined if it is not lent. A stopped loan may have come from another
+ * machine, so of its last address only the port counts.
+ */
+export async function lentSource(
+  directory: string,
+): Promise<Pick<RemoteSource, "address" | "credentials" | "stoppedLoan"> | undefined> {
+  const { state, data } = serverLayout(directory);
+  if (!existsSync(state) || findServerDirectory(directory)?.manifest.lent === undefined) return undefined;
+  const bucket = lentBucketOf(directory);
+  if (await isRunning(layoutOf(data))) return bucket;
+  const url = `http://127.0.0.1:${readServerDirectory(directory).lastStart.s3.port}`;
+  return { ...bucket, address: { ...bucket.address, url }, stoppedLoan: directory };
+}
+
 /** What a restore into `target` needs in order to take over from the lent directory. */
 export async function standbySource(
   directory: string,
@@ -35,7 +52,7 @@ export async function standbySource(
 ): Promise<Pick<RemoteSource, "address" | "credentials" | "roomBytes">> {
   const bucket = lentBucketOf(directory);
   const missing = await firstMissingAncestor(target);
-  const freeBytes = freeBytesOf(await statfs(missing === undefined ? target : dirname(missing)));
+  const { freeBytes } = await systemFiles.space(missing === undefined ? target : dirname(missing));
   return { ...bucket, roomBytes: maxRefillShare * freeBytes };
 }
 

@@ -15,6 +15,7 @@ import { isFolder } from "../../remote/types.ts";
 import { SealedSecrets } from "../../service/access/sealed-secrets.ts";
 import { systemNetwork } from "../../startup/network.ts";
 import { keyForRestore } from "../../storage/system/folder-marker.ts";
+import { withStoppedLoan } from "../lend/stopped-loan.ts";
 import { describeMissingKey } from "./needed-key.ts";
 import type { RestoreCommandOptions } from "./restore.ts";
 
@@ -37,6 +38,10 @@ export interface RemoteSource
   /** As the operator gave it. */
   readonly recoveryKey: string;
   readonly isOnDemand?: RowChanges["isOnDemand"];
+  /** Set if the store is the bucket of this lent directory, and `deposito lend` is not running there. */
+  readonly stoppedLoan?: string | undefined;
+  /** Gets what is damaged in that directory. */
+  readonly onDamagedLoan?: (line: string) => void;
   readonly onThrottled?: (error: Error) => void;
   /** Gets the chosen backup before the disk is changed, and throws to decline it. See `describeMissingKey`. */
   readonly confirm?: (
@@ -79,8 +84,8 @@ export async function restoreFromRemote<Result>(
 ): Promise<{ readonly result: Result; readonly remoteBackup: RemoteBackup }> {
   const { address } = source;
   const recoveryKey = parseRecoveryKey(source.recoveryKey);
-  const store = await openSourceStore(source);
-  try {
+  const { onDamagedLoan: note = () => undefined } = source;
+  return await withSourceStore(source, { report: { note, doubt: note }, stop: signal }, async (store) => {
     const sealingKeys = await sealingKeysOf(secret);
     const folderKey = isFolder(address) && (await keyForRestore(address.bucket, source.ownership !== "leave"));
     const request = {
@@ -107,9 +112,18 @@ export async function restoreFromRemote<Result>(
       name: `backup ${plan.id} on ${formatRemoteAddress(address)}`,
     });
     return { result, remoteBackup: plan };
-  } finally {
-    await store.close();
-  }
+  });
+}
+
+/** Calls `use` with the store that the source names. */
+export async function withSourceStore<Result>(
+  source: RemoteSource,
+  context: Parameters<typeof withStoppedLoan>[0],
+  use: (store: RemoteStore) => Promise<Result>,
+): Promise<Result> {
+  if (source.stoppedLoan !== undefined) return await withStoppedLoan(context, source.stoppedLoan, use);
+  const store = await openSourceStore(source);
+  return await use(store).finally(() => store.close());
 }
 
 /** Whether the operator's consent to `confirmed` covers `plan` too. */

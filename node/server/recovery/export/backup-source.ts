@@ -17,10 +17,10 @@ import { savedKeys } from "../../../remote/backups/restored-rows.ts";
 import { newestKey } from "../../../remote/format/keyring.ts";
 import { parseRecoveryKey } from "../../../remote/format/recovery-key.ts";
 import { readPacked, readSealed } from "../../../remote/format/sealed-blob.ts";
-import { openSourceStore, type RemoteSource } from "../remote-restore.ts";
+import { type RemoteSource, withSourceStore } from "../remote-restore.ts";
 import { remoteAdvice } from "./elsewhere.ts";
 import { selectedClients, selectedRange } from "./selection.ts";
-import type { Copies, ExportContext, ExportSource } from "./types.ts";
+import type { Copies, ExportContext, ExportReport, ExportSource } from "./types.ts";
 
 interface Backup extends BackupObject {
   readonly cover: BackupCover;
@@ -33,17 +33,16 @@ const attempts = 2;
 
 /** Chooses the backup as a restore does. */
 export async function withBackupSource(
-  context: ExportContext,
+  context: ExportContext & { readonly report: ExportReport },
   remote: RemoteSource,
   use: (source: ExportSource) => Promise<void>,
 ): Promise<void> {
   const { report, stop: signal } = context;
   const recoveryKey = parseRecoveryKey(remote.recoveryKey);
-  const store = await openSourceStore(remote);
   const onDamaged = (id: string, { message }: DepositoError) =>
     report[remote.backupId === undefined ? "doubt" : "note"](`passing over backup ${id}: ${message}`);
   let newerBackups = 0;
-  try {
+  await withSourceStore(remote, context, async (store) => {
     const backup = await chooseBackup(
       {
         ...remote,
@@ -73,9 +72,7 @@ export async function withBackupSource(
       placeOf: (file) => file.remote?.location?.objectId ?? "",
       read: (files) => readObjectFiles(backup, files, signal),
     });
-  } finally {
-    await store.close();
-  }
+  });
 }
 
 /** All rows come before any file, so that a damaged backup is passed over whole. */

@@ -14,23 +14,29 @@ import { refusal } from "../../refusal.ts";
 import { readHardState } from "../salvage/source.ts";
 import { readNewestCatalog } from "./newest-catalog.ts";
 import { openBlobs } from "./stored-blobs.ts";
-import type { ExportContext, ExportSource } from "./types.ts";
+import type { DirectorySource, ExportContext } from "./types.ts";
 
 /** @throws {DepositoError} `data-directory-in-use`, `config-invalid` */
-export async function withDirectorySource(
+export async function withDirectorySource<Result>(
   context: ExportContext,
   directories: readonly string[],
-  use: (source: ExportSource) => Promise<void>,
-): Promise<void> {
+  use: (source: DirectorySource) => Promise<Result>,
+): Promise<Result> {
   const layouts = directories.map(findLayout);
-  for (const layout of layouts) await requireStopped(layout);
+  for (const layout of layouts)
+    if (await isRunning(layout))
+      throw new DepositoError(
+        "data-directory-in-use",
+        `a server is running on ${layout.root}: stop it first, or download the files with deposito sync`,
+      );
   const nodes = await Promise.all(layouts.map(async (layout) => ({ layout, ...(await readHardState(layout)) })));
   if (new Set(nodes.flatMap(({ state }) => state?.clusterId ?? [])).size > 1)
     throw refusal("these directories belong to different clusters: export each cluster by itself");
-  await use(await openBlobs(context, layouts, await readNewestCatalog(context, nodes)));
+  const result = await use(await openBlobs(context, layouts, await readNewestCatalog(context, nodes)));
   for (const { layout, state } of nodes)
     if (!isDeepStrictEqual(state, (await readHardState(layout)).state))
-      context.report.doubt(`${layout.root} has changed during the export: stop its server, and repeat the command`);
+      context.report.doubt(`${layout.root} has changed while it was read: stop its server, and repeat the command`);
+  return result;
 }
 
 /** Takes a directory of `deposito server`, or a node's `dataDir`. */
@@ -43,16 +49,12 @@ function findLayout(directory: string): Layout {
 }
 
 /** Only Linux lists locks, and not those of another container. Such a server is noticed if it changes anything. */
-async function requireStopped({ root, lock }: Layout): Promise<void> {
+export async function isRunning({ lock }: Layout): Promise<boolean> {
   const stats = statSync(join(lock, "LOCK"), { bigint: true, throwIfNoEntry: false });
-  if (stats === undefined) return;
+  if (stats === undefined) return false;
   const { dev, ino } = stats;
   // The major and the minor number, as in makedev(3).
   const device = [(dev >> 8n) & 0xfffn, (dev & 0xffn) | ((dev >> 12n) & 0xfff00n)];
   const file = [...device.map((number) => number.toString(16).padStart(2, "0")), ino].join(":");
-  if ((await readFile("/proc/locks", "utf8").catch(() => "")).includes(` ${file} `))
-    throw new DepositoError(
-      "data-directory-in-use",
-      `a server is running on ${root}: stop it first, or download the files with deposito sync`,
-    );
+  return (await readFile("/proc/locks", "utf8").catch(() => "")).includes(` ${file} `);
 }

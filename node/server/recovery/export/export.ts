@@ -13,9 +13,10 @@ import { Scratch } from "../salvage/scratch.ts";
 import { withBackupSource } from "./backup-source.ts";
 import { withDirectorySource } from "./directory-source.ts";
 import { saveFiles } from "./save-files.ts";
-import type { ExportContext, ExportSource, ExportTarget } from "./types.ts";
+import type { ExportContext, ExportReport, ExportSource, ExportTarget } from "./types.ts";
 
-export interface ExportRequest extends Pick<ExportContext, "selection" | "report"> {
+export interface ExportRequest extends Pick<ExportContext, "selection"> {
+  readonly report: ExportReport;
   /** Directories, or a function that gets the secrets' variables and says how to read a remote. */
   readonly from: readonly string[] | ((variables: NodeJS.ProcessEnv, stop: AbortSignal) => Promise<RemoteSource>);
   readonly secrets: string | undefined;

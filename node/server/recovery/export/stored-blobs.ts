@@ -22,8 +22,9 @@ import { readFailure } from "../../../storage/disk/disk-errors.ts";
 import type { Layout } from "../../../storage/disk/layout.ts";
 import { readPages } from "../../../storage/system/leveldb-remains.ts";
 import { systemDisk as disk } from "../../../storage/system/system-disk.ts";
+import type { BlobRange } from "../../../storage/types.ts";
 import { remoteAdvice } from "./elsewhere.ts";
-import type { Copies, ExportContext, ExportSource } from "./types.ts";
+import type { Copies, DirectorySource, ExportContext } from "./types.ts";
 
 /** Where a small blob's payload starts. */
 type Location = readonly [path: string, offset: number];
@@ -37,24 +38,25 @@ export async function openBlobs(
   context: ExportContext,
   layouts: readonly Layout[],
   catalog: CatalogReader,
-): Promise<ExportSource> {
+): Promise<DirectorySource> {
   const locate = await indexSegments(context, layouts);
   // A power cut can leave an acknowledged blob there (`stage-recovery.ts`).
   const staged = await Promise.all(layouts.map(({ stage }) => namesIn(context, stage)));
-  const ownFiles = (blob: BlobInfo) =>
+  const ownFiles = (blob: BlobInfo, range: BlobRange) =>
     layouts.flatMap(({ blobs, stage }, number) => {
       const published = join(blobs, blob.blobId.slice(0, 2), blob.blobId);
       const others = staged[number]?.filter((name) => name.startsWith(blob.blobId)) ?? [];
       const paths = [published, ...others.map((name) => join(stage, name))];
-      return paths.map((path) => readOwnFile(blob, path, published + folderSuffix, context.stop));
+      return paths.map((path) => readOwnFile(blob, range, path, published + folderSuffix, context.stop));
     });
-  async function* read(files: readonly FileRecord[]): AsyncGenerator<Copies> {
+  async function* read(files: readonly FileRecord[], wanted?: BlobRange): AsyncGenerator<Copies> {
     const window = new Window(files.reduce((most, { blob }) => Math.max(most, blob.sizeBytes), 0));
     for (const file of files) {
-      const records = locate(file.blob.blobId).map((location) => window.read(file.blob, location));
+      const range = wanted ?? { start: 0, end: file.blob.sizeBytes };
+      const records = locate(file.blob.blobId).map((location) => window.read(file.blob, range, location));
       const holders = file.holders.map(({ node }) => node).join(", ") || "no node";
       const absence = remoteAdvice(catalog, file) ?? `no intact replica was found; it was stored on ${holders}`;
-      yield { file, copies: [...records, ...ownFiles(file.blob)], absence };
+      yield { file, copies: [...records, ...ownFiles(file.blob, range)], absence };
     }
   }
   const placeOf = ({ blob: { blobId } }: FileRecord) => {
@@ -78,7 +80,11 @@ class Window {
     this.#lengthBytes = windowBytes + maxBlobBytes;
   }
 
-  async *read({ blobId, sizeBytes, sha256 }: BlobInfo, location: Location): AsyncGenerator<Uint8Array> {
+  async *read(
+    { blobId, sizeBytes, sha256 }: BlobInfo,
+    range: BlobRange,
+    location: Location,
+  ): AsyncGenerator<Uint8Array> {
     const window = windowOf(location);
     const [path, start] = window;
     if (this.#name !== window.join())
@@ -88,18 +94,19 @@ class Window {
     this.#name = window.join();
     const bytes = this.#bytes.subarray(location[1] - start).subarray(0, sizeBytes);
     if (!matchesDigest(bytes, sha256)) throw damagedError(blobId, `its bytes in ${path} are damaged or unreadable`);
-    yield bytes;
+    yield bytes.subarray(range.start, range.end);
   }
 }
 
 async function* readOwnFile(
-  { blobId, sizeBytes }: BlobInfo,
+  { blobId }: BlobInfo,
+  range: BlobRange,
   path: string,
   linksPath: string,
   stop: AbortSignal,
 ): AsyncGenerator<Uint8Array> {
   const content = await openBlobContent({ blobId, path, linksPath, disk, onFailure: () => undefined });
-  for await (const chunk of new VerifyingReader(content, () => undefined).read({ start: 0, end: sizeBytes })) {
+  for await (const chunk of new VerifyingReader(content, () => undefined).read(range)) {
     stop.throwIfAborted();
     yield chunk;
     freeBuffer(chunk);

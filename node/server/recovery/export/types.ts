@@ -2,13 +2,14 @@
 
 import type { Chunks } from "../../../base/byte-reader.ts";
 import type { CatalogReader, FileRecord } from "../../../catalog/model/types.ts";
+import type { BlobRange } from "../../../storage/types.ts";
 import type { Scratch } from "../salvage/scratch.ts";
 import type { Selection } from "./selection.ts";
 
 export interface ExportContext {
   readonly selection: Selection;
   readonly scratch: Scratch;
-  readonly report: ExportReport;
+  readonly report: Pick<ExportReport, "note" | "doubt">;
   readonly stop: AbortSignal;
 }
 
@@ -32,6 +33,11 @@ export interface ExportSource {
   placeOf(file: FileRecord): string;
   /** Yields each of the files, which have one place. */
   read(files: readonly FileRecord[]): AsyncIterable<Copies>;
+}
+
+export interface DirectorySource extends ExportSource {
+  /** With `range`, the copies yield only those bytes of each blob. */
+  read(files: readonly FileRecord[], range?: BlobRange): AsyncIterable<Copies>;
 }
 
 export interface Copies {
