@@ -8,7 +8,7 @@
 import type { RowPages } from "../../backup/format.ts";
 import { mergeRuns } from "../../backup/merge.ts";
 import { encodeRows } from "../../backup/write.ts";
-import { asExpectedError } from "../../base/errors.ts";
+import { asExpectedError, hasCode } from "../../base/errors.ts";
 import type { BlobId } from "../../base/ids.ts";
 import { memoryBudgets } from "../../base/memory-budgets.ts";
 import type { ObjectEntry, ObjectId, RemoteId, RemoteObject, RemoteRecord } from "../../catalog/model/remote-types.ts";
@@ -216,7 +216,7 @@ export class HistoryReader {
       } else if (!isBackupDamage(error)) throw error;
       else if (!(await this.#store.checkCover(backup, () => true))) this.damagedIds.add(id);
       // It can be read after all, so the check must not pass without it.
-      else if (isKept(context.record())) throw error;
+      else if (isKept(context.record()) || (this.#mirror && !hasCode(error, "remote-not-found"))) throw error;
       this.#unread.add(id);
       return undefined;
     }

@@ -125,7 +125,8 @@ class Page {
     const chosen = isMirror ? defaultBackup(kept) : defaultBackupOf(record);
     const backups = kept.length + this.#reportedIds.size;
     this.#reportedIds = new Set();
-    if (!(await checkOwner(store))) this.#noteDamaged(kept);
+    // A mirror gets its `owner` with its first round, whose transfers the check need not queue behind.
+    if ((!isMirror || kept.length > 0) && !(await checkOwner(store))) this.#noteDamaged(kept);
     if (!isMirror) await retryUnreadable(context, this.#endMs);
     for (const backup of kept)
       if (!(await store.checkCover(backup, () => backup === chosen))) this.#noteDamaged([backup]);

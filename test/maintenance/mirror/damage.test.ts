@@ -220,6 +220,20 @@ test("Mirror: the cover of its last point counts as damaged, although the backup
   assert.partialDeepStrictEqual(await verify("cloud"), { damagedBackups: 1, skippedRemotes: [] });
 });
 
+test("Mirror: a check does not pass without an expired point that it could read only now and then", async (t) => {
+  const { verify, store, first } = await startWithExpiredPoint(t);
+  const { beforeCall } = store("cloud");
+  let reads = 0;
+  store("cloud").beforeCall = (call) => {
+    // The walk's two attempts follow the check of the covers.
+    if (call.method === "get" && call.key === `backups/${first}` && [2, 3].includes(++reads))
+      throw new DepositoError("remote-damaged", "a wrong response");
+    return beforeCall?.(call);
+  };
+
+  await assert.rejects(verify("cloud"), /a wrong response/);
+});
+
 for (const name of ["usb", "cloud"]) {
   for (const fault of ["gone", "damaged"])
     test(`Check: an owner that is ${fault} on ${name} is reported, and written again`, async (t) => {
