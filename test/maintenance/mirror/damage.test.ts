@@ -224,11 +224,11 @@ test("Mirror: a check does not pass without an expired point that it could read 
   const { verify, store, first } = await startWithExpiredPoint(t);
   const { beforeCall } = store("cloud");
   let reads = 0;
-  store("cloud").beforeCall = (call) => {
+  store("cloud").beforeCall = (call, stop) => {
     // The walk's two attempts follow the check of the covers.
     if (call.method === "get" && call.key === `backups/${first}` && [2, 3].includes(++reads))
       throw new DepositoError("remote-damaged", "a wrong response");
-    return beforeCall?.(call);
+    return beforeCall?.(call, stop);
   };
 
   await assert.rejects(verify("cloud"), /a wrong response/);
