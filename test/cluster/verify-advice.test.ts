@@ -73,4 +73,7 @@ test("Verify: the advised steps end a loss that no store can repair, on the back
 
   await run("remote verify main");
   await until("the mirror has deleted the damaged points", () => passes("usb"));
+  assert.match(await run("status"), /deposito remote set main --acknowledge-loss/);
+  await run("remote set main --acknowledge-loss");
+  await until("the warning has ended", async () => !(await run("status")).includes("has lost recovery points"));
 });

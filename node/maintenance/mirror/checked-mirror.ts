@@ -11,6 +11,7 @@ import { backupKey, isReadable } from "../../remote/backups/backup-object.ts";
 import { copyBackup, copyRun } from "../../remote/backups/copy-backup.ts";
 import { copiesOf, verifyCopy } from "../../remote/backups/runs.ts";
 import type { PackedBlob } from "../../remote/format/sealed-blob.ts";
+import { dataKey, dataPrefix } from "../../remote/layout.ts";
 import type { OpenRemote } from "../../remote/open-remote.ts";
 import { type ReadsRuns, readPoint } from "../remote/check-backup.ts";
 import type { NeededBlobs } from "../remote/check-object.ts";
@@ -22,6 +23,7 @@ import { type HistoryCache, HistoryReader, type PlacedBackup } from "../remote/h
 import type { ObjectReader } from "../remote/read-object.ts";
 import { isAbsent } from "../remote/rehearsal.ts";
 import { mirrorReaders } from "../remote/repair-from-mirrors.ts";
+import { findArchive } from "./archive.ts";
 import { noteMirror, openMirror, openOwnedMirror, requireMirror } from "./open-mirror.ts";
 
 /** How many objects the walk takes from each source at a time. */
@@ -81,7 +83,9 @@ export class CheckedMirror implements CheckedStore {
     // The leader deletes the cover of an expired point before it says so, but keeps the newest whole one.
     const mayBeDeleted = this.#isExpired(id) && backups.findLast(isWhole)?.id !== id;
     if (mayBeDeleted && (await isAbsent(mirror.store, backupKey(id), context.signal))) return true;
-    await this.#repair(async (target) => copyBackup({ source: await context.open(), target, id }, context.signal));
+    await this.#repair([backupKey(id), dataPrefix], async (target) =>
+      copyBackup({ source: await context.open(), target, id }, context.signal),
+    );
     if (!(await isReadable(read))) await noteMirror(context, this.#id, { damagedCover: id });
     return false;
   }
@@ -97,7 +101,7 @@ export class CheckedMirror implements CheckedStore {
     if (points.length === 0 && (run.sizeBytes === 0 || !this.#needsRow(context.object(run.objectId)))) return true;
     // Either copy is enough for a restore.
     const hasCopy = await isIntact(copiesOf(run.objectId).find((id) => id !== run.objectId) ?? run.objectId);
-    await this.#repair(async (target) =>
+    await this.#repair([dataKey(run.objectId)], async (target) =>
       copyRun({ source: hasCopy ? mirror : await context.open(), target }, run.objectId, run.sizeBytes, context.signal),
     );
     if (!hasCopy && !(await isIntact(run.objectId))) await this.#noteDamage(run, points);
@@ -118,7 +122,9 @@ export class CheckedMirror implements CheckedStore {
       return undefined;
     const sources = [this.reader, context, ...mirrorReaders(context, this.#id)];
     const isBetter = (left: readonly PackedBlob[]) => left.every((blob) => found.includes(blob));
-    const left = await this.#repair((target) => copyBlobs({ context, sources, target }, object, all, isBetter));
+    const left = await this.#repair([dataKey(object.objectId)], (target) =>
+      copyBlobs({ context, sources, target }, object, all, isBetter),
+    );
     const losses = await lossesOf(history, object, left ?? found);
     if (left?.length !== 0) await this.#noteDamage(object, [...losses.values()].flat());
     return losses;
@@ -140,9 +146,13 @@ export class CheckedMirror implements CheckedStore {
     for (const id of new Set(points.map((each) => each.id))) await noteMirror(context, this.#id, { damagedCover: id });
   }
 
-  /** The damage is reported whether or not this succeeds. Returns undefined if it fails. */
-  async #repair<Result>(write: (target: OpenRemote) => Promise<Result>): Promise<Result | undefined> {
+  /** The damage is reported whether or not this succeeds. Returns undefined if it fails, or an object under `prefixes` is archived. */
+  async #repair<Result>(
+    prefixes: readonly string[],
+    write: (target: OpenRemote) => Promise<Result>,
+  ): Promise<Result | undefined> {
     try {
+      if (await findArchive(this.context, this.#id, ...prefixes)) return undefined;
       return await write(await this.openOwned());
     } catch (error) {
       this.context.signal.throwIfAborted();

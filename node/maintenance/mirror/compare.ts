@@ -7,8 +7,10 @@ import type { RemoteContext } from "../remote/context.ts";
 import { idInKey } from "../remote/unknown.ts";
 
 export type Difference =
-  /** The mirror lacks it, has it in another size, or has it in an archive. */
+  /** The mirror lacks it, or has it in another size. */
   | { readonly type: "absent"; readonly object: RemoteObject }
+  /** The mirror has it in an archive class. */
+  | { readonly type: "archived" }
   /** The catalog has no row for it. */
   | { readonly type: "surplus"; readonly objectId: ObjectId };
 
@@ -26,7 +28,8 @@ export async function* differences(context: RemoteContext, store: RemoteStore): 
         yield { type: "surplus", objectId };
         continue;
       }
-      if (!matches(listed, row.value)) yield { type: "absent", object: row.value };
+      if (listed.isArchived) yield { type: "archived" };
+      else if (!matches(listed, row.value)) yield { type: "absent", object: row.value };
       row = await rows.next();
     }
   for (; !row.done; row = await rows.next()) yield { type: "absent", object: row.value };
@@ -38,7 +41,7 @@ export async function hasObject(context: RemoteContext, store: RemoteStore, obje
   return objects.some((listed) => matches(listed, object));
 }
 
-function matches({ sizeBytes, isArchived }: ObjectPage["objects"][number], object: RemoteObject): boolean {
+function matches({ sizeBytes }: ObjectPage["objects"][number], object: RemoteObject): boolean {
   // A restored catalog lacks the size of its own run.
-  return !isArchived && [0, sizeBytes].includes(object.sizeBytes);
+  return [0, sizeBytes].includes(object.sizeBytes);
 }

@@ -14,7 +14,7 @@ import type { JobDefinition } from "../../base/flow/job.ts";
 import type { MirrorId, RemoteBackup } from "../../catalog/model/remote-types.ts";
 import { isFinished, isPoint, isWhole } from "../../catalog/remotes/backups.ts";
 import { type FoundMirror, mirrorAsRemote, uncopiedBackups } from "../../catalog/remotes/mirrors.ts";
-import { isBackupDamage, isReadable } from "../../remote/backups/backup-object.ts";
+import { backupKey, isBackupDamage, isReadable } from "../../remote/backups/backup-object.ts";
 import { copyCover } from "../../remote/backups/copy-backup.ts";
 import { openRemoteBackup } from "../../remote/backups/open-backup.ts";
 import { ownerKey } from "../../remote/layout.ts";
@@ -25,6 +25,7 @@ import { RemoteContext } from "../remote/context.ts";
 import { RemoteScrub } from "../remote/scrub.ts";
 import { BackupReserve } from "../remote-backup/reserve.ts";
 import { sharedUpTo } from "../remote-ownership.ts";
+import { findArchive, noteEndOfArchive } from "./archive.ts";
 import { CheckedMirror } from "./checked-mirror.ts";
 import { ObjectCopier } from "./object-copier.ts";
 import { noteMirror, openMirror, openOwnedMirror, requireMirror, whyNoCopying } from "./open-mirror.ts";
@@ -41,13 +42,15 @@ export async function runMirror(options: MaintenanceOptions, found: FoundMirror,
   const context = new RemoteContext(options, { ...found.backup, name }, signal);
   const mirror = new MirrorJob(context, id);
   const scrub = new RemoteScrub(new CheckedMirror(context, id));
-  const isCopying = () => whyNoCopying(options.replication.catalog, context.record()) === undefined;
+  const mayScrub = () =>
+    whyNoCopying(options.replication.catalog, context.record()) === undefined &&
+    !requireMirror(context, id).mirror.isArchived;
   const { retryMs, maxRetryMs } = context.tuning;
   const backoff = () => ({ firstMs: retryMs, maxMs: maxRetryMs, random: options.random.random });
   const definitions: readonly JobDefinition[] = [
     { name: "owner-check", step: probeStep(context, id) },
     { name: "mirror", step: () => mirror.step() },
-    { name: "scrub", step: async () => (isCopying() ? await scrub.step() : context.tuning.pollMs) },
+    { name: "scrub", step: async () => (mayScrub() ? await scrub.step() : context.tuning.pollMs) },
   ];
   const jobs = definitions.map((job) => options.jobs.add({ ...job, remote: name, backoff, until: signal }));
   for (const job of jobs) job.wake();
@@ -229,7 +232,7 @@ class MirrorJob {
 
   async #compare(target: OpenRemote, only: RemoteBackup | undefined): Promise<void> {
     const startedMs = this.#context.clock.monotonicMs();
-    await this.#copier.compare(target, only);
+    await this.#copier.compare(target, only).finally(() => noteEndOfArchive(this.#context, this.#id));
     this.#comparedMs = startedMs;
     this.#pruner.collectSoon();
   }
@@ -268,7 +271,8 @@ class MirrorJob {
         );
         if (opened.cover.runs === undefined) await opened.read(async () => undefined);
       };
-      if ((await isReadable(read)) || (await this.#copyCover(target, backup))) continue;
+      if ((await isReadable(read)) || (await findArchive(context, this.#id, backupKey(backup.id)))) continue;
+      if (await this.#copyCover(target, backup)) continue;
       if (!expiredIds(this.#found).includes(backup.id)) await noteMirror(context, this.#id, { hasLoss: true });
     }
     await noteMirror(context, this.#id, { rechecked: suspects.index });

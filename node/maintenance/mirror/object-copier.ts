@@ -21,6 +21,7 @@ import { copyBlobs, readerOf } from "../remote/copy-object.ts";
 import { HistoryReader } from "../remote/history-reader.ts";
 import { confirmDamage, type ObjectReader } from "../remote/read-object.ts";
 import { mirrorReaders, repairBlobs } from "../remote/repair-from-mirrors.ts";
+import { findArchive, noteArchive } from "./archive.ts";
 import { differences, hasObject } from "./compare.ts";
 import { noteMirror, requireMirror } from "./open-mirror.ts";
 
@@ -73,8 +74,8 @@ export class ObjectCopier {
     this.#waiting = new Set(this.#unverified);
     try {
       for await (const difference of differences(context, target.store)) {
-        if (difference.type !== "absent") continue;
-        await this.#copyAbsent(target, history, difference.object);
+        if (difference.type === "archived") await noteArchive(context, this.#id);
+        if (difference.type === "absent") await this.#copyAbsent(target, history, difference.object);
       }
     } catch (error) {
       this.forget();
@@ -107,6 +108,7 @@ export class ObjectCopier {
       const need = this.#needOf(object);
       if (need === "never" || state !== "stored" || (isRun(object) && sizeBytes === 0)) continue;
       if (await this.#isIntact(target, history, object)) continue;
+      if (await findArchive(context, this.#id, dataKey(objectId))) continue;
       // Even one that could wait, because the backups that count already may need it.
       if (!(await this.#copy(target, history, object)) || need === "later") this.#wait(objectId);
     }

@@ -13,6 +13,7 @@ import {
 import type { OpenRemote } from "../../remote/open-remote.ts";
 import type { RemoteContext } from "../remote/context.ts";
 import { outrank } from "../remote/unknown-points.ts";
+import { noteArchive } from "./archive.ts";
 import { noteMirror, requireMirror } from "./open-mirror.ts";
 
 export function knownIds({ mirror }: FoundMirror): readonly string[] {
@@ -71,7 +72,8 @@ export class MirrorSurveyor {
     if (begun.length > 0 || unknown.length !== unknownBackups || isOutranked !== wasOutranked)
       await noteMirror(context, this.#id, { begun, unknownBackups: unknown.length, isOutranked });
     if (isOutranked) await outrank(context, restored);
-    const absent = expected.filter((each) => !stored.some((cover) => cover.id === each.id && !cover.isArchived));
+    if (stored.some(({ isArchived }) => isArchived)) await noteArchive(context, this.#id);
+    const absent = expected.filter((each) => !stored.some((cover) => cover.id === each.id));
     return { stored, unknown, unknownPoints, absentIds: absent.map((each) => each.id) };
   }
 

@@ -21,7 +21,7 @@ export function mirrorStatus(backup: RemoteView, mirror: MirrorView, nowMs: Wall
     record.state !== "emptying" &&
     condition !== "foreign" &&
     condition !== "refused" &&
-    !(record.isForeign ?? record.isOutranked);
+    !(record.isForeign ?? record.isOutranked ?? record.isArchived);
   const restored = isReliable ? defaultBackup(record.backups) : undefined;
   const point = restored && isWhole(restored) && !restored.hasDamage ? restored : undefined;
   const lagMs = Math.max(0, nowMs - (record.behindSince ?? nowMs));
