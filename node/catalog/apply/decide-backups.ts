@@ -42,67 +42,82 @@ export function refuseUncheckedRemote(name: string): Refusal {
 }
 
 export function decideNoteBackup(draft: Draft, index: LogIndex, remote: RemoteRecord, note: Note): Outcome {
-  const { begin, plan, finish, run, late, expire = [], contents, lostObject, checked } = note;
+  const { finish, late, expire = [], agedByMs = 0 } = note;
   const kept = remote.backups.filter(({ id }) => !expire.includes(id));
   if (finish !== undefined && !kept.some(({ id }) => id === finish.id)) return refuseExpiredBackup();
   if (overtakenBackups(kept).some(({ id }) => id === finish?.id)) return refuseOvertakenBackup();
   const awaited = kept.find(({ id, isAwaited }) => isAwaited && id === late?.backupId);
   if (late !== undefined && (awaited === undefined || !areStored(draft, late.objects))) return refuseExpiredBackup();
-  const agedMs = (remote.agedMs ?? 0) + (note.agedByMs ?? 0);
-  const aged = hasFeature(draft.cluster.level, "historyEvidence") && { agedMs };
+  const agedMs = (remote.agedMs ?? 0) + agedByMs;
+  const aged = hasFeature(draft.cluster.level, "historyEvidence") ? { agedMs } : {};
   const backups = kept.map((backup) => changedBackup(backup, { index, agedMs }, note));
-  if (begin !== undefined && !backups.some(({ id }) => id === begin.id)) {
-    if (remote.state !== "active") return refuseInactiveRemote(remote.name);
-    if (remote.uncheckedSince !== undefined) return refuseUncheckedRemote(remote.name);
-    if (backups.length >= maxRemoteBackups) return refuseTooManyBackups(maxRemoteBackups);
-    const reused = plan?.reused.map((objectId) => ({ remoteId: remote.id, objectId })) ?? [];
-    if (!areStored(draft, reused)) return refuseExpiredBackup();
-    backups.push({
-      ...begin,
-      ...aged,
-      index,
-      sizeBytes: undefined,
-      ...(plan?.isAwaited === true && { isAwaited: true }),
-    });
-    widenSpans(draft, reused, index);
-    for (const objectId of plan?.created ?? []) addRun(draft, index, { remoteId: remote.id, objectId }, begin.at);
-  }
+  const begun = beginBackup(draft, index, { ...remote, backups }, note);
+  if (begun !== undefined && "type" in begun) return begun;
+  if (begun !== undefined) backups.push({ ...begun, ...aged });
   if (late !== undefined && awaited !== undefined) widenSpans(draft, late.objects, awaited.index);
+  finishRun(draft, remote, note);
+  const changed = { ...remote, ...aged, backups, ...findingsOf(draft, index, { before: remote, backups }, note) };
+  putRemote(draft, remote.id, note.waitedUntil === undefined ? changed : afterWaits(changed, note.waitedUntil));
+  if (hasFeature(draft.cluster.level, "recoveryPoints") && note.damaged === undefined)
+    forgetBackupContents(draft, remote, expire);
+  if (note.contents !== undefined) putBackupContents(draft, changed, note.contents);
+  markObjects(draft, index, remote, note);
+  return { type: "done" };
+}
+
+/** Returns the new backup, if the note begins one. */
+function beginBackup(
+  draft: Draft,
+  index: LogIndex,
+  remote: RemoteRecord,
+  { begin, plan }: Note,
+): RemoteBackup | Refusal | undefined {
+  if (begin === undefined || remote.backups.some(({ id }) => id === begin.id)) return undefined;
+  if (remote.state !== "active") return refuseInactiveRemote(remote.name);
+  if (remote.uncheckedSince !== undefined) return refuseUncheckedRemote(remote.name);
+  if (remote.backups.length >= maxRemoteBackups) return refuseTooManyBackups(maxRemoteBackups);
+  const reused = plan?.reused.map((objectId) => ({ remoteId: remote.id, objectId })) ?? [];
+  if (!areStored(draft, reused)) return refuseExpiredBackup();
+  widenSpans(draft, reused, index);
+  for (const objectId of plan?.created ?? []) addRun(draft, index, { remoteId: remote.id, objectId }, begin.at);
+  return { ...begin, index, sizeBytes: undefined, ...(plan?.isAwaited === true && { isAwaited: true }) };
+}
+
+function finishRun(draft: Draft, remote: RemoteRecord, { run }: Note): void {
   for (const objectId of run?.objectIds ?? []) {
     const object = readObject(draft, remote.id, objectId);
     if (object !== undefined && isRun(object) && object.liveBlobs === 0)
       changeObject(draft, object, { ...object, sizeBytes: run?.sizeBytes ?? 0, blobId: undefined });
   }
-  const hasPoints = hasFeature(draft.cluster.level, "recoveryPoints");
-  const lost = remote.backups.filter(
-    (each) => expire.includes(each.id) && (each.id === note.damaged || isUnreadable(each)),
-  );
-  // Damage calls for a new backup that builds on no earlier one.
-  const changed = {
-    ...remote,
-    ...aged,
-    ...mirrorsAfter(
-      { ...remote, backups },
-      lost.map(({ id }) => id),
-    ),
-    backups,
-    ...(note.minRank !== undefined && { minRank: Math.max(note.minRank, remote.minRank ?? 0) }),
-    ...lossAfter(draft, remote, expire),
-    ...((note.inventoriedSince ?? -1) >= (remote.uncheckedSince ?? 0) && { uncheckedSince: undefined }),
-    ...(hasPoints && (note.damaged ?? lostObject ?? checked?.damagedIn[0]) !== undefined && { damagedAt: index }),
-  };
-  putRemote(draft, remote.id, note.waitedUntil === undefined ? changed : afterWaits(changed, note.waitedUntil));
-  if (hasPoints && note.damaged === undefined) forgetBackupContents(draft, remote, expire);
-  if (contents !== undefined) putBackupContents(draft, changed, contents);
-  if (lostObject !== undefined) markDamage(draft, remote.id, lostObject);
-  if (checked !== undefined) markChecked(draft, checked);
-  if (checked !== undefined && checked.intactIn.length > 0) noteHealed(draft, index, remote.id, checked.objectId);
-  return { type: "done" };
 }
 
-function lossAfter(draft: Draft, { backups }: RemoteRecord, expire: readonly string[]): Partial<RemoteRecord> {
-  const isLost = hasFeature(draft.cluster.level, "acknowledgedLosses") && hidesLoss(backups, expire);
-  return isLost ? { hasLostPoints: true } : {};
+/** What the note says about the remote itself. `backups` is its new list. */
+function findingsOf(
+  draft: Draft,
+  index: LogIndex,
+  { before, backups }: { readonly before: RemoteRecord; readonly backups: readonly RemoteBackup[] },
+  { expire = [], damaged, lostObject, checked, minRank, inventoriedSince }: Note,
+): Partial<RemoteRecord> {
+  const lost = before.backups.filter((each) => expire.includes(each.id) && (each.id === damaged || isUnreadable(each)));
+  const hasDamage = (damaged ?? lostObject ?? checked?.damagedIn[0]) !== undefined;
+  const hasHiddenLoss = hasFeature(draft.cluster.level, "acknowledgedLosses") && hidesLoss(before.backups, expire);
+  return {
+    ...mirrorsAfter(
+      { ...before, backups },
+      lost.map(({ id }) => id),
+    ),
+    ...(minRank !== undefined && { minRank: Math.max(minRank, before.minRank ?? 0) }),
+    ...(hasHiddenLoss && { hasLostPoints: true }),
+    ...((inventoriedSince ?? -1) >= (before.uncheckedSince ?? 0) && { uncheckedSince: undefined }),
+    // Damage calls for a new backup that builds on no earlier one.
+    ...(hasDamage && hasFeature(draft.cluster.level, "recoveryPoints") && { damagedAt: index }),
+  };
+}
+
+function markObjects(draft: Draft, index: LogIndex, { id }: RemoteRecord, { lostObject, checked }: Note): void {
+  if (lostObject !== undefined) markDamage(draft, id, lostObject);
+  if (checked !== undefined) markChecked(draft, checked);
+  if (checked !== undefined && checked.intactIn.length > 0) noteHealed(draft, index, id, checked.objectId);
 }
 
 function changedBackup(

@@ -133,7 +133,16 @@ function noteMirror(draft: Draft, index: LogIndex, found: FoundMirror, note: Com
     ...(note.unknownBackups !== undefined && { unknownBackups: note.unknownBackups || undefined }),
     ...(note.isOutranked !== undefined && { isOutranked: note.isOutranked || undefined }),
   };
-  const { state, promotion } = mirror;
+  return takeStep(draft, index, { backup, mirror }, step);
+}
+
+function takeStep(
+  draft: Draft,
+  index: LogIndex,
+  { backup, mirror }: FoundMirror,
+  step: CommandOf<"note-mirror">["step"],
+): Outcome {
+  const { state, promotion, backups } = mirror;
   if (step === "forget" && state === "emptying") return putMirror(draft, backup, mirror.id, undefined);
   if (step === "resume" && state === "switching")
     return putMirror(draft, backup, mirror.id, { ...mirror, state: "promoting" });

@@ -81,17 +81,21 @@ test("Mirror: a running original takes it back from a clone, and outranks the cl
 });
 
 test("Mirror: a server that was rolled back leaves it alone, and names no time, until it is taken over", async (t) => {
-  const { cluster, clone, elect, cloud, store, save, namesTime } = await start(t);
+  const { cluster, clone, elect, cloud, store, save, remotes, settle, untilMirrored, namesTime, restoredId } =
+    await start(t);
   await (await clone())();
   elect();
   const stored = () => [...store("cloud").objects.keys()].filter((key) => !key.startsWith("marks/"));
   const before = stored();
 
-  await save({ second: 10 });
+  const own = await save({ second: 10 });
 
   await cluster.until(() => cloud().isForeign === true, "the later mark is found");
   await cluster.pass(10_000);
   assert.deepEqual([stored(), namesTime()], [before, false]);
+  await settle(remotes.set("cloud", { takeOver: true }));
+  await untilMirrored("cloud");
+  assert.equal(await restoredId("cloud"), own);
 });
 
 for (const name of ["usb", "cloud"])
