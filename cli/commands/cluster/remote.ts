@@ -312,7 +312,8 @@ async function change(session: Session, name: string, options: SetOptions): Prom
   const set = (credentials = edit.credentials) =>
     session.operator().remotes.set(name, { ...edit, credentials }, { signal: session.signal });
   const changed = await (folder === undefined ? set() : withFolder(session, folder, set));
-  await print(session, [changed]);
+  // A new recovery key must be printed although the status may fail.
+  await print(session, [changed], changed.mirrorOf !== undefined);
   if ((edit.protect ?? edit.historySeconds ?? edit.keepBackups) !== undefined) noteProtection(session, changed);
   if (changed.keptBackups) session.output.note(texts.keptBackups(changed.name, changed.keptBackups));
   if (changed.recoveryKey === undefined) return;
@@ -339,15 +340,11 @@ async function list(session: Session): Promise<void> {
   if (count === 0) output.note(output.texts.remotes.none);
 }
 
-async function print(session: Session, stores: readonly (RemoteJson | MirrorJson)[]): Promise<void> {
+async function print(session: Session, stores: readonly (RemoteJson | MirrorJson)[], withStatus = true): Promise<void> {
   const { output, signal } = session;
   if (output.isJson) for (const store of stores) output.result(store, "");
   if (output.isJson || stores.length === 0) return;
-  // The status only adds detail, and a new recovery key must be printed without it too.
-  const cluster = await session
-    .operator()
-    .cluster({ signal })
-    .catch(() => undefined);
+  const cluster = withStatus ? await session.operator().cluster({ signal }) : undefined;
   output.result(stores, await storeTable(stores, cluster, output));
 }
 

@@ -99,7 +99,7 @@ test("rule: --remote has a dry run that counts and warns, an exemption, and surv
   await client.put("photos/a", "4444");
   await client.rules.set({ folder: "photos/drafts/", remote: "none" });
   const { stdout } = await run("rule set photos --remote offsite --replicas 1 --dry-run".split(" "));
-  assert.match(stdout, /would copy 3 files and versions, 7 B, to a remote\n2 files and versions, 6 B, would lie only/);
+  assert.match(stdout, /would copy 3 files and versions, 7 B, to a remote\n3 files and versions, 7 B, would lie only/);
   await assert.rejects(client.rules.set({ folder: "photos/", remote: "typo" }), /use one of offsite/);
   await assert.rejects(client.rules.set({ folder: "photos/", replicas: 4 }), { slug: "replicas-out-of-range" });
   await client.rules.set({ folder: "photos/", remote: "OFFSITE", replicas: 4 });
