@@ -35,7 +35,7 @@ const usage = `npm run simulate [-- [--seeds N] [--from S] [--seconds T] [--jobs
   --encryption  encrypts a nearly full store, rotates and restores; --no-encryption: never (default: 1 in 24 seeds)
   --spares      damages each file of a sole node's metadata in turn; --no-spares: never (default: 1 in 24 seeds)
   --points      restores every recovery point of a store in use; --no-points: never (default: 1 in 24 seeds)
-  --mirrors     restores every point from each mirror of a backup; --no-mirrors: never (default: 1 in 24 seeds)
+  --mirrors     restores from each mirror, also after a rollback; --no-mirrors: never (default: 1 in 24 seeds)
   --duration T  injects faults for T virtual milliseconds (default: chosen by the seed)
   --upgrade-from L  starts at level L and upgrades (default: 1 in 6 seeds)
 

@@ -79,7 +79,12 @@ export interface Plan {
   readonly remoteTuning: RemoteTuning;
   /** How a second cluster comes to use the same remotes at the end of the run, unless a disk was damaged. */
   readonly fork: ForkKind | undefined;
+  /** What befalls a server with mirrors, in this order. Such a run has no promotions. */
+  readonly mishaps?: readonly Mishap[] | undefined;
 }
+
+const mishapKinds = ["rollback", "clone", "take-over", "long absence"] as const;
+export type Mishap = (typeof mishapKinds)[number];
 
 export const forkKinds = ["copy", "rollback", "restore", "rehearsal", "take-over"] as const;
 export type ForkKind = (typeof forkKinds)[number];
@@ -95,6 +100,8 @@ export interface PlanOverrides {
   readonly restoresPoints?: boolean | undefined;
   /** Whether to run the scenario `mirrors`. By default, one in 24 seeds does, unless remotes are ruled out too. */
   readonly copiesToMirrors?: boolean | undefined;
+  /** By default, two in three runs of `mirrors` have one or two. */
+  readonly mishaps?: readonly Mishap[] | undefined;
   readonly nodes?: number | undefined;
   readonly durationMs?: number | undefined;
   /** Faults to omit, even if the seed draws them. */
@@ -307,7 +314,13 @@ function drawMirrorsPlan(seed: number, overrides: PlanOverrides): Plan {
     faults: fills ? [...plan.faults, "fill a remote"] : plan.faults,
     faultIntervalMs: random.pick([2000, 5000]),
     faultDurationMs: random.pick([500, 2000]),
+    mishaps: overrides.mishaps ?? drawMishaps(seed),
   };
+}
+
+function drawMishaps(seed: number): readonly Mishap[] {
+  const random = new SeededRandom(seed, "mishaps");
+  return Array.from({ length: random.int(3) }, () => random.pick(mishapKinds));
 }
 
 function drawLoadPlan(seed: number, overrides: PlanOverrides): Plan {

@@ -66,12 +66,22 @@ test("Simulator: every recovery point of a store in use restores the files of it
 });
 
 test("Simulator: every point on a mirror restores from there alone, through promotions and new keys", async () => {
-  const { violation, coverage } = await runSeed(1, { copiesToMirrors: true, durationMs: 10_000 });
+  const { violation, coverage } = await runSeed(1, { copiesToMirrors: true, mishaps: [], durationMs: 10_000 });
 
   assert.equal(violation, undefined);
   const reached = new Map(coverage);
   const changed = ["mirrors promoted", "keys of mirrors rotated", "remote replicas rewritten"];
   for (const state of [...changed, "points restored from a mirror", "remote objects collected"])
+    assert.ok(reached.get(`state ${state}`), `the seed no longer reaches "${state}"; choose another`);
+});
+
+test("Simulator: the status names what a restore gives, through a long absence, a rollback, a clone and a take-over", async () => {
+  const mishaps = ["long absence", "rollback", "clone", "take-over"] as const;
+  const { violation, coverage } = await runSeed(4, { copiesToMirrors: true, nodes: 1, mishaps });
+
+  assert.equal(violation, undefined);
+  const reached = new Map(coverage);
+  for (const state of ["times in the status restored", "advised take-overs of mirrors", "unknown points aged out"])
     assert.ok(reached.get(`state ${state}`), `the seed no longer reaches "${state}"; choose another`);
 });
 

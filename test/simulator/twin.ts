@@ -12,18 +12,26 @@ import { RemoteChecks } from "./checkers/remotes.ts";
 import { guard, type Violation } from "./checkers/violation.ts";
 import type { SimulatedHosts } from "./network/hosts.ts";
 import { Links } from "./network/links.ts";
-import type { BucketObserver } from "./remote/simulated-bucket.ts";
+import type { BucketObserver, SimulatedBucket } from "./remote/simulated-bucket.ts";
 import { connectToBucket, type RequestWatcher } from "./remote/simulated-store.ts";
 import { SeededRandom } from "./runtime/seeded-random.ts";
 import { type NodeWorld, SimulatedNode } from "./runtime/simulated-node.ts";
 import { createTraceLogger } from "./runtime/trace-logger.ts";
 import type { World } from "./world.ts";
 
-const label = "twin-";
 const ignore = () => undefined;
 
 export interface Twin extends NodeWorld, Pick<World, "nodes" | "clientTimeoutMs" | "watchRequest"> {
   readonly checks: NodeWorld["checks"] & Pick<World["checks"], "remotes" | "copies">;
+  /** The last log entry that any node has applied. */
+  applied: number;
+}
+
+interface TwinOptions {
+  /** Each twin of a world needs its own, or they would draw the same ids. */
+  readonly label?: string;
+  /** A copy of a bucket stands in for the world's bucket of that name. */
+  readonly buckets?: readonly SimulatedBucket[];
 }
 
 /** The nodes are stopped and have blank disks. The checks ignore what they apply before `fromIndex`. */
@@ -31,8 +39,10 @@ export function createTwin(
   world: World,
   members: readonly { readonly id: NodeId; readonly config: Config }[],
   fromIndex: number,
+  { label = "twin-", buckets = world.buckets }: TwinOptions = {},
 ): Twin {
-  const { plan, timeline, trace, coverage, buckets, damagedNodes, clientTimeoutMs } = world;
+  const { plan, timeline, trace, coverage, damagedNodes, clientTimeoutMs } = world;
+  const bucketOf = (name: string) => buckets.find((each) => each.name === name) ?? world.bucket(name);
   const nodes: SimulatedNode[] = [];
   const copies: LastCopyChecks = new LastCopyChecks(
     () => nodes,
@@ -58,7 +68,7 @@ export function createTwin(
     ports: new Map(),
     apis: new Map(),
     connectToBucket: (name, process) =>
-      connectToBucket(world.bucket(name), process, { timeline, trace, label, observer: () => observer, watch }),
+      connectToBucket(bucketOf(name), process, { timeline, trace, label, observer: () => observer, watch }),
     onSent: ignore,
   };
   const twin: Twin = {
@@ -73,6 +83,7 @@ export function createTwin(
     clientTimeoutMs,
     mayLoseFiles: false,
     watchRequest: ignore,
+    applied: fromIndex,
     checks: {
       remotes,
       copies,
@@ -83,6 +94,7 @@ export function createTwin(
       observerFor: () => ({
         watch: (core) => core,
         applied: ({ applied }, { catalog }) => {
+          twin.applied = Math.max(twin.applied, applied);
           if (applied >= fromIndex) guard(world, () => remotes.onApplied(applied, [], catalog));
         },
         installed: ignore,
@@ -95,4 +107,10 @@ export function createTwin(
   for (const { id, config } of members) nodes.push(new SimulatedNode(twin, id, config));
   for (const node of nodes) node.installedLevel = currentLevel;
   return twin;
+}
+
+/** The only member of a cluster that is restored on this node's machine. */
+export function soleMember({ id, config }: SimulatedNode): Pick<SimulatedNode, "id" | "config"> {
+  const nodes = config.nodes.filter((node) => node.id === id).map((node) => ({ ...node, role: "voter" as const }));
+  return { id, config: { ...config, nodes, defaultReplicas: 1 } };
 }

@@ -126,7 +126,7 @@ export class RemoteChecks {
     const blobIds = new Set(this.#files.keys());
     // The catalog shows only the end of a batch, so a file may have left its object at any entry up to there.
     for (const { copy } of this.#files.values()) if (copy !== undefined) this.spans.noteUsed(copy.key, index - 1);
-    for (let at = this.#checkedIndex + 1; at <= index; at++) {
+    for (let at = this.#checkedIndex + 1; at <= Math.min(index, committed.length - 1); at++) {
       const entry = committed[at];
       const command = entry?.kind === "command" ? decodeProposal(entry.data).command : undefined;
       if (command !== undefined) this.spans.onCommitted(command, at, index);

@@ -86,6 +86,7 @@ export type CheckName =
   | "SafeIsSafe"
   | "SoleWinner"
   | "StateMachineSafety"
+  | "StatusIsTrue"
   | "TermGrows"
   | "TrashStays"
   | "Uploads"

@@ -2,10 +2,8 @@
 
 import type { MirrorRecord, RemoteBackup, RemoteRecord } from "../../../node/catalog/model/remote-types.ts";
 import { isFinished, isPoint } from "../../../node/catalog/remotes/backups.ts";
-import { backupKey, readBackupObject } from "../../../node/remote/backups/backup-object.ts";
-import { newestKey } from "../../../node/remote/format/keyring.ts";
+import { backupKey } from "../../../node/remote/backups/backup-object.ts";
 import { backupsPrefix, ownerKey } from "../../../node/remote/layout.ts";
-import { relatedOwner } from "../../../node/remote/owner.ts";
 import type { MemoryRemote } from "../../remote/support/memory-remote.ts";
 import { assertCheck, Violation } from "../checkers/violation.ts";
 import { type Files, leftOut } from "../points/file-history.ts";
@@ -13,8 +11,7 @@ import { type BackedUpStore, findingsOf } from "../points/point-checks.ts";
 import { restoreCatalog, restorePoint } from "../points/restore-point.ts";
 import { isCollectable, type SimulatedBucket } from "../remote/simulated-bucket.ts";
 import { effects } from "../remote/simulated-store.ts";
-import { SeededRandom } from "../runtime/seeded-random.ts";
-import { keysOf } from "../scenarios/remote-restore.ts";
+import { openStore } from "./open-store.ts";
 
 /** A bucket at one moment. */
 interface Moment {
@@ -22,8 +19,6 @@ interface Moment {
   readonly store: MemoryRemote;
   readonly isMirror: boolean;
 }
-
-const never = new AbortController().signal;
 
 export class MirrorChecks {
   readonly #store: BackedUpStore;
@@ -82,11 +77,6 @@ export class MirrorChecks {
     return memory.objects.keys().some((key) => this.#strays.has(`${name} ${key}`));
   }
 
-  describe(): string {
-    const rows = this.mirrors.map(({ sealedCredentials: _, backups, ...row }) => ({ ...row, backups: backups.length }));
-    return `${this.backup.name} has ${this.backup.backups.length} backups, and the mirrors ${JSON.stringify(rows)}`;
-  }
-
   /** Restores each new point, and checks that the others have kept their objects. Takes no virtual time. */
   async verifyChanges(): Promise<void> {
     const { world } = this.#store;
@@ -110,30 +100,17 @@ export class MirrorChecks {
     return this.verifyChanges();
   }
 
-  /** What a mirror has beyond the backup, and the covers that it lacks. */
-  differences(): readonly string[] {
-    const { world } = this.#store;
-    const original = world.bucket(this.backup.bucket).memory.objects;
-    const covers = [...original.keys()].filter((key) => key.startsWith(backupsPrefix));
-    return this.mirrors.flatMap(({ bucket }) => {
-      const { objects, uploads } = world.bucket(bucket).memory;
-      return [
-        ...objects
-          .keys()
-          .filter((key) => isCollectable(key) && !original.has(key))
-          .map((key) => `${bucket} keeps ${key}`),
-        ...uploads.values().map(({ key }) => `${bucket} keeps an upload of ${key}`),
-        ...covers.filter((key) => !objects.has(key)).map((key) => `${bucket} lacks ${key}`),
-      ];
-    });
+  /** A copy of the bucket without its stray covers. Undefined while no key opens all of it. */
+  frozen(bucket: SimulatedBucket): MemoryRemote | undefined {
+    if (this.#outdatedOwners.has(bucket)) return undefined;
+    const store = bucket.frozen();
+    for (const key of store.objects.keys()) if (this.#strays.has(`${bucket.name} ${key}`)) store.objects.delete(key);
+    return store;
   }
 
   #freeze(bucket: SimulatedBucket): void {
-    if (this.#outdatedOwners.has(bucket)) return;
-    const { name } = bucket;
-    const store = bucket.frozen();
-    for (const key of store.objects.keys()) if (this.#strays.has(`${name} ${key}`)) store.objects.delete(key);
-    this.#moments.push({ name, store, isMirror: name !== this.backup.bucket });
+    const [{ name }, store] = [bucket, this.frozen(bucket)];
+    if (store !== undefined) this.#moments.push({ name, store, isMirror: name !== this.backup.bucket });
   }
 
   async #verify(moment: Moment): Promise<void> {
@@ -152,14 +129,11 @@ export class MirrorChecks {
     }
   }
 
-  /** Uses the last recovery key that has reached the bucket. Returns the objects that the backup needs. */
+  /** Returns the objects that the backup needs. */
   async #restore({ store, isMirror }: Moment, id: string): Promise<readonly string[]> {
     const { world, history } = this.#store;
-    const allKeys = await keysOf(world, this.backup, new SeededRandom(world.plan.seed, "unused nonces"));
-    const owner = await relatedOwner(store, allKeys, never);
-    assertCheck("PointsRestore", owner !== undefined, () => "no recovery key opens the bucket");
-    const secrets = { ...this.#store.secrets, recoveryKey: newestKey(owner.keys) };
-    const cover = await readBackupObject({ store, keys: owner.keys, id }, never, async (read) => read);
+    const { secrets, coverOf } = await openStore(this.#store, this.backup, store);
+    const cover = await coverOf(id);
     if (!isPoint(cover)) return findingsOf(id, cover, (await restoreCatalog(store, secrets, id)).catalog).neededKeys;
     const { catalog, files } = await restorePoint(store, secrets, id);
     // A point leaves out, and names, a file that a full backup refuses.

@@ -6,12 +6,13 @@
  *   2. A mirror is away while the key is rotated and the history is thinned.
  *   3. A mirror is promoted while files change.
  *   4. The store rests.
+ *
+ * At random moments, the status is compared with a restore from each store. A plan with mishaps runs those instead.
  */
 
 import type { MirrorRecord } from "../../../node/catalog/model/remote-types.ts";
 import type { Service } from "../../../node/service/service.ts";
 import { callNode } from "../clients/call-node.ts";
-import { remoteCredentials } from "../clients/remote-operator.ts";
 import { injectFaultsUntil } from "../faults/inject-faults.ts";
 import type { BackedUpStore } from "../points/point-checks.ts";
 import { revertFile } from "../points/readers.ts";
@@ -22,9 +23,13 @@ import { pruneRemote } from "../scenarios/remotes.ts";
 import { repeatDuring, settleTimeoutMs, waitUntil } from "../scenarios/wait-until.ts";
 import type { World } from "../world.ts";
 import { MirrorChecks } from "./mirror-checks.ts";
+import { runMishaps } from "./mishaps.ts";
+import { Server } from "./server.ts";
+import { StatusChecks } from "./status-checks.ts";
 
 interface Run extends BackedUpStore {
   readonly random: SeededRandom;
+  readonly server: Server;
   readonly points: MirrorChecks;
 }
 
@@ -33,13 +38,21 @@ const watchEveryMs = 100;
 export async function runMirrors(world: World): Promise<void> {
   const random = new SeededRandom(world.plan.seed, "mirrors");
   const store = await setUpBackup(world, random);
-  const run = { ...store, random, points: new MirrorChecks(store) };
-  await repeatDuring(world, runPhases(run), watchEveryMs, () => run.points.verifyChanges());
+  const server = new Server(store);
+  if (world.plan.mishaps?.length) return await runMishaps(store, server, random);
+  const points = new MirrorChecks(store);
+  const status = new StatusChecks(store, server, (bucket) => points.frozen(bucket));
+  const moments = new SeededRandom(world.plan.seed, "moments");
+  const phases = runPhases({ ...store, random, server, points });
+  await Promise.all([
+    repeatDuring(world, phases, watchEveryMs, () => points.verifyChanges()),
+    repeatDuring(world, phases, 200, async () => moments.happens(0.1) && status.verify()),
+  ]);
 }
 
 async function runPhases(run: Run): Promise<void> {
   const { world, history, points, random } = run;
-  await addMirrors(run);
+  await run.server.addMirrors();
   const faults = injectFaultsUntil(world, world.timeline.nowMs + world.plan.durationMs);
   await Promise.all([
     whileInUse(run, faults),
@@ -56,20 +69,6 @@ async function runPhases(run: Run): Promise<void> {
   await whileInUse(run, promote(run, random.pick(points.mirrors)));
   await awaitRest(run);
   await points.verifyAll();
-}
-
-async function addMirrors({ world, points, random, bucket: backup }: Run): Promise<void> {
-  for (const { name } of world.buckets.filter((each) => each !== backup)) {
-    const address = { url: "https://remote.example", bucket: name, prefix: "", region: "simulated" };
-    // With the longer time, the mirror skips points, as that of a standby does.
-    const settings = { copyEveryMs: random.pick([500, 4000]) };
-    await waitUntil(world, `${name} is a mirror`, settleTimeoutMs, async () => {
-      await call(world, random, ({ mirrors }) =>
-        mirrors.add({ name, ...address, credentials: remoteCredentials, settings }),
-      );
-      return points.mirrors.some((each) => each.name === name);
-    });
-  }
 }
 
 function whileInUse(run: Run, work: Promise<void>): Promise<void> {
@@ -106,25 +105,25 @@ async function takeMirrorAway(run: Run): Promise<void> {
   faults.clear();
 }
 
-function promote({ world, points, random }: Run, { name }: MirrorRecord): Promise<void> {
+function promote({ world, server, points, random }: Run, { name }: MirrorRecord): Promise<void> {
   const isBackup = async () => {
     if (points.mirrors.every(({ state }) => state === "active"))
       await call(world, random, ({ mirrors }) => mirrors.promote(name));
     return points.backup.name === name;
   };
-  return waitUntil(world, `${name} is the backup`, settleTimeoutMs, isBackup, () => points.describe());
+  return waitUntil(world, `${name} is the backup`, settleTimeoutMs, isBackup, () => server.describe());
 }
 
-async function awaitRest({ world, points, history, random }: Run): Promise<void> {
+async function awaitRest({ world, server, points, history, random }: Run): Promise<void> {
   const hasCaughtUp = () =>
     points.mirrors.every(({ backups }) => history.isPresent(points.filesOf(backups.at(-1)?.id ?? "")));
-  await waitUntil(world, "each mirror has the last change", settleTimeoutMs, hasCaughtUp, () => points.describe());
+  await waitUntil(world, "each mirror has the last change", settleTimeoutMs, hasCaughtUp, () => server.describe());
   const isEqual = async () => {
     for (const bucket of world.buckets.filter((each) => points.hasStrayCover(each)))
       await pruneRemote(world, random.pick(world.nodes).id, bucket.name);
-    return points.differences().length === 0;
+    return server.differences().length === 0;
   };
-  const state = () => `${points.differences().join()} ${points.describe()}`;
+  const state = () => `${server.differences().join()} ${server.describe()}`;
   await waitUntil(world, "each mirror has what the backup has", settleTimeoutMs, isEqual, state, "NoSurplus");
 }
 

@@ -1,4 +1,4 @@
-/** Planted bugs in the order in which a mirror gets and loses its objects. */
+/** Planted bugs in the order in which a mirror gets and loses its objects, and in how it is shared with another cluster. */
 
 import type { Mutant } from "./mutant.ts";
 
@@ -40,6 +40,26 @@ export const mirrorMutants: readonly Mutant[] = [
         file: "maintenance/mirror/prune-mirror.ts",
         from: "if (knowsNeeds) await remote",
         to: "if (false) await remote",
+      },
+    ],
+  },
+  {
+    name: "mirrors: a mirror frees the objects that only an unknown point needs",
+    ...shortRun,
+    mishaps: ["rollback"],
+    foundBy: ["PointsKept"],
+    edits: [{ file: "maintenance/remote/unknown-points.ts", from: "this.ids.add(objectId);", to: ";" }],
+  },
+  {
+    name: "mirrors: the status names a time although a restore takes an unknown point",
+    ...shortRun,
+    mishaps: ["rollback"],
+    foundBy: ["StatusIsTrue"],
+    edits: [
+      {
+        file: "service/cluster/mirror-status.ts",
+        from: "record.isForeign ?? record.isOutranked",
+        to: "record.isForeign",
       },
     ],
   },

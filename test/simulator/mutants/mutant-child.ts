@@ -27,6 +27,7 @@ for (let seed = 1; seed <= Number(maxSeeds) && found === undefined; seed += 1) {
     damagesSoleNode: mutant.damagesSoleNode ?? false,
     restoresPoints: mutant.restoresPoints ?? false,
     copiesToMirrors: mutant.copiesToMirrors ?? false,
+    mishaps: mutant.mishaps ?? [],
     nodes,
     hurtsCopies,
     others,

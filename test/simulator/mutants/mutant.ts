@@ -2,7 +2,7 @@
 
 import type { CheckName } from "../checkers/violation.ts";
 import type { FaultName } from "../faults/fault-names.ts";
-import type { ForkKind, OptionalClientName } from "../plan.ts";
+import type { ForkKind, Mishap, OptionalClientName } from "../plan.ts";
 
 /** Replaces a piece of production code with a faulty version. */
 interface Edit {
@@ -26,6 +26,8 @@ export interface Mutant {
   readonly restoresPoints?: boolean;
   /** Whether to use runs that copy the backup to mirrors. Defaults to false. */
   readonly copiesToMirrors?: boolean;
+  /** The bug needs these mishaps in such a run. Defaults to none. */
+  readonly mishaps?: readonly Mishap[];
   /** Set if three nodes are too few to expose the bug. By default the seed decides. */
   readonly nodes?: 5;
   /** Whether to use runs in which any copy may be damaged. Defaults to false. */

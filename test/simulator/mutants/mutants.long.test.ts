@@ -28,6 +28,8 @@ for (const name of [
   "points: a point waits for a file that the remote refuses",
   "mirrors: a cover is copied before its objects",
   "mirrors: objects are deleted before their covers",
+  "mirrors: a mirror frees the objects that only an unknown point needs",
+  "mirrors: the status names a time although a restore takes an unknown point",
 ])
   test(`Mutants: the simulator detects that ${name.replace(/^\w+: /, "")}`, async () => {
     const mutant = mutants.find((each) => each.name === name);

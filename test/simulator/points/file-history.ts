@@ -5,9 +5,10 @@ import { parseFileName } from "../../../node/catalog/model/names.ts";
 import { sha256Of } from "../../support/sha256.ts";
 import { assertCheck } from "../checkers/violation.ts";
 import type { CallResult } from "../clients/call-node.ts";
-import { noPreconditions, type SimulatedClient } from "../clients/simulated-client.ts";
+import { noPreconditions, SimulatedClient } from "../clients/simulated-client.ts";
 import { SeededRandom } from "../runtime/seeded-random.ts";
 import { pollIntervalMs, settleTimeoutMs } from "../scenarios/wait-until.ts";
+import type { Twin } from "../twin.ts";
 import type { World } from "../world.ts";
 import type { WallClock } from "./wall-clock.ts";
 
@@ -36,19 +37,35 @@ const stableFiles = 30;
 
 export class FileHistory {
   readonly #world: World;
+  readonly #twin: Twin | undefined;
   readonly #client: SimulatedClient;
   readonly #clock: WallClock;
   readonly #random: SeededRandom;
   #current: State = { files: new Map(), sentAtIndex: 0 };
-  readonly #states = [this.#current];
+  #states = [this.#current];
   /** Every content so far, by its SHA-256. */
   readonly #contents = new Map<string, Buffer>();
 
-  constructor(world: World, client: SimulatedClient, clock: WallClock) {
+  constructor(world: World, client: SimulatedClient, clock: WallClock, twin?: Twin) {
     this.#world = world;
+    this.#twin = twin;
     this.#client = client;
     this.#clock = clock;
-    this.#random = new SeededRandom(world.plan.seed, "file history");
+    this.#random = new SeededRandom(world.plan.seed, `${twin?.label ?? ""}file history`);
+  }
+
+  /** The history of a cluster that goes on from the present state, or from the one that a point has. */
+  fork(twin: Twin, point?: { readonly files: Files; readonly index: number }): FileHistory {
+    const random = new SeededRandom(twin.plan.seed, `${twin.label}client`);
+    const client = new SimulatedClient(twin, random, this.#client.credentials);
+    const fork = new FileHistory(this.#world, client, this.#clock, twin);
+    const { files, index } = point ?? { files: this.#current.files, index: Number.POSITIVE_INFINITY };
+    const at = this.#states.findLastIndex((each) => each.sentAtIndex < index && isDeepStrictEqual(each.files, files));
+    const state = this.#states[at];
+    assertCheck("PointsExact", state !== undefined, () => "a restore gives files that the store never had");
+    fork.#current = { files, sentAtIndex: state.sentAtIndex };
+    fork.#states = [...this.#states.slice(0, at), fork.#current];
+    return fork;
   }
 
   async fill(): Promise<void> {
@@ -64,6 +81,11 @@ export class FileHistory {
     if (!this.#current.files.has(name) || random.happens(0.5)) await this.#write(name, drawSize());
     else await (random.happens(0.5) ? this.#move(name, newName) : this.remove(name));
     await this.#write("files/index", drawSize());
+  }
+
+  /** Replaces a file that is larger than all others together. */
+  writeLarge(): Promise<void> {
+    return this.#write("files/large", 100_000);
   }
 
   /** Leaves a dead part in packs that stay in use. Other files seldom outlive their pack's neighbours for long. */
@@ -114,14 +136,15 @@ export class FileHistory {
   }
 
   #write(name: string, sizeBytes: number): Promise<void> {
-    const bytes = Buffer.alloc(sizeBytes, `change ${this.#states.length}\n`);
+    const bytes = Buffer.alloc(sizeBytes, `${this.#twin?.label ?? ""}change ${this.#states.length}\n`);
     const sha256 = sha256Of(bytes);
     this.#contents.set(sha256, bytes);
     return this.#apply({ [name]: sha256 }, () => this.#deposit(name, bytes));
   }
 
   #deposit(name: string, bytes: Buffer): Promise<CallResult<unknown>> {
-    return this.#client.deposit({ name, bytes, metadata: { replicas: Math.min(2, this.#world.plan.nodes) } });
+    const { nodes } = this.#twin ?? this.#world;
+    return this.#client.deposit({ name, bytes, metadata: { replicas: Math.min(2, nodes.length) } });
   }
 
   #move(from: string, to: string): Promise<void> {
@@ -140,7 +163,7 @@ export class FileHistory {
   /** Repeats the request until it has taken effect, so that the states form one sequence. */
   async #apply(changes: Record<string, string | undefined>, send: () => Promise<CallResult<unknown>>): Promise<void> {
     const { timeline, checks } = this.#world;
-    const lastIndex = () => checks.consensus.committed.length - 1;
+    const lastIndex = () => this.#twin?.applied ?? checks.consensus.committed.length - 1;
     const before = this.#current;
     const files = new Map(before.files);
     for (const [name, sha256] of Object.entries(changes))

@@ -30,14 +30,18 @@ export interface OperatorSecrets {
 }
 
 export interface RestoredPoint {
+  readonly id: string;
   readonly catalog: TestCatalog;
   readonly files: Files;
 }
 
 const never = new AbortController().signal;
 
-/** @throws {Violation} if the restore fails, its rows are inconsistent, or it lacks a file without saying so. */
-export async function restorePoint(store: RemoteStore, secrets: OperatorSecrets, id: string): Promise<RestoredPoint> {
+/**
+ * Without `id`, the restore makes its default choice.
+ * @throws {Violation} if the restore fails, its rows are inconsistent, or it lacks a file without saying so.
+ */
+export async function restorePoint(store: RemoteStore, secrets: OperatorSecrets, id?: string): Promise<RestoredPoint> {
   try {
     const { catalog, plan } = await restoreCatalog(store, secrets, id);
     assert.deepEqual([plan.isPartial, plan.lost.count], [false, plan.lost.examples.length]);
@@ -54,14 +58,14 @@ export async function restorePoint(store: RemoteStore, secrets: OperatorSecrets,
       assert.equal(file.blob.seal !== undefined, secrets.encryptionKeys.length > 0, `the encryption of ${file.name}`);
       files.set(file.name, sha256Of(await readFile(store, keyOf(file), clusterKeys, file)));
     }
-    return { catalog, files };
+    return { id: plan.id, catalog, files };
   } catch (cause) {
-    throw new Violation("PointsRestore", `point ${id}: ${String(cause)}`, { cause });
+    throw new Violation("PointsRestore", `point ${id ?? "by default"}: ${String(cause)}`, { cause });
   }
 }
 
 /** Restores only the metadata, so it also takes a partial backup. */
-export async function restoreCatalog(store: RemoteStore, { recoveryKey }: OperatorSecrets, id: string) {
+export async function restoreCatalog(store: RemoteStore, { recoveryKey }: OperatorSecrets, id: string | undefined) {
   const plan = await planRestore({
     store,
     address: { url: "https://remote.example", bucket: "restored", prefix: "", region: "simulated" },

@@ -1,5 +1,6 @@
 /** One wall clock for all nodes. Stepping it lets days pass without their heartbeats. */
 
+import type { SimulatedNode } from "../runtime/simulated-node.ts";
 import { epochMs } from "../runtime/simulated-process.ts";
 import type { World } from "../world.ts";
 
@@ -10,6 +11,7 @@ export const followStepMs = 2500;
 
 export class WallClock {
   readonly #world: World;
+  readonly #twinNodes: SimulatedNode[] = [];
   #skewMs = 0;
   #steps: { readonly atMs: number; readonly byMs: number }[] = [];
 
@@ -28,9 +30,15 @@ export class WallClock {
     return this.#steps.reduce((wallMs, { byMs }) => wallMs - byMs, this.nowMs);
   }
 
+  /** Makes the nodes of a second cluster go by this clock too. */
+  add(nodes: readonly SimulatedNode[]): void {
+    this.#twinNodes.push(...nodes);
+    this.step(0);
+  }
+
   step(byMs: number): void {
     this.#steps.push({ atMs: this.#world.timeline.nowMs, byMs });
     this.#skewMs += byMs;
-    for (const node of this.#world.nodes) node.skewMs = this.#skewMs;
+    for (const node of [...this.#world.nodes, ...this.#twinNodes]) node.skewMs = this.#skewMs;
   }
 }

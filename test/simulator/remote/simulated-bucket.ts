@@ -42,6 +42,8 @@ export class SimulatedBucket {
   damageShare = 0;
   /** The size of the largest object that it takes, and its error for a larger one. */
   limit: { readonly bytes: number; readonly code: "remote-full" | "remote-refused" } | undefined;
+  /** The room for all objects and uploads. An empty object always fits. */
+  capacityBytes = Number.POSITIVE_INFINITY;
   /** Its removal has begun at some time. From then on, backups on other remotes may lack its objects. */
   wasDrained = false;
   /** When the last of the requests that have been sent so far arrives. */
@@ -76,6 +78,20 @@ export class SimulatedBucket {
     return copy;
   }
 
+  /** Another disk with the same objects, which its cluster knows by the same name. */
+  copy(seed: number): SimulatedBucket {
+    const copy = new SimulatedBucket(seed, this.name);
+    for (const [key, bytes] of this.memory.objects) copy.memory.objects.set(key, bytes);
+    for (const [key, bytes] of this.#sent) copy.#sent.set(key, bytes);
+    return copy;
+  }
+
+  get usedBytes(): number {
+    const { objects, uploads } = this.memory;
+    const all = [...objects.values(), ...uploads.values().flatMap(({ parts }) => parts.values())];
+    return all.reduce((sum, { length }) => sum + length, 0);
+  }
+
   /** What an operator does before a bucket is used again. */
   empty(): void {
     this.memory.objects.clear();
@@ -92,8 +108,10 @@ export class SimulatedBucket {
     return sent?.length === length && stored?.subarray(offset, offset + length).equals(sent) === true;
   }
 
-  /** @throws {DepositoError} if these bytes and the other parts of their upload exceed the limit */
+  /** @throws {DepositoError} if these bytes and the other parts of their upload exceed the limit, or find no room */
   requireFit(bytes: Uint8Array, part?: { readonly uploadId: string; readonly number: number }): void {
+    if (Number.isFinite(this.capacityBytes) && bytes.length > 0 && this.usedBytes + bytes.length > this.capacityBytes)
+      throw new DepositoError("remote-full", "the bucket is full");
     if (this.limit === undefined) return;
     let sizeBytes = bytes.length;
     if (part !== undefined)

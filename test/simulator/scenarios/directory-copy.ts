@@ -3,6 +3,7 @@
 import { dirname } from "node:path";
 import type { Row, StorageDisk } from "../../../node/storage/disk/storage-disk.ts";
 import type { SimulatedDisk } from "../disk/simulated-disk.ts";
+import type { SimulatedNode } from "../runtime/simulated-node.ts";
 
 export type DirectoryCopy = readonly (
   | { readonly path: string; readonly bytes: Buffer }
@@ -15,6 +16,15 @@ export function copyDirectory(disk: SimulatedDisk): DirectoryCopy {
     if (type === "file") return { path, bytes: Buffer.from(disk.visibleFile(path) ?? []) };
     return { path, rows: disk.rowsOf(path).map(({ key, value }) => ({ key: key.slice(), value: value.slice() })) };
   });
+}
+
+/** Copies all disks at the instant of the call, like the snapshot of a machine, to those of stopped, blank nodes. */
+export async function copyDisks(from: readonly SimulatedNode[], to: readonly SimulatedNode[]): Promise<void> {
+  const copies = from.map(({ disk }) => copyDirectory(disk));
+  for (const [at, { id, disk }] of to.entries()) {
+    await writeDirectoryCopy(disk.boot(), `/${id}`, copies[at] ?? []);
+    disk.crash("kill");
+  }
 }
 
 /** Writes the copy to a blank disk. Like many tools, it leaves out empty folders. */

@@ -22,10 +22,10 @@ import { delayRequests, failRemote, fillRemote, loseResponses } from "../faults/
 import type { ForkKind } from "../plan.ts";
 import { isCollectable } from "../remote/simulated-bucket.ts";
 import { SeededRandom } from "../runtime/seeded-random.ts";
-import { createTwin, type Twin } from "../twin.ts";
+import { createTwin, soleMember, type Twin } from "../twin.ts";
 import type { World } from "../world.ts";
 import { restoreDirectories, sourceOf, takeBackup } from "./backup-restore.ts";
-import { copyDirectory, writeDirectoryCopy } from "./directory-copy.ts";
+import { copyDisks } from "./directory-copy.ts";
 import { maxAppliedIndex } from "./outgrown-catalog.ts";
 import { keysOf, planRestoreFrom } from "./remote-restore.ts";
 import { awaitRemoteReplicas, pruneRemote } from "./remotes.ts";
@@ -140,17 +140,10 @@ async function makeTwin(world: World, members: readonly NodeId[], kind: ForkKind
     twin.checks.remotes.records = remotes.records;
     twin.checks.remotes.adopt(remotes.files());
     twin.checks.remotes.noteCopied();
-    // All at one instant, like the snapshot of a machine.
-    const copies = originals.map(({ disk }) => copyDirectory(disk));
-    for (const [at, { id, disk }] of twin.nodes.entries()) {
-      await writeDirectoryCopy(disk.boot(), `/${id}`, copies[at] ?? []);
-      disk.crash("kill");
-    }
+    await copyDisks(originals, twin.nodes);
     return twin;
   }
-  const { id, config } = random.pick(originals);
-  const nodes = config.nodes.filter((node) => node.id === id).map((node) => ({ ...node, role: "voter" as const }));
-  const twin = createTwin(world, [{ id, config: { ...config, nodes, defaultReplicas: 1 } }], 0);
+  const twin = createTwin(world, [soleMember(random.pick(originals))], 0);
   const record = random.pick(remotes.records);
   const bucket = world.bucket(record.bucket);
   const source =
