@@ -5,6 +5,7 @@ import { verifyRows } from "../../backup/read.ts";
 import { headerOf, writeRows } from "../../backup/write.ts";
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import { Pacer } from "../../base/flow/pacer.ts";
+import { hasFeature } from "../../catalog/model/level.ts";
 import type { BackupSummary, RemoteBackup, RemoteId, RemoteRecord } from "../../catalog/model/remote-types.ts";
 import type { CatalogReader, CatalogView, Write } from "../../catalog/model/types.ts";
 import { isPoint, policyOf, rankOf } from "../../catalog/remotes/backups.ts";
@@ -12,6 +13,7 @@ import { isDrained, readRemote, readRemotes } from "../../catalog/remotes/read-r
 import { readClusterKeys } from "../../catalog/tables/cluster-keys.ts";
 import { allRowsRange, levelKey } from "../../catalog/tables/keys.ts";
 import { readMeta } from "../../catalog/tables/meta.ts";
+import { readLevel } from "../../catalog/tables/read-rows.ts";
 import {
   type BackupCover,
   type BackupObject,
@@ -56,12 +58,14 @@ export async function coverOf(
 ): Promise<BackupCover> {
   const encode = (keys: readonly Uint8Array[] = []) => keys.map((key) => Buffer.from(key).toString("base64"));
   const { clusterId, applied } = readMeta(view);
+  const record = readRemote(view, remoteId);
   return {
     clusterId,
     remoteId,
     index: applied.index,
     at,
-    mark: rankOf(readRemote(view, remoteId) ?? {}),
+    mark: rankOf(record ?? {}),
+    ...(hasFeature(readLevel(view), "oneKindOfStore") && { lastPointId: record?.backups.findLast(isPoint)?.id }),
     drainedRemotes: readRemotes(view).flatMap((each) => (isDrained(view, each) ? each.id : [])),
     // Read after the snapshot, so that they open whatever it holds.
     sealingKeys: {

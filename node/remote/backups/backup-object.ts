@@ -33,6 +33,8 @@ const coverSchema = z.object({
   at: z.int(),
   /** See `rankOf`. It orders backups across take-overs and rollbacks. Absent before level 5. */
   mark: z.int().optional(),
+  /** The newest point that the cluster listed, which may be its predecessor's. Absent before level 11. */
+  lastPointId: z.string().optional(),
   /** The remotes whose objects are about to be deleted, although older backups refer to them. */
   drainedRemotes: z.array(z.int()).optional(),
   /** Two of each while the cluster's secret is being rotated. */

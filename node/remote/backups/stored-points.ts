@@ -66,9 +66,15 @@ export async function readStoredPoints(
   return { points, damaged };
 }
 
-/** The one that a restore takes, unless it is asked for another. A predecessor's points do not count beside its successor's. */
+/**
+ * The one that a restore takes, unless it is asked for another. Of a predecessor's points, only the one that its
+ * successor has inherited counts beside the successor's backups.
+ */
 export function defaultPoint(newestFirst: readonly StoredPoint[]): StoredPoint | undefined {
-  const ofCluster = newestFirst.filter(({ cover }) => cover.clusterId === newestFirst[0]?.cover.clusterId);
+  const newest = newestFirst[0]?.cover;
+  const ofCluster = newestFirst.filter(
+    ({ id, cover }) => cover.clusterId === newest?.clusterId || id === newest?.lastPointId,
+  );
   const cover = defaultBackup(ofCluster.map((each) => each.cover).toReversed());
   return ofCluster.find((each) => each.cover === cover);
 }

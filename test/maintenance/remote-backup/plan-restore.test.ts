@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
-import { test } from "node:test";
+import { type TestContext, test } from "node:test";
 import { changedSinceFlag } from "../../../cli/node/take-over.ts";
+import type { ClusterId } from "../../../node/base/ids.ts";
 import { systemRandom } from "../../../node/base/random-source.ts";
 import { readWebhooks } from "../../../node/catalog/events/webhooks.ts";
 import type { ObjectId } from "../../../node/catalog/model/remote-types.ts";
@@ -10,7 +11,7 @@ import { keyText } from "../../../node/catalog/tables/keys.ts";
 import { readMeta } from "../../../node/catalog/tables/meta.ts";
 import { readStoreSettings } from "../../../node/catalog/tables/store-settings.ts";
 import { openOwned } from "../../../node/maintenance/remote-ownership.ts";
-import { writeBackupObject } from "../../../node/remote/backups/backup-object.ts";
+import { type BackupCover, readBackupObject, writeBackupObject } from "../../../node/remote/backups/backup-object.ts";
 import type { RestorePlan } from "../../../node/remote/backups/plan-restore.ts";
 import { newestKey, newKeyring, rotateKeyring } from "../../../node/remote/format/keyring.ts";
 import { claimOwner } from "../../../node/remote/owner.ts";
@@ -315,8 +316,9 @@ test("Restore plan: a wrong prefix, a wrong key and a missing backup are told ap
   assert.equal((await plan()).id, id);
 });
 
-test("Restore plan: a time chooses the point before it, and names a nearer partial backup", async (t) => {
-  const { cluster, options, record, backUp, plan } = await clusterWithRemote(t);
+async function withPointAndPartial(t: TestContext) {
+  const started = await clusterWithRemote(t);
+  const { cluster, options, record, backUp } = started;
   await cluster.node(0).service.rules.set(cluster.grant, "", { remote: record().id });
   await cluster.deposit(0, "saved", Buffer.from("bytes"));
   await openOwned(options, record().id, signal);
@@ -326,9 +328,27 @@ test("Restore plan: a time chooses the point before it, and names a nearer parti
   await options.replication.propose({ type: "finish-object", ...object, sizeBytes: 21, entries });
   const point = await backUp();
   await cluster.deposit(0, "waiting", Buffer.from("bytes"));
-  const partial = await backUp();
+  return { ...started, point, partial: await backUp() };
+}
+
+test("Restore plan: a time chooses the point before it, and names a nearer partial backup", async (t) => {
+  const { plan, point, partial } = await withPointAndPartial(t);
 
   assert.partialDeepStrictEqual(await plan({ asOfMs: partial.at }), { id: point.id, nearerId: partial.id });
+});
+
+test("Restore plan: until a successor has a point, it is the one that the successor was restored from", async (t) => {
+  const { store, keys, plan, point } = await withPointAndPartial(t);
+  const clusterId = systemRandom.uuid() as ClusterId;
+  const storeAs = (id: string, change: Partial<BackupCover>) =>
+    readBackupObject({ store, keys, id: point.id }, signal, (cover, file) =>
+      writeBackupObject({ store, keys, id }, { cover: { ...cover, ...change }, file }, systemRandom, signal),
+    );
+  await storeAs(point.id, { clusterId });
+  // The predecessor has gone on.
+  await storeAs(systemRandom.uuid(), { index: 1e9 });
+
+  assert.equal((await plan()).id, point.id);
 });
 
 test("Restore plan: a point's own time chooses it, as in a revert, also after the clock was set back", async (t) => {
