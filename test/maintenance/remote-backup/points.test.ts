@@ -7,6 +7,8 @@ import { headerOf, writeRows } from "../../../node/backup/write.ts";
 import { DepositoError } from "../../../node/base/errors.ts";
 import { systemRandom } from "../../../node/base/random-source.ts";
 import { isFinished, isPoint } from "../../../node/catalog/remotes/backups.ts";
+import { hasUnacknowledgedLoss } from "../../../node/catalog/remotes/lost-history.ts";
+import { readRemotes } from "../../../node/catalog/remotes/read-remotes.ts";
 import { isFileKey, levelKey } from "../../../node/catalog/tables/keys.ts";
 import { fileOfRow } from "../../../node/catalog/tables/read-rows.ts";
 import { encodeLevel } from "../../../node/catalog/tables/row-codec.ts";
@@ -261,6 +263,7 @@ for (const isHeld of [true, false])
     far.store.objects.delete(`backups/${far.backups()[0]?.id}`);
 
     assert.deepEqual([(await far.verify()).damagedBackups, far.backups().length], isHeld ? [0, 1] : [1, 2]);
+    assert.equal(readRemotes(far.replication.catalog).some(hasUnacknowledgedLoss), !isHeld);
   });
 
 test("History: a full remote is not repacked again and again", async (t) => {
