@@ -158,7 +158,7 @@ export const englishRemotes = {
   },
   readOnly: "read-only",
   keptBackups: (name: string, backups: number) =>
-    `The remote has ${counted(backups, "backup", "backups")} that this cluster does not know, perhaps with files that it lacks. Nothing of that is deleted: deposito remote prune ${name} --dry-run lists it.`,
+    `The remote has ${counted(backups, "backup", "backups")} that this cluster does not know, perhaps with files that it lacks. They stay for the history's period: deposito remote prune ${name} --dry-run lists them.`,
   objectsStay:
     "objects stay there: all if another cluster owns the remote, or else the unknown ones and what they may need, which deposito remote prune on each remote deletes",
   deletesObjects: (name: string) =>
@@ -351,7 +351,7 @@ export const portugueseRemotes: typeof englishRemotes = {
   },
   readOnly: "somente leitura",
   keptBackups: (name, backups) =>
-    `O remoto tem ${counted(backups, "backup", "backups")} que este cluster não conhece, talvez com arquivos que lhe faltam. Nada disso é apagado: deposito remote prune ${name} --dry-run mostra a lista.`,
+    `O remoto tem ${counted(backups, "backup", "backups")} que este cluster não conhece, talvez com arquivos que lhe faltam. Eles ficam pelo período do histórico: deposito remote prune ${name} --dry-run mostra a lista.`,
   objectsStay:
     "ficam objetos lá: todos, se outro cluster possui o remoto, ou então os desconhecidos e aquilo de que possam precisar, que deposito remote prune em cada remoto apaga",
   deletesObjects: (name) =>

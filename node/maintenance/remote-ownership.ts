@@ -93,13 +93,19 @@ export async function noteProof(
  * asks this, right after `openOwned`.
  */
 export function sharedUpTo(options: Pick<Options, "replication">, id: RemoteId): number | undefined {
-  return lacksProof(options, id) ? Number.POSITIVE_INFINITY : requireRemote(options, id).contestedAt;
+  return lacksProof(options, id) ? Number.POSITIVE_INFINITY : contestedStore(options, id)?.contestedAt;
+}
+
+/** A copy that contests the backup needs its mirrors too. */
+function contestedStore(options: Pick<Options, "replication">, id: RemoteId): RemoteRecord | undefined {
+  const stores = [requireRemote(options, id), readMirror(options.replication.catalog, id)?.backup];
+  return stores.find((each) => each?.contestedAt !== undefined);
 }
 
 /** @throws {DepositoError} `precondition-failed` if a copy may need anything on the remote */
 export function requireUnshared(options: Pick<Options, "replication">, id: RemoteId): void {
   if (sharedUpTo(options, id) === undefined) return;
-  const { name, contestedAt } = requireRemote(options, id);
+  const { name, contestedAt } = contestedStore(options, id) ?? requireRemote(options, id);
   throw new DepositoError(
     "precondition-failed",
     contestedAt === undefined

@@ -89,12 +89,6 @@ export function eraOf(name: string | undefined): number {
   return Math.floor(sequenceOf(name) / marksPerEra);
 }
 
-/** Whether the store has a mark after the one with this name. @throws the errors of `RemoteStore` */
-export async function hasLaterMark(store: RemoteStore, name: string, signal: AbortSignal): Promise<boolean> {
-  const { objects } = await store.list(marksPrefix, marksPrefix + name, signal);
-  return objects.some(({ key }) => markPattern.test(key.slice(marksPrefix.length)));
-}
-
 /** Sorts after every mark. */
 function objectionKey(own: Mark | undefined): string {
   return `${marksPrefix}objection-${eraOf(own?.name)}`;

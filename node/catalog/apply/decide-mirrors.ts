@@ -264,7 +264,7 @@ function putMirror(draft: Draft, backup: RemoteRecord, id: MirrorId, mirror: Mir
 
 /**
  * The mirrors after a change of the backup's list. `lostIds` have left it because the backup could not return them. A
- * mirror forgets those, so that they count as unknown there, and only an operator deletes them.
+ * mirror forgets those, so that they count as unknown there, and stay for the whole history.
  */
 export function mirrorsAfter(
   { mirrors, backups }: RemoteRecord,

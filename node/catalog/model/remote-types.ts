@@ -285,7 +285,7 @@ export interface MirrorRecord extends StorePlace, StoreEvidence {
   readonly changedBy: LogIndex;
   readonly settings: MirrorSettings;
   readonly addedAt: number;
-  /** The backup's mark when the store became a mirror, until its `owner` says so. A later mark there is somebody else's. */
+  /** The backup's mark when the store became a mirror, until its `owner` says so. */
   readonly unclaimedAt?: string | undefined;
   /** The backups that are there with all their objects, as they were when they were copied. Oldest first. */
   readonly backups: readonly RemoteBackup[];

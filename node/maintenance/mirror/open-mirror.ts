@@ -9,7 +9,6 @@ import { type FoundMirror, mirrorAsRemote, readMirror } from "../../catalog/remo
 import { readLineage } from "../../catalog/tables/lineage.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
 import { marksPrefix, newestPointKey, ownerKey } from "../../remote/layout.ts";
-import { hasLaterMark } from "../../remote/marks.ts";
 import type { OpenRemote } from "../../remote/open-remote.ts";
 import { type Owner, relatedOwner } from "../../remote/owner.ts";
 import { freeReserve } from "../../remote/reserve-objects.ts";
@@ -54,17 +53,14 @@ export async function openOwnedMirror(context: RemoteContext, id: MirrorId, maxA
 /** Makes an added store or a former backup a mirror. Adding a store is an operator's word. @throws like `openOwnedMirror` */
 export async function claimIfNew(context: RemoteContext, id: MirrorId): Promise<void> {
   const { options, signal } = context;
-  const { backup, mirror } = requireCopied(context, id);
+  const { mirror } = requireCopied(context, id);
   if (mirror.unclaimedAt === undefined) return;
   const remote = await openMirror(context, id);
   if (mirror.mark !== undefined) await openOwned(options, id, signal);
   else {
     const owner = await findOwner(context, remote);
     const lineage = readLineage(options.replication.catalog).map(({ clusterId }) => clusterId);
-    // Only a new mark tells the backup itself from a copy that somebody has made by hand.
-    if (owner !== undefined && owner.mirrorId === undefined) await context.openForDeleting();
-    const isBackup = owner?.mirrorId === undefined && (await hasLaterMark(remote.store, mirror.unclaimedAt, signal));
-    if (isBackup || isOtherMirror({ backup, mirror }, owner) || (owner && !lineage.includes(owner.clusterId)))
+    if ((owner && !lineage.includes(owner.clusterId)) || (await isOtherStore(context, id, remote, owner)))
       throw remote.noteForeign(otherStore());
     await takeOwnership(options, id, signal, "change");
   }
@@ -78,17 +74,9 @@ export async function takeOverMirror(
   signal: AbortSignal,
 ): Promise<void> {
   const context = new RemoteContext(options, { id: backupId, name }, signal);
-  const found = requireCopied(context, id);
+  requireCopied(context, id);
   const remote = await openMirror(context, id);
-  const owner = await findOwner(context, remote);
-  const { mark } = found.backup;
-  let isBackup = false;
-  for (const own of owner?.mirrorId === undefined ? [mark?.name, mark?.previous] : [])
-    isBackup ||=
-      own !== undefined &&
-      own !== found.mirror.mark?.name &&
-      !(await isAbsent(remote.store, marksPrefix + own, signal));
-  if (isBackup || isOtherMirror(found, owner)) throw otherStore();
+  if (await isOtherStore(context, id, remote, await findOwner(context, remote))) throw otherStore();
   await takeOwnership(options, id, signal);
   await finishClaim(context, id, remote);
 }
@@ -112,8 +100,26 @@ async function findOwner({ signal }: RemoteContext, remote: OpenRemote): Promise
   throw remote.noteForeign(otherStore());
 }
 
-function isOtherMirror({ backup, mirror }: FoundMirror, owner: Owner | undefined): boolean {
-  return backup.mirrors?.some(({ id }) => id !== mirror.id && id === owner?.mirrorId) === true;
+/** Whether the mirror's address leads to another of its mirrors, or to the backup itself. */
+async function isOtherStore(
+  context: RemoteContext,
+  id: MirrorId,
+  { store }: OpenRemote,
+  owner: Owner | undefined,
+): Promise<boolean> {
+  const { mirrors = [] } = context.record();
+  if (owner?.mirrorId !== undefined) return owner.mirrorId !== id && mirrors.some((each) => each.id === owner.mirrorId);
+  const hasBackupsMark = async (fields: readonly ("name" | "previous")[]) => {
+    const before = context.record().mark;
+    const { objects } = await store.list(marksPrefix, undefined, context.signal);
+    await context.barrier();
+    const keys = [before, context.record().mark].flatMap((mark) => fields.map((field) => marksPrefix + mark?.[field]));
+    return objects.some(({ key }) => keys.includes(key));
+  };
+  if (!(await hasBackupsMark(["name", "previous"]))) return false;
+  // Only a new mark tells the backup from a copy that somebody has made by hand.
+  await context.openForDeleting();
+  return await hasBackupsMark(["name"]);
 }
 
 /** Deletes what a former backup has, and a mirror does not need. */

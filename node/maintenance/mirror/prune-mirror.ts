@@ -42,6 +42,7 @@ export class MirrorPruner {
   readonly #id: MirrorId;
   readonly #surveyor: MirrorSurveyor;
   #needsCollection = true;
+  #unknownBackups = 0;
   /** The surplus that is confirmed and not yet deleted. A retry takes it, and so needs no new check of the catalog. */
   #surplus: readonly ObjectId[] = [];
 
@@ -53,7 +54,15 @@ export class MirrorPruner {
 
   get isDue(): boolean {
     const found = requireMirror(this.#context, this.#id);
-    return (this.#needsCollection || expiredIds(found).length > 0) && hasLastingPoint(found) && this.#isUnshared;
+    return (this.#isCollectionDue || expiredIds(found).length > 0) && hasLastingPoint(found) && this.#isUnshared;
+  }
+
+  /** The objects of pruned points must not wait for the next day. */
+  get #isCollectionDue(): boolean {
+    const { unknownBackups = 0 } = requireMirror(this.#context, this.#id).mirror;
+    this.#needsCollection ||= unknownBackups < this.#unknownBackups;
+    this.#unknownBackups = unknownBackups;
+    return this.#needsCollection;
   }
 
   get #isUnshared(): boolean {
@@ -109,7 +118,8 @@ export class MirrorPruner {
     const context = this.#context;
     const { stored, unknownPoints } = await this.#surveyor.survey(remote);
     const found = requireMirror(context, this.#id);
-    const ids = [...expiredIds(found), ...agedOut(context, unknownPoints).map(({ id }) => id)];
+    const since = Math.max(this.#id, found.mirror.doubtedAt ?? 0);
+    const ids = [...expiredIds(found), ...agedOut(context, unknownPoints, since).map(({ id }) => id)];
     const hasOneLeft = isFull && !hasLastingPoint(found);
     const spared = hasOneLeft
       ? [

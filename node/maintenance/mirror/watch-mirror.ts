@@ -4,7 +4,7 @@ import { hasCode } from "../../base/errors.ts";
 import type { MirrorId } from "../../catalog/model/remote-types.ts";
 import type { RemoteContext } from "../remote/context.ts";
 import { OwnerProbe } from "../remote/owner-probe.ts";
-import { sharedUpTo } from "../remote-ownership.ts";
+import { lacksProof, sharedUpTo } from "../remote-ownership.ts";
 import { claimIfNew, noteMirror, requireMirror, whyNoCopying } from "./open-mirror.ts";
 
 /** How many polls pass between two looks for a mirror that is away. */
@@ -24,9 +24,11 @@ export function probeStep(context: RemoteContext, id: MirrorId): () => Promise<n
     const { backup, mirror } = requireMirror(context, id);
     // A check would claim a mirror that has just been emptied.
     const isEmptying = mirror.state === "emptying" && sharedUpTo(options, id) === undefined;
-    if (isEmptying || whyNoCopying(options.replication.catalog, backup) !== undefined) return tuning.pollMs;
+    const isCopying = whyNoCopying(options.replication.catalog, backup) === undefined;
+    // A running original guards its mirrors even after a clone has got its backup.
+    if (isEmptying || (!isCopying && lacksProof(options, id))) return tuning.pollMs;
     try {
-      await claimIfNew(context, id);
+      if (isCopying) await claimIfNew(context, id);
       await probe.checkIfDue();
       return tuning.pollMs;
     } catch (error) {

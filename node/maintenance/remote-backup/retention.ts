@@ -23,6 +23,7 @@ import {
   isFinished,
   isPartial,
   isPoint,
+  isWhole,
   overtakenBackups,
   policyOf,
   type RetentionPolicy,
@@ -114,12 +115,18 @@ export function supersededBackups(
 
 /**
  * Whether a point that the catalog does not list has left the history. No other point replaces it, because it may have
- * the only copy of a file. It has aged at least as far as the first listed backup after it.
+ * the only copy of a file. Its period starts with the first listed point that is later, and was begun after the log entry
+ * `since`, at which the cluster got the store. A disk from a drawer may have the only history that is left.
  */
-export function hasAgedOut(point: Pick<RemoteBackup, "at" | "summary">, record: RemoteRecord, nowMs: WallMs): boolean {
+export function hasAgedOut(
+  point: Pick<RemoteBackup, "at" | "summary">,
+  record: RemoteRecord,
+  since: number,
+  nowMs: WallMs,
+): boolean {
   const { historyMs, protection } = policyOf(record);
   const periodMs = Math.max(historyMs, protection?.historyMs ?? 0);
-  const later = record.backups.find(({ at }) => at >= point.at);
+  const later = record.backups.find((each) => isWhole(each) && each.at >= point.at && each.index > since);
   if (periodMs === 0 || later === undefined) return false;
   const row = [{ ...later, at: point.at, summary: point.summary, sizeBytes: 0 }];
   return Object.values(historyOf(row, periodMs, { at: nowMs, agedMs: record.agedMs ?? 0 })).flat().length === 0;

@@ -12,6 +12,7 @@ import { listBackupObjects } from "../../remote/backups/backup-object.ts";
 import type { Run } from "../../remote/backups/runs.ts";
 import { dataKey } from "../../remote/layout.ts";
 import type { RemoteStore } from "../../remote/types.ts";
+import { lacksProof } from "../remote-ownership.ts";
 import { checkBackup, checkRun, isKeptRun, retryUnreadable } from "./check-backup.ts";
 import { checkObject, liveBlobsOf } from "./check-object.ts";
 import type { RemoteContext } from "./context.ts";
@@ -29,12 +30,14 @@ export function inventoryJob(context: RemoteContext): () => Promise<number> {
   let last = { cause: "", atMs: Number.NEGATIVE_INFINITY };
   let restoredMs = clock.monotonicMs();
   return async () => {
-    const { url, bucket, prefix, doubtedAt } = context.record();
+    const { url, bucket, prefix, doubtedAt, heldUpTo } = context.record();
     // A read that finds one replica gone says nothing about the others in its object.
     const hasDamage = context.totals().damagedFiles > 0;
     const { isOwnerless } = await context.open();
+    // Unknown points age out only with the proof, which comes minutes after a start.
+    const awaitsProof = heldUpTo !== undefined && lacksProof(context.options, context.id);
     const now = {
-      cause: JSON.stringify([url, bucket, prefix, doubtedAt, hasDamage, isOwnerless]),
+      cause: JSON.stringify([url, bucket, prefix, doubtedAt, hasDamage, isOwnerless, awaitsProof]),
       atMs: clock.monotonicMs(),
     };
     if (context.isActive && (now.cause !== last.cause || now.atMs - last.atMs >= tuning.listEveryMs)) {

@@ -40,8 +40,13 @@ export class NeededObjects {
   }
 }
 
-export function agedOut(context: RemoteContext, unknown: readonly StoredPoint[]): readonly StoredPoint[] {
-  return unknown.filter(({ cover }) => hasAgedOut(cover, context.record(), context.clock.wallMs()));
+/** `since` is the log entry at which the cluster got their store. */
+export function agedOut(
+  context: RemoteContext,
+  unknown: readonly StoredPoint[],
+  since: number,
+): readonly StoredPoint[] {
+  return unknown.filter(({ cover }) => hasAgedOut(cover, context.record(), since, context.clock.wallMs()));
 }
 
 /** Makes the next point of the backup rank above `point`, which a restore would take now. */
@@ -67,7 +72,8 @@ export async function ageUnknownPoints(context: RemoteContext): Promise<number> 
       await context.openForDeleting();
       await outrank(context, point);
     }
-    const aged = sharedUpTo(options, id) === undefined ? agedOut(context, points) : [];
+    const { heldUpTo = Number.POSITIVE_INFINITY, doubtedAt = 0 } = context.record();
+    const aged = sharedUpTo(options, id) === undefined ? agedOut(context, points, Math.max(heldUpTo, doubtedAt)) : [];
     if (aged.length > 0)
       await deletePoints(
         context,

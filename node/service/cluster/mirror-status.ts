@@ -21,6 +21,7 @@ export function mirrorStatus(backup: RemoteView, mirror: MirrorView, nowMs: Wall
     record.state !== "emptying" &&
     condition !== "foreign" &&
     condition !== "refused" &&
+    !(backup.record.isForeign ?? backup.record.isReadOnly) &&
     !(record.isForeign ?? record.isOutranked ?? record.isArchived);
   const restored = isReliable ? defaultBackup(record.backups) : undefined;
   const point = restored && isWhole(restored) && !restored.hasDamage ? restored : undefined;

@@ -21,7 +21,7 @@ import { type Consequence, consequence, requireConsent } from "../request/consen
 import { findStore, listStores, storeNamed, summaryOf } from "./find-remote.ts";
 import { pointsDeleted } from "./history.ts";
 import { changeOnce, notApplicable } from "./operator-request.ts";
-import { requireOwned, requireUncontested } from "./ownership.ts";
+import { requireUncontested } from "./ownership.ts";
 import { protectionFields, requireTokenIfProtected, requireUnprotected } from "./protection.ts";
 import type { RemoteSummary, Removal, RemovalRequest, Store, StoreContext } from "./types.ts";
 
@@ -76,7 +76,7 @@ function requireRemovable(options: ServiceOptions, { record, backup }: Store, re
       throw notApplicable(record.name, "removing a mirror loses no file, so leave out --accept-data-loss");
     if (!request.deletesObjects) return;
     requireUnprotected(backup);
-    requireOwned(backup);
+    requireUncontested(backup);
     return requireUncontested(record);
   }
   // The protection goes with its remote.

@@ -17,9 +17,10 @@ import { signal } from "../remote/support/remote-cluster.ts";
 import { largeBytes, startWithBackup } from "./support.ts";
 
 const dayMs = 86_400_000;
+const quickProbes = { probeEveryMs: 1000, objectionMs: 3000 };
 
-async function start(t: TestContext) {
-  const far = await startWithBackup(t);
+async function start(t: TestContext, tuning = {}) {
+  const far = await startWithBackup(t, tuning);
   const { replication, store, secrets, backup } = far;
   const first = await far.save({ first: 100 });
   await far.addMirror("cloud");
@@ -43,14 +44,18 @@ async function start(t: TestContext) {
         return unknown.id;
       }),
     /** Returns the check of the owner by a copy of the cluster as it is now. */
-    clone: async () => {
+    clone: async (name = "cloud") => {
       const { clusterId } = readMeta(replication.catalog);
-      const record = readStore(replication.catalog, mirror().id) ?? assert.fail();
-      const remote = await createTestRemotes({ connect: async () => store("cloud"), clusterId: () => clusterId }).open(
+      const record = readStore(replication.catalog, name === "cloud" ? mirror().id : backup().id) ?? assert.fail();
+      const remote = await createTestRemotes({ connect: async () => store(name), clusterId: () => clusterId }).open(
         record,
       );
       const claim = () => ({ mirrorId: record.id, accepts: () => true });
-      const log = Object.assign(new MemoryMarkLog(), { mark: record.mark, isChanged: true, mirror: claim });
+      const log = Object.assign(new MemoryMarkLog(), {
+        mark: record.mark,
+        isChanged: true,
+        ...(name === "cloud" && { mirror: claim }),
+      });
       return () => remote.requireOwner(log, signal);
     },
     elect: () => {
@@ -98,19 +103,103 @@ test("Mirror: a server that was rolled back leaves it alone, and names no time, 
   assert.equal(await restoredId("cloud"), own);
 });
 
+test("Mirror: an original whose backup a clone has got names no time, and still keeps the clone away", async (t) => {
+  const { cluster, clone, backup, namesTime } = await start(t, quickProbes);
+  await (await clone("usb"))();
+  await cluster.until(() => backup().isForeign === true, "the backup is foreign");
+  const checkByClone = await clone();
+
+  await checkByClone();
+
+  await cluster.pass(5000);
+  await assert.rejects(checkByClone(), { code: "remote-foreign" });
+  assert.equal(namesTime(), false);
+});
+
+test("Mirror: a clone whose backup is contested cannot empty it", async (t) => {
+  const { cluster, backup, store, remotes, settle, first, assertRestores } = await start(t, quickProbes);
+  store("usb").objects.set("marks/objection-1", Buffer.alloc(0));
+  await cluster.until(() => backup().contestedAt !== undefined, "the original's objection is seen");
+
+  await assert.rejects(settle(remotes.mirrors.remove("cloud", { deletesObjects: true })), /uses usb too/);
+
+  await cluster.pass(5000);
+  await assertRestores("cloud", [first]);
+});
+
+test("Mirror: a former backup with later marks than the present one can be added again", async (t) => {
+  const { cluster, store, remotes, settle, save, addMirror, untilMirrored } = await start(t, quickProbes);
+  store("cloud").faults.set("down", 1);
+  for (let each = 0; each < 20; each++) await save({ [`file-${each}`]: 10 });
+  store("cloud").faults.clear();
+  store("usb").faults.set("down", 1);
+  await cluster.pass(3000);
+  await settle(remotes.mirrors.promote("cloud", { acceptLoss: true }));
+  await settle(remotes.mirrors.remove("usb"));
+  await cluster.pass(3000);
+  store("usb").faults.clear();
+
+  await addMirror("usb");
+
+  await save({ last: 10 });
+  await untilMirrored("usb");
+});
+
 for (const name of ["usb", "cloud"])
-  test(`Unknown points: on ${name}, one stays for the history's period by the clock and by evidence`, async (t) => {
-    const { cluster, addUnknown, first, coverIds, age, assertRestores } = await start(t);
+  test(`Unknown points: on ${name}, one stays for the history's period since the cluster got the store`, async (t) => {
+    const { cluster, addUnknown, first, coverIds, age, save, remotes, settle, elect, assertRestores } = await start(
+      t,
+      quickProbes,
+    );
     const old = await addUnknown(name, first, ({ at }) => ({ at: at - 40 * dayMs, mark: 0 }));
     const recent = await addUnknown(name, first, ({ at }) => ({ at: at - 20 * dayMs, mark: 0 }));
+    await age(31 * dayMs);
+    await settle(remotes.set(name, { takeOver: true }));
+    await cluster.pass(5000);
+    await save({ second: 10 });
     await cluster.pass(25_000);
-    assert.ok(coverIds(name).includes(old), "the clock alone proves nothing");
+    assert.ok(coverIds(name).includes(old), "the time before the take-over does not count");
 
     await age(31 * dayMs);
+    elect();
 
     await cluster.until(() => !coverIds(name).includes(old), "the old point has aged out");
-    await assertRestores(name, [recent, first]);
+    await assertRestores(name, [recent]);
   });
+
+test("Unknown points: those on the backup age out on a server that never runs for a day", async (t) => {
+  const far = await start(t, { ...quickProbes, listEveryMs: 1000 * dayMs });
+  const { cluster, addUnknown, first, coverIds, age, save, remotes, settle, elect } = far;
+  const old = await addUnknown("usb", first, ({ at }) => ({ at: at - 40 * dayMs, mark: 0 }));
+  await settle(remotes.set("usb", { takeOver: true }));
+  await cluster.pass(5000);
+  await save({ second: 10 });
+  await age(31 * dayMs);
+
+  elect();
+
+  await cluster.until(() => !coverIds("usb").includes(old), "the old point has aged out");
+});
+
+test("Unknown points: the objects of a pruned one leave a mirror at once", async (t) => {
+  const far = await start(t, { listEveryMs: 1000 * dayMs });
+  const { cluster, addUnknown, remotes, settle, save, untilMirrored, dataKeys } = far;
+  const id = await save({ large: largeBytes });
+  await untilMirrored("cloud");
+  const large = `data/${(await cluster.record(0, "large")).remote?.location?.objectId}`;
+  await addUnknown("cloud", id, () => ({ mark: 0 }));
+  await settle(remotes.set("usb", { historyMs: 0 }, { consent: "all" }));
+  await save({ large: undefined });
+  await cluster.until(() => !dataKeys("usb").includes(large), "the backup has freed the file");
+  // This makes the mirror collect now, while the unknown point needs the file.
+  await settle(remotes.set("cloud", { takeOver: true }));
+  await cluster.pass(10_000);
+  assert.ok(dataKeys("cloud").includes(large));
+
+  await settle(remotes.prune("cloud", { isDryRun: false, after: undefined, signal }));
+
+  await cluster.until(() => !dataKeys("cloud").includes(large), "the file has left the mirror");
+});
 
 test("Mirror: beside an unknown point, it frees the objects that this point does not need", async (t) => {
   const { cluster, addUnknown, first, save, write, untilMirrored, dataKeys, assertRestores } = await start(t);
