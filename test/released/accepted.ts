@@ -74,7 +74,7 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
       /^sequences on [\w ]+: (?:versions|trash|history|past|pastChanges) by a key with random rights \(refused\): 200 became 403 forbidden$/,
 
       /^library .*\.sampleLeftBehind is gone$/,
-      /^request (?:GET \/v1\/(?:versions|past)\S*|s3 GET \/\{bucket\}\?versions(?: \(next page\))?), as (?:read|add): 200 became 403 /,
+      /^request (?:GET \/v1\/(?:versions|past|space)\S*|s3 GET \/\{bucket\}\?versions(?: \(next page\))?), as (?:read|add): 200 became 403 /,
     ],
   },
   {
@@ -82,7 +82,7 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
     changelog: "an S3 listing of a folder above",
     matches: [
       /^sequences on [\w ]+: list(?:V1|V2|Delimited|Versions) by [\w ]+ \(refused\): 200 became 403 AccessDenied$/,
-      /^request s3 GET \/\{bucket\}(?:\?versions| \(anonymous\))?, as folder: 200 became 403 AccessDenied$/,
+      /^request s3 GET \/\{bucket\}(?:\?versions|(?:\?list-type)?(?: \(anonymous\))?), as folder: 200 became 403 AccessDenied$/,
     ],
   },
   {
