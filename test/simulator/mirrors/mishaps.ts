@@ -82,7 +82,7 @@ async function takeOver(run: Run, label: string): Promise<void> {
   const successor = await predecessor.restoreFrom(bucket, label);
   shared.add(successor);
   // The other stores may have later points than this one.
-  for (const each of predecessor.stores) shared.statusOf(successor).noteForeignWrite(each);
+  for (const each of predecessor.stores) shared.statusOf(successor).noteForeignWrite(each, { isRunning: false });
   const end = async () => {
     if (!isDead) await workFor(run, predecessor, random.between(1000, 8000));
     shared.stop(predecessor);
@@ -99,7 +99,7 @@ async function goOnWith(run: Run, server: Server, formerEnded: Promise<void>): P
   const former = shared.kept;
   shared.kept = server;
   shared.start(server);
-  const work = Promise.all([workFor(run, server, random.between(0, 6000)), formerEnded]);
+  const work = Promise.all([workFor(run, server, random.between(0, 6000)), formerEnded, watchClosely(run)]);
   await repeatDuring(world, work, 1500, () => disturb(run, server));
   // A restore from a mirror takes frequent points for those of a standby, and slows them down.
   const settings = { backupEveryMs: former.backup.settings.backupEveryMs };
@@ -227,14 +227,26 @@ function catchUp(run: Run, { takesAdvice = true } = {}): Promise<void> {
 }
 
 /** Runs each `remote set NAME --take-over` that a problem gives as a step. */
-async function takeAdvice({ world, shared: { kept }, random }: Run): Promise<void> {
+async function takeAdvice(run: Run): Promise<void> {
+  const { world, random } = run;
+  const { kept } = run.shared;
   if (!random.happens(0.2)) return;
   const status = await kept.call((service) => service.clusterStatus());
   const steps = status.type === "done" ? status.value.problems.flatMap((problem) => problem.steps) : [];
   for (const name of steps.flatMap(({ command }) => command?.match(/ remote set (\S+) --take-over$/)?.[1] ?? [])) {
     world.trace.record("take-over", name);
+    run.shared.statusOf(kept).noteTakeOver(kept.bucket(name));
     const { type } = await kept.call(({ remotes }) => remotes.set(name, { takeOver: true }));
     if (type === "done" && name !== kept.backup.name) world.coverage.count("advised take-overs of mirrors");
+    await watchClosely(run);
+  }
+}
+
+/** Right after a start or a take-over, the server learns about a store in several steps. */
+async function watchClosely({ world, shared, random }: Run): Promise<void> {
+  for (let reads = 0; reads < 8; reads++) {
+    await shared.statusOf(shared.kept).verify();
+    await world.timeline.sleep(random.between(0, 20 * reads));
   }
 }
 

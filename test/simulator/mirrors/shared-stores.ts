@@ -39,8 +39,7 @@ export class SharedStores {
       () => {
         if (effects[verb] === "read") return;
         for (const [other, status] of this.#statuses)
-          if (other !== server)
-            status.noteForeignWrite(bucket, this.#running.has(other) ? world.timeline.nowMs : undefined);
+          if (other !== server) status.noteForeignWrite(bucket, { isRunning: this.#running.has(other) });
         for (const key of keys.filter((each) => coverIdOf(each) !== undefined))
           if (effects[verb] === "write") this.#writers.set(key, server);
           else guard(world, () => this.#beforeDelete(server, bucket, key));

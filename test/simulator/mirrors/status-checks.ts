@@ -2,10 +2,8 @@
  * Reads the status, and restores from each store alone. The restore must give the state at the time that the status
  * names for that store, or that of a newer point of the same server.
  *
- * A server learns only from a request what another cluster has done to a store. So a wrong time is allowed
- *
- *   - after a start, until the status says that the store is `up`, and
- *   - after another cluster's write, until the next probe.
+ * A server learns only from a probe what another cluster has written to a store. So after such a write, the status may
+ * repeat its last answer while the store is silent, and until the next probe has ended. The first probe is at the start.
  */
 
 import type { Service } from "../../../node/service/service.ts";
@@ -35,7 +33,7 @@ export class StatusChecks {
   readonly #store: BackedUpStore;
   readonly #server: Server;
   readonly #freeze: Freeze;
-  /** The stores to which another cluster has written, and when it last did so while this server ran. */
+  /** The stores to which another cluster has written, with the time that this server may need to find out. */
   readonly #foreignWrites = new Map<SimulatedBucket, number>();
   readonly #wrongSince = new Map<SimulatedBucket, number>();
   /** What the last restore from each store gave, if the status named a time. */
@@ -48,9 +46,13 @@ export class StatusChecks {
     this.#freeze = freeze;
   }
 
-  /** Without a time, the write was before this server's start. */
-  noteForeignWrite(bucket: SimulatedBucket, atMs = Number.NEGATIVE_INFINITY): void {
-    this.#foreignWrites.set(bucket, atMs);
+  noteForeignWrite(bucket: SimulatedBucket, { isRunning }: { readonly isRunning: boolean }): void {
+    this.#foreignWrites.set(bucket, probeMs + (isRunning ? this.#store.world.plan.remoteTuning.probeEveryMs : 0));
+  }
+
+  /** From here on, the server has no excuse for what was written before. */
+  noteTakeOver(bucket: SimulatedBucket): void {
+    this.#foreignWrites.delete(bucket);
   }
 
   /** Whether the last status named a time for each store, and each restore had the last change. */
@@ -105,12 +107,10 @@ export class StatusChecks {
   }
 
   #mayNotKnow({ bucket, condition }: Claim): boolean {
-    const { timeline, plan } = this.#store.world;
-    const writtenMs = this.#foreignWrites.get(bucket);
-    if (writtenMs === undefined) return false;
-    if (condition === "unknown" || condition === "unreachable") return true;
-    const sinceMs = Math.min(writtenMs, this.#wrongSince.get(bucket) ?? writtenMs);
-    this.#wrongSince.set(bucket, sinceMs);
-    return timeline.nowMs - sinceMs < plan.remoteTuning.probeEveryMs + probeMs;
+    const { nowMs } = this.#store.world.timeline;
+    const allowedMs = this.#foreignWrites.get(bucket);
+    if (condition === "unknown" || condition === "unreachable") this.#wrongSince.delete(bucket);
+    else if (!this.#wrongSince.has(bucket)) this.#wrongSince.set(bucket, nowMs);
+    return allowedMs !== undefined && nowMs - (this.#wrongSince.get(bucket) ?? nowMs) < allowedMs;
   }
 }
