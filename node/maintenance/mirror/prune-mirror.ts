@@ -121,13 +121,13 @@ export class MirrorPruner {
     const since = Math.max(this.#id, found.mirror.doubtedAt ?? 0);
     const ids = [...expiredIds(found), ...agedOut(context, unknownPoints, since).map(({ id }) => id)];
     const hasOneLeft = isFull && !hasLastingPoint(found);
+    const newest = found.mirror.backups.findLast((each) => isWhole(each) && !each.hasDamage);
+    // A lasting point may be older, and a restore must not fall back to it while a later one is on its way.
+    const isBehind = found.backup.backups.some((each) => isWhole(each) && each.index > (newest?.index ?? 0));
     const spared = hasOneLeft
-      ? [
-          defaultPoint(await this.#surveyor.points(remote, stored))?.id,
-          found.mirror.backups.findLast((each) => isWhole(each) && !each.hasDamage)?.id,
-        ]
+      ? [defaultPoint(await this.#surveyor.points(remote, stored))?.id, newest?.id]
       : hasLastingPoint(found)
-        ? []
+        ? [isBehind ? newest?.id : undefined]
         : ids;
     const freedIds = ids.filter((id) => !spared.includes(id));
     const kept = stored.filter(

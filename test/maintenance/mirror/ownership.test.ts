@@ -216,6 +216,25 @@ test("Mirror: beside an unknown point, it frees the objects that this point does
   await assertRestores("cloud", [unknown]);
 });
 
+test("Mirror: its newest point stays until a later one has arrived, also beside an older one that lasts", async (t) => {
+  const { cluster, store, first, save, untilMirrored, coverIds, restoredId, assertRestores } = await start(t);
+  const second = await save({ second: 10 });
+  await untilMirrored("cloud");
+  store("cloud").beforeCall = ({ method, key }) => {
+    if (method === "put" && key.startsWith("data/")) throw new DepositoError("remote-full", "no space");
+  };
+
+  const third = await save({ second: 20 });
+
+  await cluster.until(() => !coverIds("usb").includes(second), "the backup has expired it");
+  await cluster.pass(30_000);
+  assert.equal(await restoredId("cloud"), second);
+  await assertRestores("cloud");
+  store("cloud").beforeCall = undefined;
+  await untilMirrored("cloud");
+  assert.deepEqual(coverIds("cloud"), [first, third]);
+});
+
 test("Mirror: one that returns after the whole history has passed catches up in the backup's own size", async (t) => {
   const { cluster, store, remotes, settle, save, untilMirrored, coverIds, dataKeys, assertRestores } = await start(t);
   await settle(remotes.set("usb", { historyMs: 0, settings: { keepBackups: 3 } }, { consent: "all" }));
