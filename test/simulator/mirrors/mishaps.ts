@@ -172,8 +172,15 @@ async function limitRoom(run: Run, mirror: SimulatedBucket): Promise<void> {
   const server = run.shared.kept;
   const store = mirror.frozen();
   const { secrets, coverOf } = await openStore(run, server.backup, store);
-  const { plan, catalog } = await restoreCatalog(store, secrets, undefined);
-  const { neededKeys } = findingsOf(plan.id, await coverOf(plan.id), catalog);
+  const neededKeys: string[] = [];
+  // If the mirror left between the arrival of a cover and its note, it keeps the last noted point too.
+  for (const id of [
+    undefined,
+    server.mirrors.find(({ name }) => name === mirror.name)?.backups.findLast(isPoint)?.id,
+  ]) {
+    const { plan, catalog } = await restoreCatalog(store, secrets, id);
+    neededKeys.push(...findingsOf(plan.id, await coverOf(plan.id), catalog).neededKeys);
+  }
   const { objects: original } = server.bucket(server.backup.name).memory;
   const bytesOf = (objects: ReadonlyMap<string, Buffer>, isCounted: (key: string) => boolean) =>
     objects.entries().reduce((sum, [key, { length }]) => sum + (isCollectable(key) && isCounted(key) ? length : 0), 0);
