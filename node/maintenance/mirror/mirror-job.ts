@@ -16,11 +16,10 @@ import { isFinished, isPoint, isWhole } from "../../catalog/remotes/backups.ts";
 import { type FoundMirror, mirrorAsRemote, uncopiedBackups } from "../../catalog/remotes/mirrors.ts";
 import { backupKey, isBackupDamage, isReadable } from "../../remote/backups/backup-object.ts";
 import { copyCover } from "../../remote/backups/copy-backup.ts";
-import { openRemoteBackup } from "../../remote/backups/open-backup.ts";
 import { ownerKey } from "../../remote/layout.ts";
 import type { OpenRemote } from "../../remote/open-remote.ts";
 import type { MaintenanceOptions } from "../options.ts";
-import { checkBackup } from "../remote/check-backup.ts";
+import { checkBackup, readPoint } from "../remote/check-backup.ts";
 import { RemoteContext } from "../remote/context.ts";
 import { RemoteScrub } from "../remote/scrub.ts";
 import { BackupReserve } from "../remote-backup/reserve.ts";
@@ -264,13 +263,7 @@ class MirrorJob {
     if (suspects === undefined) return;
     await this.#copier.recheck(target, suspects);
     for (const backup of backups.filter(({ hasDamage }) => hasDamage)) {
-      const read = async () => {
-        const opened = await openRemoteBackup(
-          { store: target.store, keys: target.keys, id: backup.id },
-          context.signal,
-        );
-        if (opened.cover.runs === undefined) await opened.read(async () => undefined);
-      };
+      const read = () => readPoint(context, target, backup.id, () => false);
       if ((await isReadable(read)) || (await findArchive(context, this.#id, backupKey(backup.id)))) continue;
       if (await this.#copyCover(target, backup)) continue;
       if (!expiredIds(this.#found).includes(backup.id)) await noteMirror(context, this.#id, { hasLoss: true });

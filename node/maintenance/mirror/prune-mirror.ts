@@ -16,12 +16,12 @@ import { dataKey, dataPrefix, listObjects } from "../../remote/layout.ts";
 import type { OpenRemote } from "../../remote/open-remote.ts";
 import { freeReserve } from "../../remote/reserve-objects.ts";
 import type { RemoteStore } from "../../remote/types.ts";
-import { listUploads } from "../../remote/upload-stream.ts";
+import { abortUploads, listUploads } from "../../remote/upload-stream.ts";
 import { maxSuspects } from "../confirm-unused.ts";
 import type { MaintenanceOptions } from "../options.ts";
 import { RemoteContext } from "../remote/context.ts";
-import type { PrunedPage, PruneRequest } from "../remote/prune.ts";
-import { idInKey } from "../remote/unknown.ts";
+import { datedBackups, type PrunedPage, type PruneRequest } from "../remote/prune.ts";
+import { idInKey, isUnknownKey } from "../remote/unknown.ts";
 import { agedOut, NeededObjects } from "../remote/unknown-points.ts";
 import { requireUnshared, sharedUpTo } from "../remote-ownership.ts";
 import { differences } from "./compare.ts";
@@ -179,8 +179,7 @@ export async function emptyMirror(context: RemoteContext, id: MirrorId): Promise
       signal,
     );
   }
-  for (const { key, uploadId } of await listUploads(store, dataPrefix, signal))
-    await store.abortUpload(key, uploadId, signal);
+  await abortUploads(store, dataPrefix, signal);
   await freeReserve(store, signal);
   if (unknown.length === 0) await remote.releaseOwner(signal);
   // Applying the command stops this job, so the outcome is awaited without its signal.
@@ -197,25 +196,12 @@ export async function pruneMirror(
   const remote = await openOwnedMirror(context, id);
   const surveyor = new MirrorSurveyor(context, id);
   const { unknown, unknownPoints } = await surveyor.survey(remote);
-  const backups = unknown.map((each) => ({
-    ...each,
-    at: unknownPoints.find((point) => point.id === each.id)?.cover.at,
-  }));
   if (!isDryRun && unknown.length > 0) {
     requireUnshared(options, id);
-    const confirmed = await context.confirmUnused(
-      unknown,
-      (view, cover) => {
-        const found = readMirror(view, id);
-        return found !== undefined && !knownIds(found).includes(cover.id);
-      },
-      unthrottled,
-    );
-    await remote.store.delete(
-      confirmed.map(({ key }) => key),
-      signal,
-    );
+    const keys = unknown.map(({ key }) => key);
+    const confirmed = await context.confirmUnused(keys, (view, key) => isUnknownKey(view, id, key), unthrottled);
+    await remote.store.delete(confirmed, signal);
     await surveyor.survey(remote);
   }
-  return { backups, objects: 0, bytes: 0, keptFor: [], next: undefined };
+  return { backups: datedBackups(unknown, unknownPoints), objects: 0, bytes: 0, keptFor: [], next: undefined };
 }

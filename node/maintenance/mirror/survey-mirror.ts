@@ -12,6 +12,7 @@ import {
 } from "../../remote/backups/stored-points.ts";
 import type { OpenRemote } from "../../remote/open-remote.ts";
 import type { RemoteContext } from "../remote/context.ts";
+import { isUnknownKey } from "../remote/unknown.ts";
 import { outrank } from "../remote/unknown-points.ts";
 import { noteArchive } from "./archive.ts";
 import { noteMirror, requireMirror } from "./open-mirror.ts";
@@ -24,12 +25,6 @@ export function knownIds({ mirror }: FoundMirror): readonly string[] {
 export function expiredIds(found: FoundMirror): readonly string[] {
   const listed = new Set(found.backup.backups.map(({ id }) => id));
   return knownIds(found).filter((id) => !listed.has(id));
-}
-
-/** The covers that neither the mirror's row nor the backup's lists. */
-export function unknownCovers(found: FoundMirror, stored: readonly StoredBackup[]): readonly StoredBackup[] {
-  const known = new Set([...knownIds(found), ...found.backup.backups.map((each) => each.id)]);
-  return stored.filter((each) => !known.has(each.id));
 }
 
 export interface Survey {
@@ -59,7 +54,7 @@ export class MirrorSurveyor {
     const stored = await listBackupObjects(remote.store, context.signal);
     await context.barrier();
     const found = requireMirror(context, this.#id);
-    const unknown = unknownCovers(found, stored);
+    const unknown = stored.filter(({ key }) => isUnknownKey(context.options.replication.catalog, this.#id, key));
     const points = unknown.length === 0 ? [] : await this.points(remote, stored);
     const unknownPoints = points.filter(({ id }) => unknown.some((each) => each.id === id));
     const restored = defaultPoint(points);

@@ -5,7 +5,8 @@ import { sleep } from "../../base/flow/abort.ts";
 import { unthrottled } from "../../base/flow/background-throttle.ts";
 import { logIndex } from "../../base/ids.ts";
 import type { RemoteRecord } from "../../catalog/model/remote-types.ts";
-import { isBackupDamage, readBackupObject } from "../../remote/backups/backup-object.ts";
+import type { StoredBackup } from "../../remote/backups/backup-object.ts";
+import { readStoredPoints, type StoredPoint } from "../../remote/backups/stored-points.ts";
 import { dataPrefix } from "../../remote/layout.ts";
 import type { OpenRemote } from "../../remote/open-remote.ts";
 import type { RemoteStore } from "../../remote/types.ts";
@@ -61,8 +62,8 @@ export async function pruneRemote(
 
   // Backups go first, so that an interrupted prune leaves none whose objects are gone.
   const stored = await unknownBackups(context, remote.store);
-  const backups = [];
-  for (const { id, sizeBytes } of stored) backups.push({ id, sizeBytes, at: await timeOf(remote, id, signal) });
+  const { points } = await readStoredPoints(remote, signal, { stored });
+  const backups = datedBackups(stored, points);
   const page = { backups: after === undefined ? backups : [], objects: 0, bytes: 0, next: undefined };
   await remove(stored);
   if (!isDryRun) await noteUnknown(context, since, { objects: 0, bytes: 0, ...record.unknown, backups: 0 });
@@ -106,11 +107,6 @@ async function openOnceProven(context: RemoteContext): Promise<OpenRemote> {
   return await context.openForEmptying();
 }
 
-async function timeOf({ store, keys }: OpenRemote, id: string, signal: AbortSignal): Promise<number | undefined> {
-  try {
-    return await readBackupObject({ store, keys, id }, signal, async ({ at }) => at);
-  } catch (error) {
-    if (isBackupDamage(error)) return undefined;
-    throw error;
-  }
+export function datedBackups(stored: readonly StoredBackup[], points: readonly StoredPoint[]): PrunedPage["backups"] {
+  return stored.map(({ id, sizeBytes }) => ({ id, sizeBytes, at: points.find((each) => each.id === id)?.cover.at }));
 }

@@ -11,6 +11,7 @@ import { DepositoError } from "../../base/errors.ts";
 import { parseBlobId } from "../../base/ids.ts";
 import type { ObjectId, RemoteId, RemoteObject } from "../../catalog/model/remote-types.ts";
 import type { CatalogView } from "../../catalog/model/types.ts";
+import { readMirror } from "../../catalog/remotes/mirrors.ts";
 import { readObject, readRemote, readRemotes } from "../../catalog/remotes/read-remotes.ts";
 import { backupKey, listBackupObjects, type StoredBackup } from "../../remote/backups/backup-object.ts";
 import { dataPrefix } from "../../remote/layout.ts";
@@ -49,7 +50,7 @@ export async function unknownUploads(context: RemoteContext, store: RemoteStore)
 
 export async function unknownBackups(context: RemoteContext, store: RemoteStore): Promise<readonly StoredBackup[]> {
   const list = () => listBackupObjects(store, context.signal);
-  const isUnknown = ({ id }: StoredBackup) => context.record().backups.every((backup) => backup.id !== id);
+  const isUnknown = ({ key }: StoredBackup) => isUnknownKey(context.options.replication.catalog, context.id, key);
   return await confirm(context, (await list()).filter(isUnknown), isUnknown, list);
 }
 
@@ -94,11 +95,14 @@ export function isHeld(holds: readonly Hold[], { storedAtIndex }: Pick<RemoteObj
   return holds.some(({ upTo }) => (storedAtIndex ?? 0) <= upTo);
 }
 
-/** Whether the key is of an object or a backup that has no row in this remote. */
+/** Whether the key is of an object or a backup that that no row of this store has. A mirror may have any point of the backup. */
 export function isUnknownKey(view: CatalogView, id: RemoteId, key: string): boolean {
   const objectId = idInKey(dataPrefix, key);
   if (objectId !== undefined) return readObject(view, id, objectId) === undefined;
-  return readRemote(view, id)?.backups.every((backup) => backupKey(backup.id) !== key) === true;
+  const { backup = readRemote(view, id), mirror } = readMirror(view, id) ?? {};
+  if (backup === undefined) return false;
+  const listed = [...backup.backups, ...(mirror?.backups ?? [])].map((each) => each.id);
+  return [...listed, ...(mirror?.pendingIds ?? [])].every((each) => backupKey(each) !== key);
 }
 
 function lacksRow(context: RemoteContext, key: string): boolean {
