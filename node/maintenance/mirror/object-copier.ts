@@ -16,13 +16,13 @@ import { dataKey } from "../../remote/layout.ts";
 import type { OpenRemote } from "../../remote/open-remote.ts";
 import { checkRun, isKeptRun } from "../remote/check-backup.ts";
 import { neededBlobsOf, recordCheck, slicesOf } from "../remote/check-object.ts";
+import { differences, hasObject } from "../remote/compare.ts";
 import type { RemoteContext } from "../remote/context.ts";
 import { copyBlobs, readerOf } from "../remote/copy-object.ts";
 import { HistoryReader } from "../remote/history-reader.ts";
 import { confirmDamage, type ObjectReader } from "../remote/read-object.ts";
 import { mirrorReaders, repairBlobs } from "../remote/repair-from-mirrors.ts";
 import { findArchive, noteArchive } from "./archive.ts";
-import { differences, hasObject } from "./compare.ts";
 import { noteMirror, requireMirror } from "./open-mirror.ts";
 
 /** Bounds the memory while the mirror is away. With more, the next round compares instead. */

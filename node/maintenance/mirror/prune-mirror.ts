@@ -24,7 +24,6 @@ import { datedBackups, type PrunedPage, type PruneRequest } from "../remote/prun
 import { idInKey, isUnknownKey } from "../remote/unknown.ts";
 import { agedOut, NeededObjects } from "../remote/unknown-points.ts";
 import { requireUnshared, sharedUpTo } from "../remote-ownership.ts";
-import { differences } from "./compare.ts";
 import { noteMirror, openOwnedMirror, requireMirror } from "./open-mirror.ts";
 import { expiredIds, knownIds, MirrorSurveyor } from "./survey-mirror.ts";
 
@@ -144,9 +143,9 @@ async function findSurplus(
   needed: ReadonlySet<ObjectId>,
 ): Promise<readonly ObjectId[]> {
   const suspects: ObjectId[] = [];
-  for await (const difference of differences(context, store)) {
-    if (difference.type !== "surplus" || needed.has(difference.objectId)) continue;
-    if (suspects.push(difference.objectId) >= maxSuspects) break;
+  for await (const listed of listObjects(store, dataPrefix, context.signal)) {
+    const ids = listed.flatMap(({ key }) => idInKey(dataPrefix, key) ?? []);
+    if (suspects.push(...ids.filter((id) => !needed.has(id) && context.object(id) === undefined)) >= maxSuspects) break;
   }
   return await context.confirmUnused(suspects, (view, id) => readObject(view, context.id, id) === undefined);
 }

@@ -4,24 +4,20 @@
  */
 
 import { isDeepStrictEqual } from "node:util";
-import { DepositoError } from "../../base/errors.ts";
 import { logIndex } from "../../base/ids.ts";
 import type { RemoteObject } from "../../catalog/model/remote-types.ts";
 import { defaultBackupOf, isFinished, isRun } from "../../catalog/remotes/backups.ts";
 import { listBackupObjects } from "../../remote/backups/backup-object.ts";
 import type { Run } from "../../remote/backups/runs.ts";
-import { dataKey } from "../../remote/layout.ts";
-import type { RemoteStore } from "../../remote/types.ts";
 import { lacksProof } from "../remote-ownership.ts";
 import { checkBackup, checkRun, isKeptRun, retryUnreadable } from "./check-backup.ts";
 import { checkObject, liveBlobsOf } from "./check-object.ts";
+import { differences } from "./compare.ts";
 import type { RemoteContext } from "./context.ts";
 import { backupsNeeding, HistoryReader } from "./history-reader.ts";
-import { type DataPage, readDataPage, unknownUploads } from "./unknown.ts";
+import { unknownObjects, unknownUploads } from "./unknown.ts";
 import { ageUnknownPoints } from "./unknown-points.ts";
 
-/** A hostile store can invent keys forever. */
-const maxPages = 100_000;
 const trialEveryInventories = 7;
 
 /** Returns the step of the job, which takes an inventory at once, daily, and whenever the remote is in doubt. */
@@ -82,12 +78,16 @@ async function takeInventory(context: RemoteContext): Promise<boolean> {
   if (backups > 0) await noteUnknown(context, since, { objects: 0, bytes: 0, ...context.record().unknown, backups });
   const unknown = { objects: 0, bytes: 0, backups };
   const history = new HistoryReader(context);
-  for await (const page of compareObjects(context, store)) {
+  for await (const difference of differences(context, store)) {
     if (isOutdated()) return false;
-    for (const object of page.absent)
+    if (difference.type === "page") {
+      const found = await unknownObjects(context, store, difference);
+      unknown.objects += found.length;
+      unknown.bytes += found.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+    } else if (await isMissed(context, difference.object)) {
+      const { object } = difference;
       await (isRun(object) ? checkRun(context, object) : checkObject(context, history, object));
-    unknown.objects += page.unknown.length;
-    unknown.bytes += page.unknown.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+    }
   }
   if (isOutdated()) return false;
   // Backups wait for this, and need nothing of the rest.
@@ -113,31 +113,9 @@ export async function noteUnknown(
   if (!isSame) await context.propose({ type: "note-unknown", remoteId: context.id, since, unknown });
 }
 
-interface Comparison extends Pick<DataPage, "unknown"> {
-  /** Objects that files or backups count on, which the listing lacks, has in another size, or has in an archive. */
-  readonly absent: readonly RemoteObject[];
-}
-
-/** Walks the listing and the rows together, which have the same order. An object stored meanwhile may seem absent. */
-export async function* compareObjects(context: RemoteContext, store: RemoteStore): AsyncGenerator<Comparison, void> {
-  const rows = neededObjects(context);
-  let row = await rows.next();
-  let after: string | undefined;
-  for (let pages = 0; pages < maxPages; pages++) {
-    const { listed, unknown, next } = await readDataPage(context, store, after);
-    yield { unknown, absent: [] };
-    const sizes = new Map(listed.flatMap(({ key, sizeBytes, isArchived }) => (isArchived ? [] : [[key, sizeBytes]])));
-    for (; !row.done && (next === undefined || dataKey(row.value.objectId) <= next); row = await rows.next()) {
-      const object = row.value;
-      const sizeBytes = sizes.get(dataKey(object.objectId));
-      // A restored catalog lacks the size of its own run.
-      if (sizeBytes === object.sizeBytes || (sizeBytes !== undefined && object.sizeBytes === 0)) continue;
-      if (!(await isKnownLoss(context, object))) yield { unknown: [], absent: [object] };
-    }
-    if (next === undefined) return;
-    after = next;
-  }
-  throw new DepositoError("remote-damaged", `the remote's listing did not end after ${maxPages} pages`);
+/** Whether a file or a backup counts on the object, and its loss would be news. */
+export async function isMissed(context: RemoteContext, object: RemoteObject): Promise<boolean> {
+  return isNeeded(context, object) && !(await isKnownLoss(context, object));
 }
 
 async function isKnownLoss(context: RemoteContext, object: RemoteObject): Promise<boolean> {
@@ -146,10 +124,6 @@ async function isKnownLoss(context: RemoteContext, object: RemoteObject): Promis
   return (
     !isRun(object) && backupsNeeding(context, object).every(({ hasDamage, remote }) => hasDamage && !remote.historyMs)
   );
-}
-
-async function* neededObjects(context: RemoteContext): AsyncGenerator<RemoteObject, void> {
-  for await (const objects of context.objects()) yield* objects.filter((object) => isNeeded(context, object));
 }
 
 /** Whether a file or a backup counts on the object. */

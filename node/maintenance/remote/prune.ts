@@ -9,13 +9,13 @@ import type { StoredBackup } from "../../remote/backups/backup-object.ts";
 import { readStoredPoints, type StoredPoint } from "../../remote/backups/stored-points.ts";
 import { dataPrefix } from "../../remote/layout.ts";
 import type { OpenRemote } from "../../remote/open-remote.ts";
-import type { RemoteStore } from "../../remote/types.ts";
+import type { ObjectPage, RemoteStore } from "../../remote/types.ts";
 import { maxSuspects } from "../confirm-unused.ts";
 import type { MaintenanceOptions } from "../options.ts";
 import { lacksProof } from "../remote-ownership.ts";
 import { RemoteContext } from "./context.ts";
 import { noteUnknown } from "./inventory.ts";
-import { currentHolds, type DataPage, isUnknownKey, readDataPage, unknownBackups, unknownUploads } from "./unknown.ts";
+import { currentHolds, isUnknownKey, unknownBackups, unknownObjects, unknownUploads } from "./unknown.ts";
 
 /** Ends a request, also on a store that invents keys. */
 const maxListings = 256;
@@ -89,10 +89,12 @@ async function gatherUnknown(
   context: RemoteContext,
   store: RemoteStore,
   after: string | undefined,
-): Promise<Pick<DataPage, "unknown" | "next">> {
-  const unknown: DataPage["unknown"][number][] = [];
+): Promise<{ readonly unknown: ObjectPage["objects"]; readonly next: string | undefined }> {
+  const unknown: ObjectPage["objects"][number][] = [];
   for (let listings = 1, from = after; ; listings++) {
-    const { unknown: found, next } = await readDataPage(context, store, from);
+    const { objects: listed, isTruncated } = await store.list(dataPrefix, from, context.signal);
+    const next = isTruncated ? listed.at(-1)?.key : undefined;
+    const found = await unknownObjects(context, store, { listed, after: from });
     if (unknown.push(...found) >= maxSuspects || next === undefined || listings === maxListings)
       return { unknown, next };
     from = next;

@@ -14,18 +14,10 @@ import type { CatalogView } from "../../catalog/model/types.ts";
 import { readMirror } from "../../catalog/remotes/mirrors.ts";
 import { readObject, readRemote, readRemotes } from "../../catalog/remotes/read-remotes.ts";
 import { backupKey, listBackupObjects, type StoredBackup } from "../../remote/backups/backup-object.ts";
-import { dataPrefix } from "../../remote/layout.ts";
+import { backupsPrefix, dataPrefix } from "../../remote/layout.ts";
 import type { ListedUpload, ObjectPage, RemoteStore } from "../../remote/types.ts";
 import { listUploads } from "../../remote/upload-stream.ts";
 import { RemoteContext } from "./context.ts";
-
-/** One page of the listing of `data/`. */
-export interface DataPage {
-  readonly listed: ObjectPage["objects"];
-  readonly unknown: ObjectPage["objects"];
-  /** The last key, unless this is the last page. */
-  readonly next: string | undefined;
-}
 
 /** The id in a key that a cluster could have written under `prefix`. Anything else is somebody else's. */
 export function idInKey(prefix: string, key: string): ObjectId | undefined {
@@ -34,24 +26,23 @@ export function idInKey(prefix: string, key: string): ObjectId | undefined {
   return id as ObjectId | undefined;
 }
 
-export async function readDataPage(context: RemoteContext, store: RemoteStore, after?: string): Promise<DataPage> {
-  const list = () => store.list(dataPrefix, after, context.signal);
-  const { objects: listed, isTruncated } = await list();
-  const isUnknown = ({ key }: { readonly key: string }) => lacksRow(context, key);
-  const unknown = await confirm(context, listed.filter(isUnknown), isUnknown, async () => (await list()).objects);
-  return { listed, unknown, next: isTruncated ? listed.at(-1)?.key : undefined };
+/** `listed` is the page of `data/` that follows `after`. */
+export function unknownObjects(
+  context: RemoteContext,
+  store: RemoteStore,
+  { listed, after }: { readonly listed: ObjectPage["objects"]; readonly after: string | undefined },
+): Promise<ObjectPage["objects"]> {
+  return confirm(context, listed, async () => (await store.list(dataPrefix, after, context.signal)).objects);
 }
 
 export async function unknownUploads(context: RemoteContext, store: RemoteStore): Promise<readonly ListedUpload[]> {
   const list = () => listUploads(store, dataPrefix, context.signal);
-  const isUnknown = ({ key }: ListedUpload) => lacksRow(context, key);
-  return await confirm(context, (await list()).filter(isUnknown), isUnknown, list);
+  return await confirm(context, await list(), list);
 }
 
 export async function unknownBackups(context: RemoteContext, store: RemoteStore): Promise<readonly StoredBackup[]> {
   const list = () => listBackupObjects(store, context.signal);
-  const isUnknown = ({ key }: StoredBackup) => isUnknownKey(context.options.replication.catalog, context.id, key);
-  return await confirm(context, (await list()).filter(isUnknown), isUnknown, list);
+  return await confirm(context, await list(), list);
 }
 
 /** Unknown backups on a remote, which may need the objects on any remote that were stored up to a log entry. */
@@ -99,23 +90,20 @@ export function isHeld(holds: readonly Hold[], { storedAtIndex }: Pick<RemoteObj
 export function isUnknownKey(view: CatalogView, id: RemoteId, key: string): boolean {
   const objectId = idInKey(dataPrefix, key);
   if (objectId !== undefined) return readObject(view, id, objectId) === undefined;
+  if (!key.startsWith(backupsPrefix)) return false;
   const { backup = readRemote(view, id), mirror } = readMirror(view, id) ?? {};
   if (backup === undefined) return false;
   const listed = [...backup.backups, ...(mirror?.backups ?? [])].map((each) => each.id);
   return [...listed, ...(mirror?.pendingIds ?? [])].every((each) => backupKey(each) !== key);
 }
 
-function lacksRow(context: RemoteContext, key: string): boolean {
-  const objectId = idInKey(dataPrefix, key);
-  return objectId !== undefined && context.object(objectId) === undefined;
-}
-
 async function confirm<Listed extends { readonly key: string }>(
   context: RemoteContext,
-  suspects: readonly Listed[],
-  isUnknown: (listed: Listed) => boolean,
+  listed: readonly Listed[],
   listAgain: () => Promise<readonly Listed[]>,
 ): Promise<readonly Listed[]> {
+  const isUnknown = ({ key }: Listed) => isUnknownKey(context.options.replication.catalog, context.id, key);
+  const suspects = listed.filter(isUnknown);
   if (suspects.length === 0) return [];
   await context.barrier();
   const unknown = suspects.filter(isUnknown);

@@ -7,8 +7,9 @@ import { placeOf, type RemoteBackup, type RemoteRecord, type StorePlace } from "
 import { mayRefer } from "../../catalog/remotes/backups.ts";
 import { readMeta } from "../../catalog/tables/meta.ts";
 import { openOwnedMirror, takeOverMirror } from "../../maintenance/mirror/open-mirror.ts";
+import { differences } from "../../maintenance/remote/compare.ts";
 import { RemoteContext } from "../../maintenance/remote/context.ts";
-import { compareObjects } from "../../maintenance/remote/inventory.ts";
+import { isMissed } from "../../maintenance/remote/inventory.ts";
 import { unknownBackups } from "../../maintenance/remote/unknown.ts";
 import { keptBackups, reasonsToKeep } from "../../maintenance/remote-backup/retention.ts";
 import { openOwned, requireUnshared, takeOwnership } from "../../maintenance/remote-ownership.ts";
@@ -232,11 +233,11 @@ async function requireComplete(context: RemoteContext, store: RemoteStore): Prom
     if (skipped !== undefined) return backupKey(skipped.id);
     // The backups that the copy has must be whole.
     const copied = backups.filter(isCopied);
-    for await (const { absent } of compareObjects(context, store)) {
-      const lacking = absent.find(
-        (object) => object.liveBlobs > 0 || copied.some((backup) => mayRefer(backup, object)),
-      );
-      if (lacking !== undefined || clock.monotonicMs() >= endMs) return lacking && dataKey(lacking.objectId);
+    for await (const difference of differences(context, store)) {
+      const object = difference.type === "page" ? undefined : difference.object;
+      const isWanted = object !== undefined && (object.liveBlobs > 0 || copied.some((each) => mayRefer(each, object)));
+      if (isWanted && (await isMissed(context, object))) return dataKey(object.objectId);
+      if (clock.monotonicMs() >= endMs) break;
     }
     return undefined;
   });

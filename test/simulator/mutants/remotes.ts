@@ -100,8 +100,8 @@ export const remoteMutants: readonly Mutant[] = [
     edits: [
       {
         file: "maintenance/remote/inventory.ts",
-        from: "unknown.objects += page.unknown.length;",
-        to: "if (page.unknown.length > 0) await (await context.openForDeleting()).store.delete(page.unknown.map(({ key }) => key), context.signal);",
+        from: "unknown.objects += found.length;",
+        to: "if (found.length > 0) await (await context.openForDeleting()).store.delete(found.map(({ key }) => key), context.signal);",
       },
     ],
   },
