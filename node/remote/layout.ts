@@ -25,6 +25,11 @@ export function dataKey(objectId: string): string {
   return dataPrefix + objectId;
 }
 
+/** @throws the errors of `RemoteStore` */
+export async function isAbsent(store: RemoteStore, key: string, signal: AbortSignal): Promise<boolean> {
+  return (await store.list(key, undefined, signal)).objects.length === 0;
+}
+
 /**
  * Lists the objects under `prefix`, page by page.
  * @throws {DepositoError} `remote-damaged` after `maxPages`, because a hostile store can invent keys forever.

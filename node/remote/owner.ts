@@ -114,14 +114,17 @@ export function isCurrentOwner(owner: Owner, self: Claimant): boolean {
  * @throws {DepositoError} `remote-foreign` if the key does not fit, and the errors of `RemoteStore`.
  */
 export async function readOwner(store: RemoteStore, recoveryKey: MasterKey, signal: AbortSignal) {
+  const refusal =
+    "the recovery key does not open this remote: it belongs to another remote, or a key rotation has replaced it";
+  return await openOwner(store, [recoveryKey], signal, refusal);
+}
+
+/** Like `readOwner`, with any of the keys: `owner` has an older one until the last rotation has reached the store. */
+export async function openOwner(store: RemoteStore, keys: Keyring, signal: AbortSignal, refusal: string) {
   const sealed = await fetchOwner(store, signal);
-  if (sealed === undefined) return undefined;
-  const owner = await decodeOwner(sealed, [recoveryKey]);
-  if (owner !== undefined) return owner;
-  throw new DepositoError(
-    "remote-foreign",
-    "the recovery key does not open this remote: it belongs to another remote, or a key rotation has replaced it",
-  );
+  const owner = sealed && (await decodeOwner(sealed, keys));
+  if (sealed !== undefined && owner === undefined) throw new DepositoError("remote-foreign", refusal);
+  return owner;
 }
 
 /** The owner, if it has these keys, and so has a past in common with this cluster. */

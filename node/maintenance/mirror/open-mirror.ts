@@ -8,13 +8,12 @@ import type { CatalogView } from "../../catalog/model/types.ts";
 import { type FoundMirror, mirrorAsRemote, readMirror } from "../../catalog/remotes/mirrors.ts";
 import { readLineage } from "../../catalog/tables/lineage.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
-import { marksPrefix, newestPointKey, ownerKey } from "../../remote/layout.ts";
+import { isAbsent, marksPrefix, newestPointKey, ownerKey } from "../../remote/layout.ts";
 import type { OpenRemote } from "../../remote/open-remote.ts";
 import { type Owner, relatedOwner } from "../../remote/owner.ts";
 import { freeReserve } from "../../remote/reserve-objects.ts";
 import type { MaintenanceOptions } from "../options.ts";
 import { RemoteContext } from "../remote/context.ts";
-import { isAbsent } from "../remote/rehearsal.ts";
 import { openOwned, takeOwnership } from "../remote-ownership.ts";
 
 export type MirrorNote = Omit<CommandOf<"note-mirror">, "type" | "mirrorId">;

@@ -14,11 +14,12 @@ import {
 import { backupKey, isBackupDamage, listBackupObjects, readTwice } from "../../remote/backups/backup-object.ts";
 import { openRemoteBackup } from "../../remote/backups/open-backup.ts";
 import { copiesOf, type Run, repairCopy, verifyCopy } from "../../remote/backups/runs.ts";
+import { isAbsent } from "../../remote/layout.ts";
 import type { OpenRemote } from "../../remote/open-remote.ts";
 import { unlessForeign } from "../../remote/owner.ts";
 import { keptBackups, reasonsToKeep } from "../remote-backup/retention.ts";
 import type { RemoteContext } from "./context.ts";
-import { isAbsent, isDeletedByOwner, mayBeThinned } from "./rehearsal.ts";
+import { isDeletedByOwner, mayBeThinned } from "./rehearsal.ts";
 import { repairBackup } from "./repair-from-mirrors.ts";
 
 export type ReadsRuns = (runs: readonly Run[]) => boolean;

@@ -15,13 +15,8 @@ import { backupKey, isBackupDamage, listBackupObjects, readTwice } from "../../r
 import { openRemoteBackup } from "../../remote/backups/open-backup.ts";
 import { RunCache } from "../../remote/backups/run-cache.ts";
 import { copiesOf } from "../../remote/backups/runs.ts";
-import { dataKey } from "../../remote/layout.ts";
-import type { RemoteStore } from "../../remote/types.ts";
+import { dataKey, isAbsent } from "../../remote/layout.ts";
 import type { RemoteContext } from "./context.ts";
-
-export async function isAbsent(store: RemoteStore, key: string, signal: AbortSignal): Promise<boolean> {
-  return (await store.list(key, undefined, signal)).objects.length === 0;
-}
 
 /** Whether the owner may have thinned a backup that is gone, which it does only once it has a later one. */
 export async function mayBeThinned(context: RemoteContext, id: string): Promise<boolean> {

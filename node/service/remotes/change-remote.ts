@@ -14,10 +14,10 @@ import { unknownBackups } from "../../maintenance/remote/unknown.ts";
 import { keptBackups, reasonsToKeep } from "../../maintenance/remote-backup/retention.ts";
 import { openOwned, requireUnshared, takeOwnership } from "../../maintenance/remote-ownership.ts";
 import { backupKey, listBackupObjects } from "../../remote/backups/backup-object.ts";
-import { type Keyring, keyCheckOf, rotateKeyring } from "../../remote/format/keyring.ts";
+import { keyCheckOf, rotateKeyring } from "../../remote/format/keyring.ts";
 import { formatRecoveryKey } from "../../remote/format/recovery-key.ts";
 import { dataKey } from "../../remote/layout.ts";
-import { noPreviousOwner, type Owner, readOwner } from "../../remote/owner.ts";
+import { noPreviousOwner, type Owner, openOwner } from "../../remote/owner.ts";
 import { isFolder, type RemoteCredentials, type RemoteStore } from "../../remote/types.ts";
 import type { ServiceOptions } from "../options.ts";
 import { type Consequence, requireConsent } from "../request/consent.ts";
@@ -40,6 +40,8 @@ type Tried = Omit<CommandOf<"set-remote">, "type" | "remoteId"> & {
 const comparisonMs = 10_000;
 /** The record's own credentials may be the ones that the request replaces. */
 const ownerCheckMs = 5000;
+const otherKeys =
+  "it belongs to another remote, or its key was rotated later, which only deposito restore --from-remote with the newest recovery key can follow";
 
 export async function changeRemote(
   options: ServiceOptions,
@@ -147,7 +149,7 @@ async function tryChange(options: ServiceOptions, changed: Store, change: Remote
   };
   const owner = await tryStore(options, trial, async (store, signal) => {
     if (address === undefined && (mirror !== undefined || (takeOver ?? rotateKey) === undefined)) return undefined;
-    const found = await inStep("read the remote's owner", () => findOwner(store, keys, signal));
+    const found = await inStep("read the remote's owner", () => openOwner(store, keys, signal, otherKeys));
     if (address === undefined) return found;
     // A mirror that counts no point yet may start anew.
     if (found === undefined && mirror?.backups.length === 0) await requireEmpty(store, signal);
@@ -246,18 +248,4 @@ async function requireComplete(context: RemoteContext, store: RemoteStore): Prom
       "remote-unusable",
       `this address lacks some of the remote's objects, such as ${first}: copy them there first, or pass --accept-data-loss if they are gone`,
     );
-}
-
-/** `owner` is sealed under an older key until the last rotation has reached the remote. */
-async function findOwner(store: RemoteStore, keys: Keyring, signal: AbortSignal): Promise<Owner | undefined> {
-  for (const key of keys.toReversed())
-    try {
-      return await readOwner(store, key, signal);
-    } catch (error) {
-      if (!hasCode(error, "remote-foreign")) throw error;
-    }
-  throw new DepositoError(
-    "remote-foreign",
-    "it belongs to another remote, or its key was rotated later, which only deposito restore --from-remote with the newest recovery key can follow",
-  );
 }

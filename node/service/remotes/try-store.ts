@@ -4,7 +4,15 @@ import { asExpectedError, DepositoError, hasCode } from "../../base/errors.ts";
 import type { FileName } from "../../catalog/model/names.ts";
 import { readFile } from "../../catalog/tables/read-rows.ts";
 import { defaultRemoteTuning } from "../../maintenance/remote-tuning.ts";
-import { keyChainKey, listObjects, marksPrefix, newestPointKey, ownerKey, reservePrefix } from "../../remote/layout.ts";
+import {
+  isAbsent,
+  keyChainKey,
+  listObjects,
+  marksPrefix,
+  newestPointKey,
+  ownerKey,
+  reservePrefix,
+} from "../../remote/layout.ts";
 import type { Deletion, RemoteAddress, RemoteCredentials, RemoteStore } from "../../remote/types.ts";
 import { WrongSetting } from "../../remote/wrong-setting.ts";
 import type { ServiceOptions } from "../options.ts";
@@ -84,7 +92,7 @@ export async function tryStore<T>(
   try {
     const result = await withDeadline(options, async (signal) => {
       // Before any write: with a wrong address, a store may put the test object where no deletion finds it.
-      await inStep("list the prefix", () => isListed(store, ownerKey, signal), "s3:ListBucket");
+      await inStep("list the prefix", () => isAbsent(store, ownerKey, signal), "s3:ListBucket");
       const noDeletion = { keepsVersions: false };
       if (trial.onlyReads) return await check(store, signal, noDeletion);
       const deletion = await tryObject(options, trial, probe, signal).catch((error: unknown) => {
@@ -125,7 +133,7 @@ async function deleteObject(probe: Probe, signal: AbortSignal): Promise<Deletion
   const { store, key } = probe;
   const work = async () => {
     const deletion = await store.delete([key], signal);
-    if (await isListed(store, key, signal)) throw new DepositoError("remote-refused", "the store still lists it");
+    if (!(await isAbsent(store, key, signal))) throw new DepositoError("remote-refused", "the store still lists it");
     probe.mayExist = false;
     return deletion;
   };
@@ -215,13 +223,9 @@ async function readBack(store: RemoteStore, key: string, bytes: Buffer, signal: 
   await inStep("read the test object", () => compare(undefined, bytes), "s3:GetObject");
   await inStep("read a range of the test object", () => compare(probeRange, bytes.subarray(offset, offset + length)));
   const list = async () => {
-    if (!(await isListed(store, key, signal))) throw new DepositoError("remote-damaged", "the store does not list it");
+    if (await isAbsent(store, key, signal)) throw new DepositoError("remote-damaged", "the store does not list it");
   };
   await inStep("list the test object", list, "s3:ListBucket");
-}
-
-async function isListed(store: RemoteStore, key: string, signal: AbortSignal): Promise<boolean> {
-  return (await store.list(key, undefined, signal)).objects.length > 0;
 }
 
 /** A cluster has many addresses, so it recognizes itself by finding the test object among its own files. */
