@@ -1,15 +1,14 @@
 /** The operator's action menu for the backup: remove it, or cancel the removal. */
 
-import { useState } from "preact/hooks";
 import type { OperatorClient, RemoteStatusJson } from "../../client/index.ts";
+import { ActionMenu } from "../cluster/action-menu.tsx";
 import { Confirm } from "../components/dialog.tsx";
 import { InlineCommand } from "../components/inline-command.tsx";
-import { MenuButton } from "../components/menu.tsx";
 import { list } from "../format.ts";
-import { cluster, refreshCluster } from "../state/cluster.ts";
+import { cluster } from "../state/cluster.ts";
 import { text } from "../text/text.ts";
 
-interface DialogProps {
+export interface DialogProps {
   readonly api: OperatorClient;
   readonly name: string;
   readonly onClose: () => void;
@@ -18,26 +17,10 @@ interface DialogProps {
 const dialogs = { remove: RemoveDialog, keep: KeepDialog };
 
 export function BackupActions({ api, remote }: { readonly api: OperatorClient; readonly remote: RemoteStatusJson }) {
-  const [selected, setSelected] = useState<keyof typeof dialogs>();
-  const { removeBackup: strings, nodes } = text.value;
-  const action = remote.draining ? "keep" : "remove";
-  const close = () => {
-    setSelected(undefined);
-    void refreshCluster();
-  };
-  const Selected = selected && dialogs[selected];
-  return (
-    <>
-      <MenuButton
-        class="quiet"
-        icon="more"
-        isIconOnly
-        label={nodes.actionsLabel(remote.name)}
-        groups={[[{ label: strings.actions[action], isDestructive: !remote.draining, run: () => setSelected(action) }]]}
-      />
-      {Selected && <Selected api={api} name={remote.name} onClose={close} />}
-    </>
-  );
+  const { name, draining } = remote;
+  const labels = text.value.removeBackup.actions;
+  const groups = [[draining ? "keep" : "remove"]] as const;
+  return <ActionMenu name={name} groups={groups} labels={labels} dialogs={dialogs} props={{ api, name }} />;
 }
 
 function RemoveDialog({ api, name, onClose }: DialogProps) {

@@ -3,7 +3,7 @@
 import { useState } from "preact/hooks";
 import { restoreCommand, restoreNotes } from "../../client/display/restore-command.ts";
 import { shellQuote } from "../../client/display/shell-quote.ts";
-import type { AddedMirror, OperatorClient } from "../../client/index.ts";
+import type { AddedMirror } from "../../client/index.ts";
 import { ShellCommands } from "../access/shell-commands.tsx";
 import { useAction } from "../components/async-hooks.ts";
 import { Button } from "../components/button.tsx";
@@ -13,13 +13,8 @@ import { Field, fieldValue } from "../components/form-fields.tsx";
 import { InlineCommand } from "../components/inline-command.tsx";
 import { locale } from "../state/preferences.ts";
 import { text } from "../text/text.ts";
+import type { DialogProps } from "./backup-actions.tsx";
 import { freeName, StoreFields, storeOf } from "./store-fields.tsx";
-
-interface DialogProps {
-  readonly api: OperatorClient;
-  readonly name: string;
-  readonly onClose: () => void;
-}
 
 export function AddMirrorDialog({ api, onClose }: Omit<DialogProps, "name">) {
   const { mirrors: strings, setUpBackup, close } = text.value;

@@ -2,10 +2,10 @@
 
 import { useState } from "preact/hooks";
 import type { ClusterStatusJson, MirrorStatusJson, OperatorClient } from "../../client/index.ts";
+import { ActionMenu } from "../cluster/action-menu.tsx";
 import { Cell } from "../cluster/node-row.tsx";
 import { ActionTable } from "../components/action-table.tsx";
 import { Button } from "../components/button.tsx";
-import { MenuButton } from "../components/menu.tsx";
 import { ago } from "../format.ts";
 import { refreshCluster } from "../state/cluster.ts";
 import { operator } from "../state/session.ts";
@@ -16,6 +16,7 @@ import { mirrorNeedsAttention, mirrorStateText } from "./mirror-state.ts";
 import { backupName } from "./set-up-backup.tsx";
 
 const dialogs = { promote: PromoteMirrorDialog, remove: RemoveMirrorDialog };
+const groups = [["promote"], ["remove"]] as const;
 
 export function Mirrors({ status }: { readonly status: ClusterStatusJson }) {
   const { mirrors = [] } = status;
@@ -55,15 +56,9 @@ interface RowProps {
 }
 
 function MirrorRow({ api, mirror, status }: RowProps) {
-  const [selected, setSelected] = useState<keyof typeof dialogs>();
-  const { mirrors: strings, nodes } = text.value;
+  const strings = text.value.mirrors;
   const { columns, actions } = strings;
   const { name, state, until, missingFiles, lastError } = mirror;
-  const close = () => {
-    setSelected(undefined);
-    void refreshCluster();
-  };
-  const Selected = selected && dialogs[selected];
   return (
     <tr class={`node ${mirrorNeedsAttention(status, name) ? "down" : state === "up" ? "up" : "unknown"}`}>
       <th scope="row">
@@ -80,17 +75,7 @@ function MirrorRow({ api, mirror, status }: RowProps) {
         {lastError !== null && <small>{lastError.message ?? lastError.code}</small>}
       </td>
       <td class="node-actions">
-        <MenuButton
-          class="quiet"
-          icon="more"
-          isIconOnly
-          label={nodes.actionsLabel(name)}
-          groups={[
-            [{ label: actions.promote, run: () => setSelected("promote") }],
-            [{ label: actions.remove, isDestructive: true, run: () => setSelected("remove") }],
-          ]}
-        />
-        {Selected && <Selected api={api} name={name} onClose={close} />}
+        <ActionMenu name={name} groups={groups} labels={actions} dialogs={dialogs} props={{ api, name }} />
       </td>
     </tr>
   );

@@ -7,9 +7,8 @@ import { Button } from "../components/button.tsx";
 import { Confirm, Dialog } from "../components/dialog.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
 import { Choice } from "../components/form-fields.tsx";
-import { MenuButton } from "../components/menu.tsx";
-import { refreshCluster } from "../state/cluster.ts";
 import { text } from "../text/text.ts";
+import { ActionMenu } from "./action-menu.tsx";
 
 export interface WebhookProps {
   readonly operator: OperatorClient;
@@ -19,33 +18,11 @@ export interface WebhookProps {
 type DialogProps = WebhookProps & { readonly onClose: () => void };
 
 const dialogs = { test: TestDialog, pause: PauseDialog, resume: ResumeDialog, remove: RemoveDialog };
-type Action = keyof typeof dialogs;
 
-export function WebhookActions({ operator, webhook }: WebhookProps) {
-  const [selected, setSelected] = useState<Action>();
-  const { webhooks: strings, nodes } = text.value;
-  const item = (action: Action) => ({
-    label: strings.actions[action],
-    isDestructive: action === "remove",
-    run: () => setSelected(action),
-  });
-  const close = () => {
-    setSelected(undefined);
-    void refreshCluster();
-  };
-  const Selected = selected && dialogs[selected];
-  return (
-    <>
-      <MenuButton
-        class="quiet"
-        icon="more"
-        isIconOnly
-        label={nodes.actionsLabel(webhook.name)}
-        groups={[[item("test"), item(webhook.pausedFor === null ? "pause" : "resume")], [item("remove")]]}
-      />
-      {Selected && <Selected operator={operator} webhook={webhook} onClose={close} />}
-    </>
-  );
+export function WebhookActions(props: WebhookProps) {
+  const { name, pausedFor } = props.webhook;
+  const groups = [["test", pausedFor === null ? "pause" : "resume"], ["remove"]] as const;
+  return <ActionMenu name={name} groups={groups} labels={text.value.webhooks.actions} dialogs={dialogs} props={props} />;
 }
 
 function TestDialog({ operator, webhook: { name }, onClose }: DialogProps) {
