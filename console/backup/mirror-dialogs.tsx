@@ -1,23 +1,20 @@
 /** The operator's dialogs for mirrors: add one, remove one, and the command that promotes one. */
 
 import { useState } from "preact/hooks";
-import { restoreCommand, restoreNotes } from "../../client/display/restore-command.ts";
 import { shellQuote } from "../../client/display/shell-quote.ts";
 import type { AddedMirror } from "../../client/index.ts";
 import { ShellCommands } from "../access/shell-commands.tsx";
 import { useAction } from "../components/async-hooks.ts";
-import { Button } from "../components/button.tsx";
-import { Confirm, Dialog, FormActions } from "../components/dialog.tsx";
+import { CloseAction, Confirm, Dialog, FormActions } from "../components/dialog.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
 import { Field, fieldValue } from "../components/form-fields.tsx";
 import { InlineCommand } from "../components/inline-command.tsx";
-import { locale } from "../state/preferences.ts";
 import { text } from "../text/text.ts";
 import type { DialogProps } from "./backup-actions.tsx";
-import { freeName, StoreFields, storeOf } from "./store-fields.tsx";
+import { freeName, RestoreText, StoreFields, storeOf } from "./store-fields.tsx";
 
 export function AddMirrorDialog({ api, onClose }: Omit<DialogProps, "name">) {
-  const { mirrors: strings, setUpBackup, close } = text.value;
+  const { mirrors: strings, setUpBackup } = text.value;
   const [suggestedName] = useState(() => freeName("offsite"));
   const [added, setAdded] = useState<AddedMirror>();
   const { isBusy, error, submit } = useAction();
@@ -29,14 +26,8 @@ export function AddMirrorDialog({ api, onClose }: Omit<DialogProps, "name">) {
       <Dialog key="added" title={strings.added} onClose={onClose}>
         <div class="fields">
           <p>{strings.addedDetail}</p>
-          <ShellCommands
-            commands={[restoreCommand(added), ...restoreNotes(locale.value)].join("\n")}
-            label={setUpBackup.restoreCommand}
-          />
-          {added.keepsVersions && <p class="problem">{setUpBackup.keepsVersions}</p>}
-          <div class="dialog-actions">
-            <Button onClick={onClose}>{close}</Button>
-          </div>
+          <RestoreText store={added} />
+          <CloseAction onClose={onClose} />
         </div>
       </Dialog>
     );
@@ -57,15 +48,13 @@ export function AddMirrorDialog({ api, onClose }: Omit<DialogProps, "name">) {
 }
 
 export function PromoteMirrorDialog({ name, onClose }: DialogProps) {
-  const { mirrors: strings, close } = text.value;
+  const strings = text.value.mirrors;
   return (
     <Dialog title={strings.promote(name)} onClose={onClose}>
       <div class="fields">
         <p>{strings.promoteDetail}</p>
         <ShellCommands commands={`deposito remote promote ${shellQuote(name)}`} label={strings.command} />
-        <div class="dialog-actions">
-          <Button onClick={onClose}>{close}</Button>
-        </div>
+        <CloseAction onClose={onClose} />
       </div>
     </Dialog>
   );

@@ -1,25 +1,21 @@
 /** Sets up the backup in three views: the store's address and key, the recovery key to keep, and the progress. */
 
 import { useEffect, useState } from "preact/hooks";
-import { restoreCommand, restoreNotes } from "../../client/display/restore-command.ts";
 import type { AddedRemote, BackupProgress, OperatorClient } from "../../client/index.ts";
-import { ShellCommands } from "../access/shell-commands.tsx";
 import { ShownOnce } from "../access/shown-once.tsx";
 import { useAction, useQuery } from "../components/async-hooks.ts";
-import { Button } from "../components/button.tsx";
-import { Dialog, FormActions } from "../components/dialog.tsx";
+import { CloseAction, Dialog, FormActions } from "../components/dialog.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
 import { Choice, Select } from "../components/form-fields.tsx";
 import { InlineCommand } from "../components/inline-command.tsx";
 import { period } from "../format.ts";
 import { cluster } from "../state/cluster.ts";
-import { locale } from "../state/preferences.ts";
 import { operator } from "../state/session.ts";
 import { text } from "../text/text.ts";
 import { BackupSummary } from "./backup-status.tsx";
 import { completeBackup, partialMessage } from "./complete-backup.ts";
 import { backupName, isSettingUpBackup } from "./set-up-backup.tsx";
-import { freeName, StoreFields, storeOf } from "./store-fields.tsx";
+import { freeName, RestoreText, StoreFields, storeOf } from "./store-fields.tsx";
 
 const historyChoices = [0, 1, 7, 30, 90, 365];
 /** A protected backup keeps so much history, whatever its setting. */
@@ -49,11 +45,7 @@ function Steps({ api }: { readonly api: OperatorClient }) {
       values={[[strings.recoveryKey, added.recoveryKey]]}
       onClose={() => setKeySaved(true)}
     >
-      <ShellCommands
-        commands={[restoreCommand(added), ...restoreNotes(locale.value)].join("\n")}
-        label={strings.restoreCommand}
-      />
-      {added.keepsVersions && <p class="problem">{strings.keepsVersions}</p>}
+      <RestoreText store={added} />
     </ShownOnce>
   );
 }
@@ -132,9 +124,7 @@ function Progress({ api, name }: { readonly api: OperatorClient; readonly name: 
         )}
       </div>
       <ErrorMessage error={error} message={partialMessage(error)} />
-      <div class="dialog-actions">
-        <Button onClick={close}>{text.value.close}</Button>
-      </div>
+      <CloseAction onClose={close} />
     </Dialog>
   );
 }

@@ -1,8 +1,11 @@
-/** The address and key of a bucket in another S3 service, which the backup and a mirror both need. */
+/** What the dialogs that add the backup and a mirror both ask for and show. */
 
-import type { AddMirrorRequest } from "../../client/index.ts";
+import { restoreCommand, restoreNotes } from "../../client/display/restore-command.ts";
+import type { AddedMirror, AddedRemote, AddMirrorRequest } from "../../client/index.ts";
+import { ShellCommands } from "../access/shell-commands.tsx";
 import { Field, fieldValue } from "../components/form-fields.tsx";
 import { cluster } from "../state/cluster.ts";
+import { locale } from "../state/preferences.ts";
 import { text } from "../text/text.ts";
 
 export function StoreFields() {
@@ -20,6 +23,17 @@ export function StoreFields() {
       {/* In a password field, the browser would offer the operator's own password. */}
       <Field label={strings.secretKey} name="secret-key" required autocomplete="off" spellcheck={false} />
       <Field label={strings.region} name="region" placeholder="us-east-1" autocomplete="off" spellcheck={false} />
+    </>
+  );
+}
+
+export function RestoreText({ store }: { readonly store: AddedRemote | AddedMirror }) {
+  const strings = text.value.setUpBackup;
+  const commands = [restoreCommand(store), ...restoreNotes(locale.value)].join("\n");
+  return (
+    <>
+      <ShellCommands commands={commands} label={strings.restoreCommand} />
+      {store.keepsVersions && <p class="problem">{strings.keepsVersions}</p>}
     </>
   );
 }

@@ -3,8 +3,7 @@
 import { useState } from "preact/hooks";
 import type { OperatorClient, WebhookJson } from "../../client/index.ts";
 import { useQuery } from "../components/async-hooks.ts";
-import { Button } from "../components/button.tsx";
-import { Confirm, Dialog } from "../components/dialog.tsx";
+import { CloseAction, Confirm, Dialog } from "../components/dialog.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
 import { Choice } from "../components/form-fields.tsx";
 import { text } from "../text/text.ts";
@@ -22,11 +21,13 @@ const dialogs = { test: TestDialog, pause: PauseDialog, resume: ResumeDialog, re
 export function WebhookActions(props: WebhookProps) {
   const { name, pausedFor } = props.webhook;
   const groups = [["test", pausedFor === null ? "pause" : "resume"], ["remove"]] as const;
-  return <ActionMenu name={name} groups={groups} labels={text.value.webhooks.actions} dialogs={dialogs} props={props} />;
+  return (
+    <ActionMenu name={name} groups={groups} labels={text.value.webhooks.actions} dialogs={dialogs} props={props} />
+  );
 }
 
 function TestDialog({ operator, webhook: { name }, onClose }: DialogProps) {
-  const { webhooks: strings, close } = text.value;
+  const strings = text.value.webhooks;
   const { data: result, error } = useQuery(name, (signal) => operator.webhooks.test(name, { signal }));
   const isRefused = result !== undefined && (result.status < 200 || result.status > 299);
   return (
@@ -39,16 +40,14 @@ function TestDialog({ operator, webhook: { name }, onClose }: DialogProps) {
           </p>
         )}
         <ErrorMessage error={error} />
-        <div class="dialog-actions">
-          <Button onClick={onClose}>{close}</Button>
-        </div>
+        <CloseAction onClose={onClose} />
       </div>
     </Dialog>
   );
 }
 
 function PauseDialog({ operator, webhook: { name, limit }, onClose }: DialogProps) {
-  const { webhooks: strings } = text.value;
+  const strings = text.value.webhooks;
   return (
     <Confirm
       title={strings.pause(name)}
@@ -61,7 +60,7 @@ function PauseDialog({ operator, webhook: { name, limit }, onClose }: DialogProp
 }
 
 function ResumeDialog({ operator, webhook, onClose }: DialogProps) {
-  const { webhooks: strings } = text.value;
+  const strings = text.value.webhooks;
   const { name } = webhook;
   return (
     <Confirm
@@ -83,7 +82,7 @@ function ResumeDialog({ operator, webhook, onClose }: DialogProps) {
 
 /** Unless the box is ticked, the node refuses while events wait. That covers a backlog that the page does not know yet. */
 function RemoveDialog({ operator, webhook: { name, backlog, isByConfig }, onClose }: DialogProps) {
-  const { webhooks: strings } = text.value;
+  const strings = text.value.webhooks;
   const [isTicked, setTicked] = useState(false);
   return (
     <Confirm

@@ -59,6 +59,15 @@ export function FormActions({ action, isDestructive, isBusy = false, isReady = t
   );
 }
 
+/** The last row of a dialog that only shows something. */
+export function CloseAction({ onClose }: { readonly onClose: () => void }) {
+  return (
+    <div class="dialog-actions">
+      <Button onClick={onClose}>{text.value.close}</Button>
+    </div>
+  );
+}
+
 interface ConfirmProps extends Omit<FormActionsProps, "isBusy"> {
   readonly title: string;
   readonly detail: string;

@@ -1,7 +1,6 @@
 /** The help dialog that lists the console's keyboard shortcuts. The `?` key opens it. */
 
-import { Button } from "../components/button.tsx";
-import { Dialog } from "../components/dialog.tsx";
+import { CloseAction, Dialog } from "../components/dialog.tsx";
 import { pages } from "../state/pages.ts";
 import { isHelpOpen } from "../state/shortcuts.ts";
 import { text } from "../text/text.ts";
@@ -50,7 +49,7 @@ function shortcutGroups(): readonly (readonly [title: string, shortcuts: readonl
 }
 
 export function ShortcutsDialog() {
-  const { shortcuts, close } = text.value;
+  const { shortcuts } = text.value;
   const closeDialog = () => {
     isHelpOpen.value = false;
   };
@@ -75,9 +74,7 @@ export function ShortcutsDialog() {
           </section>
         ))}
       </div>
-      <div class="dialog-actions">
-        <Button onClick={closeDialog}>{close}</Button>
-      </div>
+      <CloseAction onClose={closeDialog} />
     </Dialog>
   );
 }

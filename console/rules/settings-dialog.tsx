@@ -8,8 +8,7 @@ import { publicPartOf } from "../../client/display/public-parts.ts";
 import type { RulesOverview } from "../../client/operations/rules.ts";
 import type { RulesSummary } from "../../client/wire/rules.ts";
 import { useQuery } from "../components/async-hooks.ts";
-import { Button } from "../components/button.tsx";
-import { Dialog } from "../components/dialog.tsx";
+import { CloseAction, Dialog } from "../components/dialog.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
 import { PublishForm } from "../files/actions/publish-dialog.tsx";
 import { list, period } from "../format.ts";
@@ -63,7 +62,7 @@ export function SettingsDialog({ folder, initial, onClose }: SettingsProps) {
     return { summary, bucket };
   });
   const isLoaded = remotes !== undefined && details.key !== undefined;
-  const { rules: strings, loading, close } = text.value;
+  const { rules: strings, loading } = text.value;
   return (
     <Dialog title={strings.settingsOf(folderName(folder))} onClose={onClose}>
       <div class="settings">
@@ -80,9 +79,7 @@ export function SettingsDialog({ folder, initial, onClose }: SettingsProps) {
             onFormClosed={() => setClosedForms((count) => count + 1)}
           />
         )}
-        <div class="dialog-actions">
-          <Button onClick={onClose}>{close}</Button>
-        </div>
+        <CloseAction onClose={onClose} />
       </div>
     </Dialog>
   );
