@@ -26,7 +26,7 @@ const members = ["cluster/{membership,drain,rebalancing,repair,health-claims}.*"
 const backups = [
   "{backup,remote}/**",
   "maintenance/{remote,remote-backup,mirror}/**",
-  "cluster/{*backup*,remote-*,mirrors*,standby*,disaster-recovery*}",
+  "cluster/{*backup*,remote-*,mirrors*,standby*,disaster-recovery*,verify-advice*}",
   "{api,cli,console}/**/*{remote,backup,cold}*",
   "released/upgraded-mirror.*",
 ];
