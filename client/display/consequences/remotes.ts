@@ -19,6 +19,8 @@ const en = {
     "When the job has ended, make a new backup on a server: deposito backup DIR --out FILE",
   "folder-shares-disk": ({ subject }: { readonly subject: string }) =>
     `${subject} is on the same disk as the server's data, and would be lost with it. Is the backup's disk mounted?`,
+  "store-taken": ({ subject }: { readonly subject: string }) =>
+    `${subject} has been the backup or a mirror of this cluster, or of a copy of it. If that copy still uses the store, it loses it.`,
   "points-deleted": (points: Points) =>
     `${counted(points.count, "recovery point")} on ${points.subject} will be deleted for good (${period(points, "to")}).`,
   "points-lose-files": ({ subject, remote }: Dependence) =>
@@ -37,6 +39,8 @@ const pt: typeof en = {
     "Quando a tarefa terminar, faça um novo backup em um servidor: deposito backup DIR --out ARQUIVO",
   "folder-shares-disk": ({ subject }) =>
     `${subject} está no mesmo disco que os dados do servidor, e se perderia com ele. O disco do backup está montado?`,
+  "store-taken": ({ subject }) =>
+    `${subject} já foi o backup ou um espelho deste cluster, ou de uma cópia dele. Se essa cópia ainda usa esse armazenamento, ela o perde.`,
   "points-deleted": (points) =>
     `Exclusão definitiva de ${counted(points.count, "ponto", "pontos")} de recuperação em ${points.subject} (${period(points, "a")}).`,
   "points-lose-files": ({ subject, remote }) =>

@@ -28,7 +28,7 @@ import { findArchive, noteEndOfArchive } from "./archive.ts";
 import { CheckedMirror } from "./checked-mirror.ts";
 import { ObjectCopier } from "./object-copier.ts";
 import { noteMirror, openMirror, openOwnedMirror, requireMirror, whyNoCopying } from "./open-mirror.ts";
-import { emptyMirror, hasLastingPoint, MirrorPruner } from "./prune-mirror.ts";
+import { emptyMirror, MirrorPruner, outdatedPointId } from "./prune-mirror.ts";
 import { expiredIds, MirrorSurveyor } from "./survey-mirror.ts";
 import { maxPauseRetries, pollsWhileAway, probeStep } from "./watch-mirror.ts";
 
@@ -71,6 +71,8 @@ class MirrorJob {
   #comparedMs = Number.NEGATIVE_INFINITY;
   #lastRoundTookMs = Number.POSITIVE_INFINITY;
   #hasFailed = true;
+  /** The last round copied only the newest point, so the next copies the rest, however soon that point expires. */
+  #hadFirstPoint = false;
   /** The backup has returned the cover of a point from before its late uploads, and may go on doing so. */
   #hasStaleCover = false;
 
@@ -195,6 +197,7 @@ class MirrorJob {
       if (first) await noteMirror(context, this.#id, { begun: [first.id] });
       if (this.#copier.needsComparison) await this.#compare(target, first);
       const isCopied = await this.#copyBackups(target, wanted).finally(() => first && this.#copier.forget());
+      if (isCopied) this.#hadFirstPoint = first !== undefined;
       if (isCopied) await this.#pruner.prune({ isFull: false });
       return isCopied && first === undefined && !this.#pruner.isDue;
     } catch (error) {
@@ -210,8 +213,8 @@ class MirrorJob {
   #firstPoint(): RemoteBackup | undefined {
     const found = this.#found;
     const lacking = uncopiedBackups(found).filter((each) => isWhole(each) && !each.hasDamage);
-    const isOutdated = !hasLastingPoint(found) && expiredIds(found).length > 0 && found.mirror.suspects === undefined;
-    return isOutdated && lacking.length > 1 ? lacking.at(-1) : undefined;
+    const isOutdated = expiredIds(found).includes(outdatedPointId(found) ?? "") && found.mirror.suspects === undefined;
+    return isOutdated && !this.#hadFirstPoint && lacking.length > 1 ? lacking.at(-1) : undefined;
   }
 
   /** Without a new mark, a full mirror could not be freed. */

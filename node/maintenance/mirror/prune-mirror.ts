@@ -36,6 +36,12 @@ export function hasLastingPoint(found: FoundMirror): boolean {
   return keepsOne(whole) && keepsOne(whole.filter(({ hasDamage }) => !hasDamage));
 }
 
+/** The mirror's newest undamaged point, while the backup has a later one. A restore must not fall back to an older one. */
+export function outdatedPointId({ backup, mirror }: FoundMirror): string | undefined {
+  const newest = mirror.backups.findLast((each) => isWhole(each) && !each.hasDamage);
+  return backup.backups.some((each) => isWhole(each) && each.index > (newest?.index ?? 0)) ? newest?.id : undefined;
+}
+
 export class MirrorPruner {
   readonly #context: RemoteContext;
   readonly #id: MirrorId;
@@ -53,7 +59,8 @@ export class MirrorPruner {
 
   get isDue(): boolean {
     const found = requireMirror(this.#context, this.#id);
-    return (this.#isCollectionDue || expiredIds(found).length > 0) && hasLastingPoint(found) && this.#isUnshared;
+    const hasFreed = expiredIds(found).some((id) => id !== outdatedPointId(found));
+    return (this.#isCollectionDue || hasFreed) && hasLastingPoint(found) && this.#isUnshared;
   }
 
   /** The objects of pruned points must not wait for the next day. */
@@ -120,14 +127,8 @@ export class MirrorPruner {
     const since = Math.max(this.#id, found.mirror.doubtedAt ?? 0);
     const ids = [...expiredIds(found), ...agedOut(context, unknownPoints, since).map(({ id }) => id)];
     const hasOneLeft = isFull && !hasLastingPoint(found);
-    const newest = found.mirror.backups.findLast((each) => isWhole(each) && !each.hasDamage);
-    // A lasting point may be older, and a restore must not fall back to it while a later one is on its way.
-    const isBehind = found.backup.backups.some((each) => isWhole(each) && each.index > (newest?.index ?? 0));
-    const spared = hasOneLeft
-      ? [defaultPoint(await this.#surveyor.points(remote, stored))?.id, newest?.id]
-      : hasLastingPoint(found)
-        ? [isBehind ? newest?.id : undefined]
-        : ids;
+    const spared: (string | undefined)[] = hasOneLeft || hasLastingPoint(found) ? [outdatedPointId(found)] : [...ids];
+    if (hasOneLeft) spared.push(defaultPoint(await this.#surveyor.points(remote, stored))?.id);
     const freedIds = ids.filter((id) => !spared.includes(id));
     const kept = stored.filter(
       ({ id }) => !freedIds.includes(id) && found.backup.backups.every((each) => each.id !== id),

@@ -164,7 +164,15 @@ function restoredMirrors(
     .filter((each) => each !== own && !isPromoted(each))
     // The old cluster may have promoted one since, and only the mirror's own `owner` shows that it has not.
     .map((each): MirrorRecord => ({ ...each, state: "active", promotion: undefined, unclaimedAt: undefined }))
-    .map((each) => ({ ...each, isForeign: undefined, provenInTerm: undefined }))
+    // It may have got later points too. Only a row from level 11 has a mark, and can say so.
+    .map(
+      (each): MirrorRecord => ({
+        ...each,
+        isForeign: undefined,
+        provenInTerm: undefined,
+        isOutranked: each.mark && true,
+      }),
+    )
     .map(fromOtherMachine);
   const ordinary = {
     ...settings,

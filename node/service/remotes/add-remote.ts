@@ -15,10 +15,11 @@ import { readLineage } from "../../catalog/tables/lineage.ts";
 import { takeOwnership } from "../../maintenance/remote-ownership.ts";
 import { keyCheckOf, newKeyring } from "../../remote/format/keyring.ts";
 import { formatRecoveryKey } from "../../remote/format/recovery-key.ts";
+import { marksPrefix } from "../../remote/layout.ts";
 import { relatedOwner } from "../../remote/owner.ts";
 import { type Deletion, isFolder, type RemoteAddress, type RemoteCredentials } from "../../remote/types.ts";
 import type { ServiceOptions } from "../options.ts";
-import { requireConsent } from "../request/consent.ts";
+import { consequence, requireConsent } from "../request/consent.ts";
 import { type MembershipContext, proposeOnce } from "../request/propose-once.ts";
 import { findRemote, findStore, storeNamed, summaryOf } from "./find-remote.ts";
 import { checkFolder, onDataDisk } from "./folder-remote.ts";
@@ -55,14 +56,17 @@ async function admit(options: ServiceOptions, name: string, trial: Trial, backup
   const { address, credentials } = trial;
   const secrets = await options.remotes.secrets();
   const keys = backup && (await inStep("open the backup", async () => secrets.openKeys(backup.sealedKeys)));
+  let isMarked = false;
   const deletion = await tryStore(options, { ...trial, isThorough: true }, async (store, signal, seen) => {
     const owner = keys && (await inStep("read the store's owner", () => relatedOwner(store, keys, signal)));
     const isCopy = readLineage(options.replication.catalog).some(({ clusterId }) => clusterId === owner?.clusterId);
     if (!isCopy) await requireEmpty(store, signal);
+    else
+      isMarked = (await inStep("list the marks", () => store.list(marksPrefix, undefined, signal))).objects.length > 0;
     await refuseEnclosingRemote(options, trial, signal);
     return seen;
   });
-  return { deletion, place: { name, ...address, sealedCredentials: secrets.sealCredentials(credentials) } };
+  return { deletion, isMarked, place: { name, ...address, sealedCredentials: secrets.sealCredentials(credentials) } };
 }
 
 export async function addMirror(
@@ -85,8 +89,10 @@ export async function addMirror(
     requireOwned(backup);
     requireFreeName(options, name);
     await refuseTakenPlace(options, address, credentials);
-    requireConsent(context.consent, onDataDisk(address, sharesDisk));
     const { place, ...tried } = await admit(options, name, { address, credentials }, backup);
+    // Nothing shows whether this cluster left the marks, or a copy of it that still runs.
+    const taken = tried.isMarked ? [consequence("store-taken", name, 1)] : [];
+    requireConsent(context.consent, [...onDataDisk(address, sharesDisk), ...taken]);
     deletion = tried.deletion;
     const settings = { ...defaultMirrorSettings(address), ...request.settings };
     return { type: "add-mirror", place, settings, at: clock.wallMs() };

@@ -6,7 +6,7 @@ import { type FoundMirror, readMirrorByName } from "../../catalog/remotes/mirror
 import { readBackupRemote } from "../../catalog/remotes/read-remotes.ts";
 import { backupEveryMs } from "../../catalog/remotes/standby.ts";
 import { hasSuccessor } from "../../maintenance/remote/find-successor.ts";
-import { openOwned, requireRemote } from "../../maintenance/remote-ownership.ts";
+import { lacksProof, openOwned, requireRemote } from "../../maintenance/remote-ownership.ts";
 import { relatedOwner } from "../../remote/owner.ts";
 import type { ServiceOptions } from "../options.ts";
 import { type Consequence, consequence, requireConsent } from "../request/consent.ts";
@@ -91,6 +91,12 @@ async function requireRestorable(options: ServiceOptions, { backup, mirror }: Fo
     });
   if (mirror.mark !== undefined) await inStep("read the mirror's owner", () => withDeadline(options, probe));
   requireUncontested(requireRemote(options, mirror.id));
+  // A clone without its backup disk would take the mirror before the running original has looked.
+  if (mirror.mark !== undefined && lacksProof(options, mirror.id))
+    throw new DepositoError(
+      "precondition-failed",
+      `deposito first makes sure that no copy of this cluster uses ${mirror.name}: try again in three minutes, or first run deposito remote set ${mirror.name} --take-over`,
+    );
   const secrets = await options.remotes.secrets();
   const { keys, credentials } = await inStep("open the mirror", async () => ({
     keys: secrets.openKeys(backup.sealedKeys),

@@ -157,7 +157,7 @@ test("Mirror: nothing is deleted beside an unknown backup, until that is pruned"
   await save({ later: undefined });
   await cluster.pass(6000);
 
-  await addMirror("cloud");
+  await addMirror("cloud", "all");
 
   await untilMirrored("cloud");
   await cluster.pass(25_000);
@@ -173,7 +173,10 @@ test("Mirror: the backup itself, under another address, is not taken for one", a
   const credentials = { accessKeyId: "id", secretAccessKey: "secret" };
 
   await settle(
-    remotes.mirrors.add({ name: "alias", url: "http://alias.test", bucket: "usb", prefix: "", credentials }),
+    remotes.mirrors.add(
+      { name: "alias", url: "http://alias.test", bucket: "usb", prefix: "", credentials },
+      { consent: "all" },
+    ),
   );
   await settle(remotes.mirrors.remove("alias", { deletesObjects: true }));
 
@@ -190,7 +193,7 @@ test("Mirror: a removal deletes nothing, unless that is asked for", async (t) =>
   await cluster.pass(3000);
   await assertRestores("cloud", [first]);
 
-  await addMirror("cloud");
+  await addMirror("cloud", "all");
   await untilMirrored("cloud");
   await settle(remotes.mirrors.remove("cloud", { deletesObjects: true }));
   await cluster.until(() => mirror("cloud") === undefined, "the mirror is emptied");

@@ -7,12 +7,14 @@ import { DepositoError } from "../../../node/base/errors.ts";
 import { term } from "../../../node/base/ids.ts";
 import { systemRandom } from "../../../node/base/random-source.ts";
 import { readStore } from "../../../node/catalog/remotes/mirrors.ts";
+import { readRemotes } from "../../../node/catalog/remotes/read-remotes.ts";
 import { readMeta } from "../../../node/catalog/tables/meta.ts";
 import { type BackupCover, readBackupObject, writeBackupObject } from "../../../node/remote/backups/backup-object.ts";
 import { defaultPoint, readStoredPoints } from "../../../node/remote/backups/stored-points.ts";
 import { mirrorStatus } from "../../../node/service/cluster/mirror-status.ts";
 import { MemoryMarkLog } from "../../remote/support/ownership.ts";
 import { createTestRemotes } from "../../remote/support/test-remotes.ts";
+import { restoreCatalog } from "../../simulator/points/restore-point.ts";
 import { signal } from "../remote/support/remote-cluster.ts";
 import { largeBytes, startWithBackup } from "./support.ts";
 
@@ -127,7 +129,7 @@ test("Mirror: a clone whose backup is contested cannot empty it", async (t) => {
   await assertRestores("cloud", [first]);
 });
 
-test("Mirror: a former backup with later marks than the present one can be added again", async (t) => {
+test("Mirror: a former backup with later marks than the present one can be added again, with consent", async (t) => {
   const { cluster, store, remotes, settle, save, addMirror, untilMirrored } = await start(t, quickProbes);
   store("cloud").faults.set("down", 1);
   for (let each = 0; each < 20; each++) await save({ [`file-${each}`]: 10 });
@@ -139,7 +141,8 @@ test("Mirror: a former backup with later marks than the present one can be added
   await cluster.pass(3000);
   store("usb").faults.clear();
 
-  await addMirror("usb");
+  await assert.rejects(addMirror("usb"), { code: "consent-required" });
+  await addMirror("usb", "all");
 
   await save({ last: 10 });
   await untilMirrored("usb");
@@ -235,38 +238,42 @@ test("Mirror: its newest point stays until a later one has arrived, also beside 
   assert.deepEqual(coverIds("cloud"), [first, third]);
 });
 
-test("Mirror: one that returns after the whole history has passed catches up in the backup's own size", async (t) => {
-  const { cluster, store, remotes, settle, save, untilMirrored, coverIds, dataKeys, assertRestores } = await start(t);
-  await settle(remotes.set("usb", { historyMs: 0, settings: { keepBackups: 3 } }, { consent: "all" }));
-  const history = async () => {
-    for (let each = 0; each < 3; each++) await save({ first: largeBytes });
-  };
-  await history();
-  await untilMirrored("cloud");
-  const [cloud, old] = [
-    store("cloud"),
-    dataKeys("cloud").filter((key) => (store("cloud").objects.get(key)?.length ?? 0) >= largeBytes),
-  ];
-  cloud.faults.set("down", 1);
-  await history();
-  await cluster.until(() => !dataKeys("usb").some((key) => old.includes(key)), "the backup has freed the old history");
-  await cluster.pass(20_000);
-  const sizeOf = (name: string) =>
-    store(name)
-      .objects.values()
-      .reduce((sum, { length }) => sum + length, 0);
-  const roomBytes = sizeOf("usb") + largeBytes / 2;
-  cloud.beforeCall = ({ method }) => {
-    if (method === "beginUpload" && sizeOf("cloud") + largeBytes > roomBytes)
-      throw new DepositoError("remote-full", "no space");
-    assert.ok(coverIds("cloud").length > 0, "it always has a point");
-  };
+for (const historyMs of [0, 30 * dayMs])
+  test(`Mirror: one that returns with ${historyMs === 0 ? "no" : "one"} lasting point catches up in the backup's own size`, async (t) => {
+    const { cluster, store, remotes, settle, save, untilMirrored, coverIds, dataKeys, assertRestores } = await start(t);
+    await settle(remotes.set("usb", { historyMs, settings: { keepBackups: 3 } }, { consent: "all" }));
+    const history = async () => {
+      for (let each = 0; each < 3; each++) await save({ first: largeBytes });
+    };
+    await history();
+    await untilMirrored("cloud");
+    const [cloud, old] = [
+      store("cloud"),
+      dataKeys("cloud").filter((key) => (store("cloud").objects.get(key)?.length ?? 0) >= largeBytes),
+    ];
+    cloud.faults.set("down", 1);
+    await history();
+    await cluster.until(
+      () => !dataKeys("usb").some((key) => old.includes(key)),
+      "the backup has freed the old history",
+    );
+    await cluster.pass(20_000);
+    const sizeOf = (name: string) =>
+      store(name)
+        .objects.values()
+        .reduce((sum, { length }) => sum + length, 0);
+    const roomBytes = sizeOf("usb") + largeBytes / 2;
+    cloud.beforeCall = ({ method }) => {
+      if (method === "beginUpload" && sizeOf("cloud") + largeBytes > roomBytes)
+        throw new DepositoError("remote-full", "no space");
+      assert.ok(coverIds("cloud").length > 0, "it always has a point");
+    };
 
-  cloud.faults.clear();
+    cloud.faults.clear();
 
-  await untilMirrored("cloud");
-  await assertRestores("cloud");
-});
+    await untilMirrored("cloud");
+    await assertRestores("cloud");
+  });
 
 test("Promotion: the history leaves a backup that can only be read", async (t) => {
   const { cluster, store, remotes, settle, backup, addMirror, first, assertRestores } = await start(t);
@@ -290,4 +297,47 @@ test("Promotion: one that has not ended after a day is given up", async (t) => {
 
   await cluster.until(() => cloud().state === "active", "the promotion is given up");
   assert.equal(backup().name, "usb");
+});
+
+test("Promotion: without the backup, a server that has just started waits for its original to object", async (t) => {
+  const { cluster, elect, remotes, settle, store, backup } = await start(t, quickProbes);
+  store("usb").faults.set("down", 1);
+  elect();
+  const promote = () => settle(remotes.mirrors.promote("cloud", { acceptLoss: true }));
+
+  await assert.rejects(promote(), /try again/);
+
+  await cluster.pass(10_000);
+  await promote();
+  assert.equal(backup().name, "cloud");
+});
+
+test("Promotion: it ends although the newest point of a read-only backup is damaged", async (t) => {
+  const { cluster, store, remotes, settle, save, untilMirrored, coverIds, damage, backup } = await start(
+    t,
+    quickProbes,
+  );
+  const second = await save({ second: 10 });
+  await untilMirrored("cloud");
+  store("cloud").faults.set("down", 1);
+  await save({ third: 1000 });
+  await cluster.until(() => !coverIds("usb").includes(second), "the point has expired");
+  store("usb").faults.set("full", 1);
+  damage("usb", `data/${(await cluster.record(0, "third")).remote?.location?.objectId}`, 50);
+  store("cloud").faults.clear();
+  await cluster.pass(15_000);
+
+  await settle(remotes.mirrors.promote("cloud"));
+
+  await cluster.until(() => backup().name === "cloud", "the mirror is the backup");
+  assert.ok(coverIds("cloud").includes(second));
+});
+
+test("Mirror: a restored server does not vouch for one that it has not seen", async (t) => {
+  const { store, secrets, save } = await start(t);
+  const id = await save({ second: 10 });
+
+  const { catalog } = await restoreCatalog(store("usb"), secrets, id);
+
+  assert.equal(readRemotes(catalog)[0]?.mirrors?.[0]?.isOutranked, true);
 });
