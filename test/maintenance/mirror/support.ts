@@ -72,7 +72,7 @@ export async function startWithBackup(t: TestContext, tuning: Partial<RemoteTuni
     coverIds,
     dataKeys: (name: string) => [...store(name).objects.keys()].filter((key) => key.startsWith("data/")).sort(),
     addMirror: (name: string, consent?: "all") =>
-      settle(remotes.mirrors.add({ ...place(name), settings: { copyEveryMs: 1000 } }, { consent })),
+      settle(remotes.mirrors.add({ ...place(name), settings: { copyEveryMs: 1000 } }, consent && { consent })),
     untilMirrored: (name: string) =>
       cluster.until(() => ids(mirror(name)?.backups) === ids(backup().backups), `${name} has the backup's points`),
     /** Returns the id of a point with these changes. */
