@@ -11,7 +11,13 @@ import {
   isUnreadable,
   mayRefer,
 } from "../../catalog/remotes/backups.ts";
-import { backupKey, isBackupDamage, listBackupObjects, readTwice } from "../../remote/backups/backup-object.ts";
+import {
+  backupKey,
+  isBackupDamage,
+  listBackupObjects,
+  readTwice,
+  unlessDamaged,
+} from "../../remote/backups/backup-object.ts";
 import { openRemoteBackup } from "../../remote/backups/open-backup.ts";
 import { copiesOf, type Run, repairCopy, verifyCopy } from "../../remote/backups/runs.ts";
 import { isAbsent } from "../../remote/layout.ts";
@@ -132,10 +138,7 @@ export async function checkRun(context: RemoteContext, object: RemoteObject): Pr
   const { signal, logger } = context;
   const { objectId } = object;
   const remote = await context.open();
-  const intactSize = (copy: ObjectId) =>
-    readTwice(() => verifyCopy(remote, copy, signal)).catch((error: unknown) => {
-      if (!isBackupDamage(error)) throw error;
-    });
+  const intactSize = (copy: ObjectId) => unlessDamaged(() => verifyCopy(remote, copy, signal));
   let isIntact = (await intactSize(objectId)) !== undefined || (await isDeletedByOwner(context, object));
   if (!isIntact) {
     const [runId, second] = copiesOf(objectId);

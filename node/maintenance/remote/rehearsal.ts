@@ -11,7 +11,7 @@ import type { RemoteObject, RemoteRecord } from "../../catalog/model/remote-type
 import { isRun, mayRefer } from "../../catalog/remotes/backups.ts";
 import { readRemotes } from "../../catalog/remotes/read-remotes.ts";
 import { entryRange } from "../../catalog/tables/remote-keys.ts";
-import { backupKey, isBackupDamage, listBackupObjects, readTwice } from "../../remote/backups/backup-object.ts";
+import { backupKey, listBackupObjects, unlessDamaged } from "../../remote/backups/backup-object.ts";
 import { openRemoteBackup } from "../../remote/backups/open-backup.ts";
 import { RunCache } from "../../remote/backups/run-cache.ts";
 import { copiesOf } from "../../remote/backups/runs.ts";
@@ -73,15 +73,11 @@ async function refersTo(
   cache: RunCache,
 ): Promise<boolean> {
   const { store, keys } = await options.remotes.open(remote);
-  try {
-    return await readTwice(async () => {
-      const { cover, rowsIn } = await openRemoteBackup({ store, keys, id }, signal, cache);
-      if (isRun(object)) return cover.runs?.some((run) => run.id === copiesOf(object.objectId)[0]) === true;
-      for await (const rows of rowsIn(entryRange(object.remoteId, object.objectId))) if (rows.length > 0) return true;
-      return false;
-    });
-  } catch (error) {
-    if (!isBackupDamage(error)) throw error;
-    return !(await isAbsent(store, backupKey(id), signal));
-  }
+  const refers = await unlessDamaged(async () => {
+    const { cover, rowsIn } = await openRemoteBackup({ store, keys, id }, signal, cache);
+    if (isRun(object)) return cover.runs?.some((run) => run.id === copiesOf(object.objectId)[0]) === true;
+    for await (const rows of rowsIn(entryRange(object.remoteId, object.objectId))) if (rows.length > 0) return true;
+    return false;
+  });
+  return refers ?? !(await isAbsent(store, backupKey(id), signal));
 }

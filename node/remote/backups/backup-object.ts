@@ -154,13 +154,17 @@ export async function readCover(reader: ByteReader): Promise<BackupCover> {
   return cover;
 }
 
-/** False if `read` finds damage twice. @throws its other errors */
-export async function isReadable(read: () => Promise<unknown>): Promise<boolean> {
+/** Undefined if `read` finds damage twice. @throws its other errors */
+export async function unlessDamaged<Result>(read: () => Promise<Result>): Promise<Result | undefined> {
   try {
-    await readTwice(read);
-    return true;
+    return await readTwice(read);
   } catch (error) {
     if (!isBackupDamage(error)) throw error;
-    return false;
+    return undefined;
   }
+}
+
+/** Like `unlessDamaged`, for a read without a result. */
+export async function isReadable(read: () => Promise<unknown>): Promise<boolean> {
+  return (await unlessDamaged(() => read().then(() => true))) ?? false;
 }

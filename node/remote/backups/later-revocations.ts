@@ -7,7 +7,7 @@ import { partitionPoint } from "../../base/partition-point.ts";
 import type { Write } from "../../catalog/model/types.ts";
 import { keepRevocations, type Revocation, revocationRanges } from "../../catalog/salvage/keep-revocations.ts";
 import type { Row } from "../../catalog/tables/read-rows.ts";
-import { type BackupObject, isBackupDamage, readTwice } from "./backup-object.ts";
+import { type BackupObject, unlessDamaged } from "./backup-object.ts";
 import { type OpenedBackup, openRemoteBackup } from "./open-backup.ts";
 
 export interface LaterRevocations {
@@ -28,9 +28,7 @@ export async function withLaterRevocations(
 ): Promise<{ readonly read: ReadRows; readonly later: LaterRevocations | undefined }> {
   for (const backupId of laterIds) {
     const open = () => openRemoteBackup({ ...remote, id: backupId }, signal);
-    const laterRows = await readTwice(async () => accessRows(await open())).catch((error: unknown) => {
-      if (!isBackupDamage(error)) throw error;
-    });
+    const laterRows = await unlessDamaged(async () => accessRows(await open()));
     if (laterRows === undefined) continue;
     const { writes, revocations } = keepRevocations(await accessRows(chosen), laterRows, logIndex(chosen.cover.index));
     return { read: withWrites(chosen.read, writes), later: { backupId, revocations } };

@@ -4,7 +4,7 @@ import { isHidden } from "../../catalog/model/names.ts";
 import { intactLocation } from "../../catalog/placement/remote-replica.ts";
 import { allFilesRange } from "../../catalog/tables/keys.ts";
 import { fileOfRow, type Row } from "../../catalog/tables/read-rows.ts";
-import { type BackupObject, isBackupDamage, readTwice } from "./backup-object.ts";
+import { type BackupObject, unlessDamaged } from "./backup-object.ts";
 import { type OpenedBackup, openRemoteBackup } from "./open-backup.ts";
 
 export interface NewerFiles {
@@ -26,14 +26,11 @@ export async function findNewerFiles(
   signal: AbortSignal,
 ): Promise<NewerFiles | undefined> {
   const open = (id: string) => openRemoteBackup({ ...chosen, id }, signal);
-  for (const backupId of laterIds)
-    try {
-      const found = await readTwice(async () => compare(await open(chosen.id), await open(backupId)));
-      return found.count === 0 ? undefined : { backupId, ...found };
-    } catch (error) {
-      // The choice of the backup has reported it.
-      if (!isBackupDamage(error)) throw error;
-    }
+  for (const backupId of laterIds) {
+    // The choice of the backup has reported any damage.
+    const found = await unlessDamaged(async () => compare(await open(chosen.id), await open(backupId)));
+    if (found !== undefined) return found.count === 0 ? undefined : { backupId, ...found };
+  }
   return undefined;
 }
 

@@ -7,6 +7,7 @@ import type { ObjectId, RemoteId, RemoteObject } from "../../catalog/model/remot
 import { defaultBackup } from "../../catalog/remotes/backups.ts";
 import { objectOfRow } from "../../catalog/remotes/read-remotes.ts";
 import { objectRange } from "../../catalog/tables/remote-keys.ts";
+import { isAbsent } from "../layout.ts";
 import {
   type BackupCover,
   type BackupObject,
@@ -55,7 +56,7 @@ export async function readStoredPoints(
     } catch (error) {
       if (!isBackupDamage(error)) throw error;
       // A running cluster may have expired it since the listing.
-      if ((await store.list(key, undefined, signal)).objects.length > 0) damaged.push({ ...backup, error });
+      if (!(await isAbsent(store, key, signal))) damaged.push({ ...backup, error });
     }
   }
   // A predecessor may have gone on counting after the take-over, and a rollback repeats log indexes.

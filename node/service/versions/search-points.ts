@@ -21,7 +21,7 @@ import { asBuffer, type KeyRange } from "../../catalog/tables/key-space.ts";
 import { fileRange, keyAfter, parseFileKeyName, rangeFrom } from "../../catalog/tables/keys.ts";
 import { fileOfRow, type Row, readFile } from "../../catalog/tables/read-rows.ts";
 import { shownSha256 } from "../../encryption/digests.ts";
-import { isBackupDamage, readTwice } from "../../remote/backups/backup-object.ts";
+import { unlessDamaged } from "../../remote/backups/backup-object.ts";
 import { type Layer, type OpenedBackup, openRemoteBackup } from "../../remote/backups/open-backup.ts";
 import { RunCache } from "../../remote/backups/run-cache.ts";
 import type { ServiceOptions } from "../options.ts";
@@ -165,16 +165,6 @@ async function forEach<Item>(items: Iterable<Item>, work: (item: Item) => Promis
     for (let item = left.shift(); item !== undefined; item = left.shift()) await work(item);
   };
   await Promise.all(Array.from({ length: concurrentReads }, run)).finally(() => left.splice(0));
-}
-
-/** Returns undefined for damage. */
-async function unlessDamaged<Result>(read: () => Promise<Result>): Promise<Result | undefined> {
-  try {
-    return await readTwice(read);
-  } catch (error) {
-    if (!isBackupDamage(error)) throw error;
-    return undefined;
-  }
 }
 
 async function openPoint(point: Source, range: KeyRange, pacer: Pacer): Promise<void> {
