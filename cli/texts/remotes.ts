@@ -141,6 +141,7 @@ export const englishRemotes = {
     kinds: { point: "point", partial: "partial", legacy: "earlier release" },
     isDefault: "a restore takes this",
     hasDamage: "may have damaged files",
+    isLost: "cannot be restored",
     needsKey: (names: readonly string[]) => `needs the key ${names.join(" or ")}`,
     none: (name: string) => `There is no backup yet. To make one: deposito remote backup ${name} --wait`,
     unknown: (count: number) =>
@@ -334,6 +335,7 @@ export const portugueseRemotes: typeof englishRemotes = {
     kinds: { point: "ponto", partial: "parcial", legacy: "versão anterior" },
     isDefault: "a restauração usa este",
     hasDamage: "pode ter arquivos danificados",
+    isLost: "não pode ser restaurado",
     needsKey: (names) => `precisa da chave ${names.join(" ou ")}`,
     none: (name) => `Ainda não há backup. Para fazer um: deposito remote backup ${name} --wait`,
     unknown: (count) =>

@@ -135,7 +135,7 @@ export function requireOwnMark(context: MarkContext, marks: Marks): void {
   if (marks.listed.length === 0 || hasOwnMark(context, marks)) return;
   throw new DepositoError(
     "remote-foreign",
-    `the remote has moved on without this cluster, which is a copy, was rolled back or was replaced, and so does not write or delete there: if the other one is gone for good, run deposito remote set NAME --take-over`,
+    `another server, or this one before a rollback, has written there, so this cluster only reads: if the other one is gone for good, run deposito remote set NAME --take-over`,
   );
 }
 

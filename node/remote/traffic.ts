@@ -90,6 +90,8 @@ export class RemoteTraffic implements RateLimit {
   noteSuccess(ability: Ability): void {
     this.hasOutcome = true;
     this.#failures.delete(ability);
+    // Its advice would invite another take-over.
+    if (ability === "own" && this.lastError?.code === "remote-foreign") this.lastError = undefined;
     for (const [other, code] of this.#failures) if (code === "remote-unreachable") this.#failures.delete(other);
   }
 

@@ -53,7 +53,11 @@ export async function* watchMirror(
       // A disk that has just been connected is away until the leader's next look.
       const isStale = first.find((each) => each.name === store)?.lastError?.at === lastError?.at;
       if (!isStale || performance.now() - startedMs >= maxStaleMs)
-        throw new CommandError("unavailable", failure, hint(store));
+        throw new CommandError(
+          "unavailable",
+          failure,
+          state === "foreign" ? output.texts.remotes.otherPointHint(store) : hint(store),
+        );
     }
   }
 }

@@ -60,7 +60,7 @@ async function list(session: Session, name: string): Promise<void> {
     const { id, at, kind, files, missingFiles, isDefault, hasDamage, encryptionKeys = [], keptFor } = backup;
     const notes = [
       isDefault && texts.isDefault,
-      hasDamage && texts.hasDamage,
+      hasDamage && (backup.isLost ? texts.isLost : texts.hasDamage),
       encryptionKeys.length > 0 && texts.needsKey(encryptionKeys),
     ];
     return [

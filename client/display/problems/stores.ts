@@ -55,7 +55,7 @@ const en = {
     "list-unknown-points": () => "List the unknown recovery points. “deposito export” saves their files.",
     "preview-remote-prune": () => "See what pruning would delete.",
     "take-over-remote": () =>
-      "If the other cluster is gone for good, or this server was rolled back, take the store over. Its recovery points may be newer than this server's data.",
+      "If the other cluster is gone for good, or this server was rolled back, take the store over. Its recovery points may be newer than this server's data, so first export what you need.",
     "leave-archive": () =>
       "Remove the bucket's lifecycle rule that archives objects, and move them back to a class that can be read at once.",
   },
@@ -97,7 +97,7 @@ const pt: typeof en = {
       "Liste os pontos de recuperação desconhecidos. “deposito export” salva os arquivos deles.",
     "preview-remote-prune": () => "Veja o que a limpeza apagaria.",
     "take-over-remote": () =>
-      "Se o outro cluster não existe mais, ou este servidor voltou a um estado anterior, assuma o destino. Os pontos de recuperação dele podem ser mais recentes que os dados deste servidor.",
+      "Se o outro cluster não existe mais, ou este servidor voltou a um estado anterior, assuma o destino. Os pontos de recuperação dele podem ser mais recentes que os dados deste servidor, então exporte antes o que precisar.",
     "leave-archive": () =>
       "Remova a regra de ciclo de vida do bucket que arquiva objetos, e devolva-os a uma classe de leitura imediata.",
   },

@@ -200,8 +200,10 @@ class Page {
     for (const { id } of backups) this.#damagedIds.add(id);
   }
 
+  /** One whose loss an operator has acknowledged is no longer a point, and must not hide new damage for weeks. */
   #unreadableIds(): ReadonlySet<string> {
-    return new Set(this.#store.record().backups.flatMap((each) => (isUnreadable(each) ? each.id : [])));
+    const { backups } = this.#store.record();
+    return new Set(backups.flatMap((each) => (isUnreadable(each) && !each.isAcknowledged ? each.id : [])));
   }
 }
 

@@ -174,13 +174,14 @@ function restoredMirrors(
       }),
     )
     .map(fromOtherMachine);
+  const limited = { ...settings, maxBytesPerSecond: own?.settings.maxBytesPerSecond ?? 0 };
   const ordinary = {
-    ...settings,
+    ...limited,
     backupEveryMs: settings.backupEveryMs && Math.max(settings.backupEveryMs, backupEveryMs.ordinary),
   };
   return {
     mirrors: others.length > 0 ? others : undefined,
-    ...(own && { name: own.name }),
+    ...(own && { name: own.name, settings: limited }),
     ...(own && source?.isOnOwnMachine !== true && { standby: undefined, settings: ordinary }),
   };
 }

@@ -29,10 +29,12 @@ export async function listBackups(
   await replication.barrier();
   const nowMs = clock.wallMs();
   // A mirror keeps a point for the backup's reasons.
-  const { record, backup: source = record } = findStore(replication.catalog, name);
+  const { record, mirror, backup: source = record } = findStore(replication.catalog, name);
   const reasons = reasonsToKeep(source, nowMs);
   return {
     ...listOf(record, listedBackups(record)),
+    // A restore takes the other cluster's point.
+    ...((mirror?.isOutranked ?? (record.isForeign && !record.isReadOnly)) && { defaultId: undefined }),
     reasons: new Map(source.backups.map((backup) => [backup.id, reasons.get(backup) ?? []])),
     expiringIds: expiringBackups(source, retention, nowMs).map(({ id }) => id),
   };

@@ -8,7 +8,7 @@ import type { ServiceOptions } from "../options.ts";
 import type { Store, UnknownPoint } from "./types.ts";
 
 /**
- * Oldest first, without partial and damaged backups. It calls the remote only if a restore or an inventory has given a
+ * Oldest first, without partial and damaged backups. It calls the remote only if a restore, an inventory or another owner has given a
  * reason to expect any.
  * @throws {DepositoError} the errors of `RemoteStore`
  */
@@ -17,7 +17,8 @@ export async function readUnknownPoints(
   { record, mirror }: Store,
   signal: AbortSignal,
 ): Promise<readonly UnknownPoint[]> {
-  if (record.state === "lost" || (mirror?.unknownBackups ?? record.heldUpTo) === undefined) return [];
+  if (record.state === "lost" || (mirror?.unknownBackups ?? record.heldUpTo ?? record.isForeign) === undefined)
+    return [];
   const remote = await options.remotes.open(record);
   const stored = await unknownBackups(new RemoteContext(options, record, signal), remote.store);
   const { points } = await readStoredPoints(remote, signal, { stored });

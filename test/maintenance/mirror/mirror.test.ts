@@ -201,7 +201,8 @@ test("Mirror: a removal deletes nothing, unless that is asked for", async (t) =>
 });
 
 test("Mirror: a restore from one makes it the backup, and keeps the other mirrors", async (t) => {
-  const { store, secrets, addMirror, untilMirrored, save } = await start(t);
+  const { store, secrets, addMirror, untilMirrored, save, remotes, settle } = await start(t);
+  await settle(remotes.set("usb", { settings: { maxBytesPerSecond: 1e9 } }));
   await addMirror("disk");
   const id = await save({ one: 10 });
   await untilMirrored("cloud");
@@ -209,8 +210,12 @@ test("Mirror: a restore from one makes it the backup, and keeps the other mirror
   const { catalog } = await restoreCatalog(store("cloud"), secrets, id);
 
   assert.deepEqual(
-    readRemotes(catalog).map(({ name, mirrors }) => [name, mirrors?.map((each) => each.name)]),
-    [["cloud", ["disk"]]],
+    readRemotes(catalog).map(({ name, mirrors, settings }) => [
+      name,
+      mirrors?.map((each) => each.name),
+      settings.maxBytesPerSecond,
+    ]),
+    [["cloud", ["disk"], 0]],
   );
 });
 

@@ -88,9 +88,23 @@ test("Mirror: a running original takes it back from a clone, and outranks the cl
 });
 
 test("Mirror: a server that was rolled back leaves it alone, and names no time, until it is taken over", async (t) => {
-  const { cluster, clone, elect, cloud, store, save, remotes, settle, untilMirrored, namesTime, restoredId } =
-    await start(t);
+  const {
+    cluster,
+    addUnknown,
+    first,
+    clone,
+    elect,
+    cloud,
+    store,
+    save,
+    remotes,
+    settle,
+    untilMirrored,
+    namesTime,
+    restoredId,
+  } = await start(t);
   await (await clone())();
+  const later = await addUnknown("cloud", first, () => ({}));
   elect();
   const stored = () => [...store("cloud").objects.keys()].filter((key) => !key.startsWith("marks/"));
   const before = stored();
@@ -100,6 +114,11 @@ test("Mirror: a server that was rolled back leaves it alone, and names no time, 
   await cluster.until(() => cloud().isForeign === true, "the later mark is found");
   await cluster.pass(10_000);
   assert.deepEqual([stored(), namesTime()], [before, false]);
+  assert.equal((await settle(remotes.backups("cloud", {}))).defaultId, undefined);
+  assert.deepEqual(
+    (await settle(remotes.unknownPoints("cloud", signal))).map(({ id }) => id),
+    [later],
+  );
   await settle(remotes.set("cloud", { takeOver: true }));
   await untilMirrored("cloud");
   assert.equal(await restoredId("cloud"), own);

@@ -59,3 +59,16 @@ test("Lost history: what a mirror repairs is no loss", async (t) => {
 
   assert.equal(await isWarned(), false);
 });
+
+test("Lost history: a point that is gone fails the check until that is acknowledged", async (t) => {
+  const { remotes, store, save, settle, verify } = await start(t);
+  const first = await save({ one: 1000 });
+  await save({ two: 2000 });
+  store("usb").objects.delete(`backups/${first}`);
+  await verify("usb");
+  assert.deepEqual((await verify("usb")).damagedBackupIds, [first]);
+
+  await settle(remotes.set("usb", { acknowledgesLoss: true }));
+
+  assert.deepEqual((await verify("usb")).damagedBackupIds, []);
+});

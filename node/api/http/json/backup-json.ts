@@ -29,6 +29,7 @@ export function backupListJson({ name, backups, defaultId, reasons, expiringIds 
         encryptionKeys: [...summary.keyNames],
       }),
       hasDamage,
+      ...(backup.sizeBytes === 0 && { isLost: true }),
       isDefault: id === defaultId,
       ...(reasons && { keptFor: [...(reasons.get(id) ?? [])] }),
       ...(expiringIds?.includes(id) && { wouldExpire: true }),
