@@ -298,4 +298,24 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
     changelog: "no longer reads back the inherited rule",
     matches: [],
   },
+  {
+    reason: "A trial restore took the running server's other stores.",
+    changelog: "A restore from a mirror, or from a backup",
+    matches: [],
+  },
+  {
+    reason: "After a take-over, deleted files stayed for ever, and mirrors filled up.",
+    changelog: "are deleted at the end of the history",
+    matches: [],
+  },
+  {
+    reason: "A clone took its original's store.",
+    changelog: "asks before it takes a store",
+    matches: [],
+  },
+  {
+    reason: "A restore from the mirror gave another state than the status named.",
+    changelog: "was rolled back or cloned does not write",
+    matches: [],
+  },
 ];
