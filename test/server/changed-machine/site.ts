@@ -217,6 +217,9 @@ export class Site {
         if (machine instanceof InProcessServer)
           await this.start(machine, { join: await this.token(others[0] as Endpoint) });
       } else if (verb === "reset") await this.run(machine, [...command.split(" "), "--force"]);
+      // The operator accepts that the cluster needs all its other machines until this one is back.
+      else if (command.startsWith("node remove "))
+        await this.run(others[0] ?? machine, [...command.split(" "), "--force"]);
       else await this.run(others[0] ?? machine, command.split(" "));
     }
   }
