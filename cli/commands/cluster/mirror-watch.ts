@@ -30,6 +30,8 @@ export async function* watchMirror(
   const { output, signal } = session;
   const storesOf = ({ mirrors = [], remotes = [] }: ClusterStatusJson) =>
     [...mirrors, ...remotes].filter((each) => each.name === name || each.name === mirrorOf);
+  const hintFor = (store: string, state: string) =>
+    state === "foreign" ? output.texts.remotes.otherPointHint(store) : hint(store);
   const startedMs = performance.now();
   let isBackupNoted = false;
   let first: ReturnType<typeof storesOf> | undefined;
@@ -53,11 +55,7 @@ export async function* watchMirror(
       // A disk that has just been connected is away until the leader's next look.
       const isStale = first.find((each) => each.name === store)?.lastError?.at === lastError?.at;
       if (!isStale || performance.now() - startedMs >= maxStaleMs)
-        throw new CommandError(
-          "unavailable",
-          failure,
-          state === "foreign" ? output.texts.remotes.otherPointHint(store) : hint(store),
-        );
+        throw new CommandError("unavailable", failure, hintFor(store, state));
     }
   }
 }

@@ -167,7 +167,7 @@ async function tryChange(options: ServiceOptions, changed: Store, change: Remote
   return {
     consequences,
     place: placeOf({ ...trial.address, ...sealed }),
-    seen: before.changedBy,
+    seen: seenOf(before, change),
     ...address,
     region,
     addressing,
@@ -176,6 +176,14 @@ async function tryChange(options: ServiceOptions, changed: Store, change: Remote
     ...(newKeys && { sealedKeys: secrets.sealKeys(newKeys), keyCheck: keyCheckOf(newKeys) }),
     ...(takeOver && { takeOverFrom: owner && owner.clusterId !== clusterId ? owner.clusterId : noPreviousOwner }),
   };
+}
+
+/** A restored server changes the record as it completes its own take-over, which must not fail the operator's. */
+function seenOf({ changedBy }: RemoteRecord, { takeOver, ...others }: RemoteChange): Tried["seen"] {
+  const changesMore = Object.values({ ...others, ...others.settings, settings: undefined }).some(
+    (each) => each !== undefined,
+  );
+  return takeOver && !changesMore ? undefined : changedBy;
 }
 
 async function checkChangedFolder(
