@@ -48,7 +48,7 @@ test("Marks: the one of two copies that advances first stays the owner, and the 
   const { store, cluster, original, writes } = await start();
   const copy = cluster(original.log.copy());
   await original.check();
-  assert.equal(await writes(() => assert.rejects(copy.check(), { ...foreign, message: /is a copy/ })), 1);
+  assert.equal(await writes(() => assert.rejects(copy.check(), { ...foreign, message: /another server/ })), 1);
   store.objects.delete("owner");
   assert.equal(await writes(() => assert.rejects(copy.check(), foreign)), 0);
   await original.check();

@@ -201,6 +201,8 @@ class MirrorJob {
       if (isCopied) await this.#pruner.prune({ isFull: false });
       return isCopied && first === undefined && !this.#pruner.isDue;
     } catch (error) {
+      // The disk may be away for another whole history.
+      this.#hadFirstPoint = false;
       if (hasCode(error, "remote-full")) await this.#pruner.prune({ isFull: true }).catch(asExpectedError);
       throw error;
     }

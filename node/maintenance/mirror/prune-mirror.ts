@@ -128,7 +128,8 @@ export class MirrorPruner {
     const ids = [...expiredIds(found), ...agedOut(context, unknownPoints, since).map(({ id }) => id)];
     const hasOneLeft = isFull && !hasLastingPoint(found);
     const spared: (string | undefined)[] = hasOneLeft || hasLastingPoint(found) ? [outdatedPointId(found)] : [...ids];
-    if (hasOneLeft) spared.push(defaultPoint(await this.#surveyor.points(remote, stored))?.id);
+    const undamaged = found.mirror.backups.findLast((each) => isWhole(each) && !each.hasDamage);
+    if (hasOneLeft) spared.push(undamaged?.id, defaultPoint(await this.#surveyor.points(remote, stored))?.id);
     const freedIds = ids.filter((id) => !spared.includes(id));
     const kept = stored.filter(
       ({ id }) => !freedIds.includes(id) && found.backup.backups.every((each) => each.id !== id),

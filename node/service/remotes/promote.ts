@@ -5,6 +5,7 @@ import type { Promotion } from "../../catalog/model/remote-types.ts";
 import { type FoundMirror, readMirrorByName } from "../../catalog/remotes/mirrors.ts";
 import { readBackupRemote } from "../../catalog/remotes/read-remotes.ts";
 import { backupEveryMs } from "../../catalog/remotes/standby.ts";
+import { whyNoCopying } from "../../maintenance/mirror/open-mirror.ts";
 import { hasSuccessor } from "../../maintenance/remote/find-successor.ts";
 import { lacksProof, openOwned, requireRemote } from "../../maintenance/remote-ownership.ts";
 import { relatedOwner } from "../../remote/owner.ts";
@@ -92,7 +93,8 @@ async function requireRestorable(options: ServiceOptions, { backup, mirror }: Fo
   if (mirror.mark !== undefined) await inStep("read the mirror's owner", () => withDeadline(options, probe));
   requireUncontested(requireRemote(options, mirror.id));
   // A clone without its backup disk would take the mirror before the running original has looked.
-  if (mirror.mark !== undefined && lacksProof(options, mirror.id))
+  const isProbed = whyNoCopying(options.replication.catalog, backup) === undefined;
+  if (isProbed && mirror.mark !== undefined && lacksProof(options, mirror.id))
     throw new DepositoError(
       "precondition-failed",
       `deposito first makes sure that no copy of this cluster uses ${mirror.name}: try again in three minutes, or first run deposito remote set ${mirror.name} --take-over`,
