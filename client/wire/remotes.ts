@@ -297,7 +297,7 @@ const listedBackup = z
     files: count.optional().meta({ description: "The current files that a restore brings back. Omitted for `legacy`" }),
     missingFiles: count.optional().meta({ description: "Those that it does not. Omitted for `legacy`" }),
     hasDamage: z.boolean().meta({ description: "Whether an object that it may need was found damaged or gone" }),
-    isLost: z.literal(true).optional().meta({ description: "It cannot be read at all" }),
+    isLost: z.boolean().optional().meta({ description: "It cannot be read at all" }),
     isDefault: z.boolean().meta({ description: "Whether a restore takes it, unless told otherwise" }),
     encryptionKeys: z.array(z.string()).optional().meta({
       description: "The names of the encryption keys, any of which opens the restored cluster. Omitted for `legacy`",
