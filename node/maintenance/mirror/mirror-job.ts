@@ -253,12 +253,21 @@ class MirrorJob {
     await openOwnedMirror(context, this.#id, context.tuning.probeEveryMs);
     if (this.#found.mirror.doubtedAt !== this.#doubtedAt) return false;
     const copied: string[] = [];
+    let damage: Error | undefined;
+    // A restored catalog lists points that its predecessor has thinned. They must not hold up the older ones.
+    const skipDamaged = (error: unknown): false => {
+      if (!isBackupDamage(error)) throw error;
+      damage = error;
+      return false;
+    };
     try {
-      for (const backup of wanted.toReversed()) if (await this.#copyCover(target, backup)) copied.push(backup.id);
+      for (const backup of wanted.toReversed())
+        if (await this.#copyCover(target, backup).catch(skipDamaged)) copied.push(backup.id);
     } finally {
       if (copied.length > 0 && !context.signal.aborted) await noteMirror(context, this.#id, { copied });
     }
     if (this.#found.mirror.isOutranked) await this.#surveyor.survey(target);
+    if (damage !== undefined) throw damage;
     return true;
   }
 
