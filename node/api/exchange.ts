@@ -5,7 +5,7 @@
 
 import type { Request, Response } from "express";
 import type { Clock } from "../base/clock.ts";
-import type { FairSharePool } from "../base/flow/fair-share-pool.ts";
+import type { FairSharePool, Owner } from "../base/flow/fair-share-pool.ts";
 import type { ClientId } from "../base/ids.ts";
 import { type FileName, parseFileName } from "../catalog/model/names.ts";
 import type { ChangeListener } from "../service/request/audit-changes.ts";
@@ -82,6 +82,17 @@ export interface Failure {
   readonly name?: string;
 }
 
+/** A request's part of a `RequestQueue`. */
+interface HeldSlot {
+  readonly queue: {
+    tryAcquire(owner: Owner, response: ApiResponse): boolean;
+    acquire(owner: Owner, response: ApiResponse): Promise<void>;
+  };
+  readonly pool: FairSharePool;
+  readonly owner: Owner;
+  readonly size: number;
+}
+
 /** Per-request state, kept in Express's `response.locals`. */
 export interface ResponseLocals {
   readonly requestId: string;
@@ -94,7 +105,9 @@ export interface ResponseLocals {
   /** Set if the request comes from a link to a folder. See `guest-answers.ts`. */
   isGuest?: true;
   /** The request slots that it holds. */
-  slots?: { readonly pool: FairSharePool; readonly owner: string; readonly size: number }[];
+  slots?: HeldSlot[];
+  /** Whether it waits in a queue for a slot. */
+  isWaiting?: boolean;
   /** Set by whatever reports an error to the sender, also inside a response with status 200. */
   failure?: Failure;
   /** The client of the admitted sender, or of the public folder. */

@@ -22,6 +22,7 @@ import type { RequestLog } from "../service/request-log/request-log.ts";
 import type { Service } from "../service/service.ts";
 import { maxOpenFiles } from "../storage/system/open-file-limit.ts";
 import { EventLoopThrottle } from "./admission/event-loop-throttle.ts";
+import { Overload } from "./admission/overload.ts";
 import { RequestQueue } from "./admission/request-queue.ts";
 import type { SessionTokens } from "./admission/session-tokens.ts";
 import { UntrustedProxies } from "./admission/untrusted-proxies.ts";
@@ -90,11 +91,10 @@ export interface ServerCertificate {
 export interface AdmissionControl {
   /**
    * Slots by address, for requests that are not known to be a client's. A client's request gives its slot back before
-   * it waits for the next two, so that it does not hold up the other clients at its address.
+   * it waits for the next one, so that it does not hold up the other clients at its address.
    */
   readonly arrivals: RequestQueue;
-  /** Slots for clients' requests in flight. Each request takes one slot for its address and one for its client. */
-  readonly addresses: RequestQueue;
+  /** Slots for clients' requests in flight, by `Grant.share` and address. */
   readonly clients: RequestQueue;
   /**
    * Throttle the start of requests and the chunks of long transfers, so that short requests do not wait behind long
@@ -106,6 +106,7 @@ export interface AdmissionControl {
   readonly authenticated: EventLoopThrottle;
   /** The queue for requests that need a lot of memory. Some hold it for as long as their client likes. */
   readonly largeRequests: RequestQueue;
+  readonly overload: Overload;
   readonly untrustedProxies: UntrustedProxies;
 }
 
@@ -120,18 +121,20 @@ export function createAdmissionControl(
   }: Pick<ApiOptions, "clock"> & { readonly limits: Pick<ApiLimits, "requestsInFlight" | "waitingBytes"> },
   memoryBudget = new FairSharePool(memoryBudgets().clientBufferBytes),
 ): AdmissionControl {
-  const waitLimits = { memory: new FairSharePool(limits.waitingBytes), clock };
+  const overload = new Overload(clock);
+  const waitLimits = { memory: new FairSharePool(limits.waitingBytes), clock, overload };
   const slots = { concurrency: limits.requestsInFlight, waitLimits };
   return {
     arrivals: new RequestQueue(slots),
-    addresses: new RequestQueue(slots),
     clients: new RequestQueue(slots),
+    overload,
     untrustedProxies: new UntrustedProxies(clock),
     requestStarts: new EventLoopThrottle(clock),
     transfers: new EventLoopThrottle(clock),
     authenticated: new EventLoopThrottle(clock, authenticatedPerTick),
     largeRequests: new RequestQueue({
       concurrency: memoryBudget,
+      waitLimits: { clock, overload },
       maxSize: memoryBudgets().maxReservationBytes,
     }),
   };
@@ -170,19 +173,19 @@ export const defaultApiLimits = {
   /** Anonymous reads of public files. */
   // Many people may share an address, and one page may load a hundred images.
   publicReadsPerMinute: 12_000,
-  /** Open connections, idle or not. One address may use half of them. */
+  /** Open connections on each port, idle or not. */
   get connections() {
     return Math.min(memoryBudgets().connections, maxSockets);
   },
-  /** One address, or one client, may use half of these slots. */
+  /** No more than the connections, so that long transfers leave some of those to short requests too. */
   get requestsInFlight() {
-    return memoryBudgets().requestsInFlight;
+    return Math.min(memoryBudgets().requestsInFlight, maxSockets);
   },
-  /** The memory of the requests that wait for a slot. One client at one address may use half of it. */
+  /** The memory of the requests that wait for a slot. One key at one address may use half of it. */
   get waitingBytes() {
     return memoryBudgets().waitingBytes;
   },
-  /** Event streams opened by clients, on each port. One client may use half of them. */
+  /** Event streams opened by clients, on each port. One key may use half of them. */
   eventStreams: 256,
   /** The connection is reset if a client reads nothing of its response for this long. */
   // A client may pause for a long time to process data, as when a database restored from a stream builds its indexes.

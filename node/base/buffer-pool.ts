@@ -8,7 +8,7 @@
  * Taking never waits or fails: an empty pool allocates. The memory budgets limit what requests hold (`BufferAccount`).
  */
 
-import { FairSharePool } from "./flow/fair-share-pool.ts";
+import { asLong, FairSharePool, type Share } from "./flow/fair-share-pool.ts";
 import { invariant } from "./invariant.ts";
 import { memoryBudgets } from "./memory-budgets.ts";
 
@@ -117,12 +117,12 @@ function loanOf(bytes: Buffer<ArrayBuffer>, onEnd?: () => void): Loan {
  * time. Nobody waits for a loan: whoever gets none continues with less memory.
  */
 export class BufferAccount {
-  readonly #owner: "readers" | "writers";
+  readonly #owner: Share;
   readonly #memory: FairSharePool;
   #lentBytes = 0;
 
   constructor(owner: "readers" | "writers", memory = new FairSharePool(Number.POSITIVE_INFINITY)) {
-    this.#owner = owner;
+    this.#owner = asLong(owner);
     this.#memory = memory;
   }
 

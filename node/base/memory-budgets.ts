@@ -43,8 +43,8 @@ export function budgetsFor({ sizeBytes, isChosen }: MemoryLimit = { sizeBytes: a
     waitingBytes: mebibytes(448 * share),
     /** For transfers that complete without waiting for a client. */
     transferBytes: mebibytes(32, 4),
-    /** For buffers that a slow client can hold indefinitely. A listing must fit beside slow readers and writers. */
-    clientBufferBytes: admitted(64, 16) * mebibyte,
+    /** For buffers that a slow client can hold indefinitely. A listing must fit into the fifth that transfers leave. */
+    clientBufferBytes: admitted(64, 20) * mebibyte,
     /** The most that one request reserves of that. A request that asked for more than all would wait forever. */
     maxReservationBytes: admitted(24, 6) * mebibyte,
     /**

@@ -6,11 +6,10 @@
 import type { Clock } from "../base/clock.ts";
 import { DepositoError, hasCode } from "../base/errors.ts";
 import { sleep } from "../base/flow/abort.ts";
-import { FairSharePool } from "../base/flow/fair-share-pool.ts";
-import type { ClientId } from "../base/ids.ts";
+import { FairSharePool, isLong, type Owner } from "../base/flow/fair-share-pool.ts";
 import type { RemoteId } from "../catalog/model/remote-types.ts";
 
-/** One client gets at most half of a remote's slots. */
+/** One reader gets at most half of a remote's slots. */
 export const slotsPerRemote = 128;
 /** A sealed block, its plaintext, and what the socket has buffered. */
 const bytesPerRead = 192 * 1024;
@@ -55,12 +54,12 @@ export class RemoteReadSlots {
    */
   async *read<Chunk>(
     remote: RemoteId,
-    client: ClientId,
+    reader: Owner,
     chunks: AsyncIterable<Chunk>,
     signal: AbortSignal,
   ): AsyncGenerator<Chunk, void, undefined> {
     const slots = this.#slotsOf(remote);
-    const release = await this.#acquire(remote, client, signal);
+    const release = await this.#acquire(remote, reader, signal);
     let askedMs = this.#clock.monotonicMs();
     try {
       if (askedMs < slots.hangsUntilMs)
@@ -80,29 +79,29 @@ export class RemoteReadSlots {
   }
 
   /** Resolves to the function that releases the slot. */
-  async #acquire(remote: RemoteId, client: ClientId, signal: AbortSignal): Promise<() => void> {
+  async #acquire(remote: RemoteId, reader: Owner, signal: AbortSignal): Promise<() => void> {
     const slots = this.#slotsOf(remote);
-    const account = `remote ${remote}`;
+    const account = { names: [`remote ${remote}`], isLong: isLong(reader) };
     const tryAcquire = () => {
       // The first read always starts, since only the end of another read wakes a waiter.
       const hasMemory = !this.#memory.has(account) || this.#memory.canAcquire(account, bytesPerRead);
-      if (!hasMemory || !slots.open.tryAcquire(client)) return false;
+      if (!hasMemory || !slots.open.tryAcquire(reader)) return false;
       this.#memory.charge(account, bytesPerRead);
       return true;
     };
-    if (!tryAcquire() && !(await this.#wait(slots, client, tryAcquire, signal))) {
+    if (!tryAcquire() && !(await this.#wait(slots, reader, tryAcquire, signal))) {
       signal.throwIfAborted();
       throw new DepositoError("node-busy", "too many reads are waiting for it");
     }
     return () => {
-      slots.open.release(client);
+      slots.open.release(reader);
       this.#memory.release(account, bytesPerRead);
       for (const waiter of slots.waiters) if (waiter()) break;
     };
   }
 
-  async #wait(slots: RemoteSlots, client: ClientId, tryAcquire: () => boolean, signal: AbortSignal): Promise<boolean> {
-    const isPatient = slots.waiting.tryAcquire(client);
+  async #wait(slots: RemoteSlots, reader: Owner, tryAcquire: () => boolean, signal: AbortSignal): Promise<boolean> {
+    const isPatient = slots.waiting.tryAcquire(reader);
     const granted = new AbortController();
     const waiter = () => {
       if (!tryAcquire()) return false;
@@ -119,7 +118,7 @@ export class RemoteReadSlots {
       await sleep(this.#clock, isPatient ? maxSilenceMs : briefSilenceMs, ended);
     } while (!ended.aborted && slots.deliveredChunks > seenChunks && this.#clock.monotonicMs() < endMs);
     slots.waiters.delete(waiter);
-    if (isPatient) slots.waiting.release(client);
+    if (isPatient) slots.waiting.release(reader);
     return granted.signal.aborted;
   }
 

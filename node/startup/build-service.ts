@@ -92,6 +92,7 @@ export function buildService(context: NodeContext, parts: Parts) {
   const identity = config.openid && new IdentityProvider(config.openid, { clock, logger });
   const admission = createAdmissionControl({ clock, limits: defaultApiLimits }, clientTraffic.bufferMemory);
   const reporters = {
+    overload: admission.overload,
     proxies: admission.untrustedProxies,
     certificate: context.carryOver.certificate,
     audit,

@@ -16,6 +16,7 @@ export type FeatureReport = Pick<
   | "providerDigest"
   | "providerFailure"
   | "untrustedProxy"
+  | "turnedAway"
   | "failingJobs"
   | "repeatedSettings"
   | "notifications"
@@ -34,6 +35,7 @@ interface Sources {
   readonly replication: Pick<Replication, "catalog">;
   readonly clock: Clock;
   readonly proxies: { readonly latest: NodeStatus["untrustedProxy"] };
+  readonly overload?: { readonly turnedAway: number };
   readonly jobs: Jobs;
   readonly notifications?: { report(): NodeStatus["notifications"] };
   readonly repeatedSettings?: NodeStatus["repeatedSettings"];
@@ -51,6 +53,7 @@ export function featureReport(sources: Sources): FeatureReport {
   const notifications = sources.notifications?.report();
   const providerFailure = failureOfRole(sources) ?? identity?.failure;
   const repairs = sources.repairs?.recent ?? [];
+  const turnedAway = sources.overload?.turnedAway;
   const failingJobs = jobs.failing();
   const { waitingForSpace, evictionCausedAt } = jobs.spaceReport();
   return {
@@ -60,6 +63,7 @@ export function featureReport(sources: Sources): FeatureReport {
     providerDigest: providerDigestOf(sources.openid),
     ...(providerFailure && { providerFailure }),
     ...(proxies.latest && { untrustedProxy: proxies.latest }),
+    ...(turnedAway ? { turnedAway } : {}),
     ...(erasureFile.erased && { erased: erasureFile.erased }),
     ...(failingJobs.length > 0 && { failingJobs }),
     ...(notifications && { notifications }),

@@ -67,7 +67,7 @@ export function createNetwork(open: OpenClientPort): Network {
       return closingFirst(closeStreams, await open(server, "api", address, options.logger));
     },
     openS3Api: async (address, options) => {
-      const streams = new EventStreams(options.limits.eventStreams);
+      const streams = new EventStreams(options.limits.eventStreams, options.admission?.overload);
       const close = await open(createS3Server(options, streams), "s3", address, options.logger);
       return closingFirst(() => streams.close(), close);
     },

@@ -293,7 +293,7 @@ describe("more requests in flight than the node allows, with no memory to wait i
     connection.socket.destroy();
   });
 
-  test("one address or one client gets half of the slots, so others are still served", async () => {
+  test("a client gets half of the slots, so others are still served, also at its address", async () => {
     const { port, service, client } = await startApi({
       limits: { requestsInFlight: 4, waitingBytes: 0 },
       trustedProxies: ["loopback"],
@@ -314,14 +314,11 @@ describe("more requests in flight than the node allows, with no memory to wait i
       await until("the deposit starts", () => service.depositsInFlight >= held.length);
     };
     await hold("10.0.0.1");
-    await hold("10.0.0.1", other);
-    assertProblem(await list("10.0.0.1"), "too-many-requests");
-    assert.equal((await list("10.0.0.2")).status, 200);
-    held.pop()?.socket.destroy();
-    await until("at most one deposit is left", () => service.depositsInFlight <= 1);
-    await hold("10.0.0.2");
-    assertProblem(await list("10.0.0.3"), "too-many-requests");
-    assert.equal((await list("10.0.0.3", other)).status, 200);
+    await hold("10.0.0.1");
+    for (const address of ["10.0.0.1", "10.0.0.2"]) {
+      assertProblem(await list(address), "too-many-requests");
+      assert.equal((await list(address, other)).status, 200);
+    }
     for (const { socket } of held) socket.destroy();
   });
 

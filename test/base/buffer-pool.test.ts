@@ -63,7 +63,7 @@ test("a frame's payload returns its buffer to the pool, but a part of it or a bo
 });
 
 test("an aligned buffer is charged, detached and used again like any other, but only as an aligned one", () => {
-  const account = new BufferAccount("writers", new FairSharePool(largeChunkBytes));
+  const account = new BufferAccount("writers", new FairSharePool(1.5 * largeChunkBytes));
   const stale = account.tryLendAligned(largeChunkBytes) ?? assert.fail();
   assert.equal(account.tryLendAligned(blockBytes), undefined);
   stale.bytes.fill(1);

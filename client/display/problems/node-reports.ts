@@ -20,6 +20,8 @@ const en = {
     "sign-on-failing": ({ node, error }: Failure) => `Single sign-on has failed on ${node}. Cause: ${error}`,
     "proxy-untrusted": ({ node, address }: { readonly node: string; readonly address: string }) =>
       `Node ${node} gets forwarded requests from ${address}, which is no trusted proxy. So policies with aws:SourceIp refuse those requests.`,
+    "node-overloaded": ({ node, count }: Node & { readonly count: number }) =>
+      `Node ${node} has more requests than it has room for, and has turned away ${count} of them.`,
     "audit-log-failing": ({ node }: Node) => `Node ${node} has lost lines of its audit log.`,
     "setting-repeated": ({ node, settings }: Settings) =>
       `Node ${node} has settings that are written twice, and ignores the earlier of each: ${settings.join(", ")}.`,
@@ -33,6 +35,8 @@ const en = {
     "check-provider": () => "Check the provider and the node's OpenID settings, then sign in through this node again.",
     "trust-proxy": () =>
       "If that is your proxy, let it set X-Forwarded-For, add it to the setting trustedProxies, and restart the node.",
+    "reduce-load": () =>
+      "The node's log names the limit and the sender. Let that program send fewer requests at once, or give the node more memory.",
     "check-audit-log": () =>
       "Check the space and the permissions of the audit log's folder. The node's log gives the cause.",
     "set-clock": ({ node }: Node) => `Check the time on the machine of ${node}, and turn on NTP there.`,
@@ -55,6 +59,8 @@ const pt: typeof en = {
     "sign-on-failing": ({ node, error }) => `O login único falhou em ${node}. Causa: ${error}`,
     "proxy-untrusted": ({ node, address }) =>
       `O nó ${node} recebe requisições encaminhadas por ${address}, que não é um proxy confiável. Por isso as políticas com aws:SourceIp recusam essas requisições.`,
+    "node-overloaded": ({ node, count }) =>
+      `O nó ${node} recebe mais requisições do que comporta, e deixou de atender ${count} delas.`,
     "audit-log-failing": ({ node }) => `O nó ${node} perdeu linhas do log de auditoria.`,
     "setting-repeated": ({ node, settings }) =>
       `O nó ${node} tem configurações escritas duas vezes, e ignora a primeira de cada uma: ${settings.join(", ")}.`,
@@ -69,6 +75,8 @@ const pt: typeof en = {
     "check-provider": () => "Verifique o provedor e as configurações OpenID do nó, e entre de novo por este nó.",
     "trust-proxy": () =>
       "Se esse proxy é seu, faça-o definir X-Forwarded-For, inclua-o na configuração trustedProxies e reinicie o nó.",
+    "reduce-load": () =>
+      "O log do nó indica o limite e o remetente. Faça esse programa enviar menos requisições de uma vez, ou dê mais memória ao nó.",
     "check-audit-log": () =>
       "Verifique o espaço e as permissões da pasta do log de auditoria. O log do nó indica a causa.",
     "set-clock": ({ node }) => `Confira a hora na máquina de ${node}, e ative o NTP nela.`,

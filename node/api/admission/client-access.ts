@@ -1,5 +1,5 @@
 /**
- * The admission step after authentication, shared by the HTTP API and S3. It limits each client to its share of the
+ * The admission step after authentication, shared by the HTTP API and S3. It limits each caller to its share of the
  * request slots, and aborts long requests that would now be refused.
  */
 
@@ -14,7 +14,7 @@ import type { Service } from "../../service/service.ts";
 import { type ApiResponse, type CredentialGuard, type Exchange, requesterOf } from "../exchange.ts";
 import type { AdmissionControl, ApiOptions } from "../options.ts";
 import { clientAddressOf } from "./attempt-limit.ts";
-import { releaseSlots } from "./request-queue.ts";
+import { hasLongBody, releaseSlots } from "./request-queue.ts";
 import { hasUnknownSender } from "./untrusted-proxies.ts";
 
 /** How often the credentials of long requests are checked. */
@@ -26,7 +26,7 @@ const publishedPasswordMessage =
 
 export interface ClientAccessOptions extends Pick<ApiOptions, "clock"> {
   readonly service: Pick<Service, "isValid" | "recordUse">;
-  readonly admission: Pick<AdmissionControl, "addresses" | "clients" | "authenticated" | "untrustedProxies">;
+  readonly admission: Pick<AdmissionControl, "clients" | "authenticated" | "untrustedProxies">;
 }
 
 export class ClientAccess {
@@ -66,7 +66,7 @@ export class ClientAccess {
     grant.onChange = response.locals.audit?.onChange;
     grant.describeRequest = () => eventRequestOf(response);
     response.locals.access = this.#credentialGuard(grant, response, reauthenticate);
-    const turn = this.#takeSlots(grant, response);
+    const turn = this.#takeSlot(grant, response);
     if (turn !== undefined) {
       await turn;
       // The credentials may have been withdrawn during the wait.
@@ -87,15 +87,14 @@ export class ClientAccess {
   }
 
   /**
-   * Exchanges the arrival slot for those of a request in flight. Returns undefined if there is no wait. The address's
-   * slot comes first, so that one address cannot hold all clients' slots by using many accounts.
+   * Exchanges the arrival slot for that of a request in flight. Returns undefined if there is no wait. The address
+   * is part of the share, so that one address cannot hold all slots by using many accounts.
    */
-  #takeSlots({ share }: Grant, response: ApiResponse): Promise<void> | undefined {
-    const { addresses, clients } = this.#options.admission;
-    const address = clientAddressOf(response.req);
+  #takeSlot({ share: { names } }: Grant, response: ApiResponse): Promise<void> | undefined {
+    const { clients } = this.#options.admission;
+    const { req: request } = response;
+    const share = { names: [names[0], names[1], names[2], clientAddressOf(request)], isLong: hasLongBody(request) };
     releaseSlots(response);
-    if (!addresses.tryAcquire(address, response))
-      return addresses.acquire(address, response, 1, share).then(() => clients.acquire(share, response));
     return clients.tryAcquire(share, response) ? undefined : clients.acquire(share, response);
   }
 

@@ -3,26 +3,32 @@
 import type { IncomingMessage } from "node:http";
 import type { Clock } from "../../base/clock.ts";
 import { DepositoError } from "../../base/errors.ts";
-import { FairSharePool } from "../../base/flow/fair-share-pool.ts";
+import { asLong, FairSharePool, isLong, maxShortBytes, type Owner } from "../../base/flow/fair-share-pool.ts";
 import type { ApiResponse } from "../exchange.ts";
+import type { Overload } from "./overload.ts";
 
 interface Waiter {
-  readonly owner: string;
+  readonly owner: Owner;
   readonly size: number;
   readonly start: () => void;
 }
 
 export interface WaitLimits {
-  /** The bytes that waiting requests may hold. Several queues may share them. */
-  readonly memory: FairSharePool;
+  /**
+   * The bytes that waiting requests may hold. Several queues may share them. Omit it only if each request already holds
+   * a slot of another queue, which then bounds this one.
+   */
+  readonly memory?: FairSharePool;
   /** Measures `maxWaitMs`. */
-  readonly clock: Pick<Clock, "after">;
+  readonly clock: Pick<Clock, "after" | "monotonicMs">;
+  /** Told of each request that is refused, or whose client gives up. */
+  readonly overload?: Overload;
 }
 
 export interface RequestQueueOptions {
   /** The maximum number of concurrent requests, or a shared budget from which each request takes its `size`. */
   readonly concurrency: number | FairSharePool;
-  /** Omit it only if each request already holds a slot of another queue, which then bounds this one. */
+  /** Without them, requests wait for as long as their clients do. */
   readonly waitLimits?: WaitLimits;
   /** A larger request counts as this size, so that it fits in the budget. */
   readonly maxSize?: number;
@@ -32,14 +38,16 @@ export interface RequestQueueOptions {
 export const largeResponseBytes = 4 << 20;
 /** Long, because the requests ahead may be a thousand uploads that share one slow line. */
 export const maxWaitMs = 600_000;
+/** A client that disconnects after a shorter wait has probably changed its mind, and not lost patience. */
+const patienceMs = 5000;
 /** The allowance for a waiting request's socket, headers and objects. */
 export const waitingRequestBytes = 32 << 10;
 /** `node:http` reads a body that nobody has asked for up to the high-water mark, plus one chunk. */
 const maxUnreadBodyBytes = 80 << 10;
 
 /**
- * The requests of one owner (a client or an address) wait in a lane, in arrival order. The lanes take turns. A lane is
- * skipped while its owner has used up its share of the slots.
+ * The requests of one owner wait in a lane, in arrival order, and its long transfers in another. The lanes take turns.
+ * A lane is skipped while its owner has used up its share of the slots (see `FairSharePool`).
  *
  *   acquire ──► slot ──► response is built and sent ──► slot goes to the next lane
  *     │          ▲
@@ -60,33 +68,38 @@ export class RequestQueue {
     this.#slots.onRelease(() => this.#admit());
   }
 
+  /** Whether the owner's share has room for this size. */
+  hasRoom(owner: Owner, size: number): boolean {
+    return this.#slots.canAcquire(owner, size);
+  }
+
   /** Takes a slot if one is free and nobody waits. */
-  tryAcquire(owner: string, response: ApiResponse, size = 1): boolean {
+  tryAcquire(owner: Owner, response: ApiResponse, size = 1): boolean {
     if (this.#lanes.size > 0 || !this.#slots.tryAcquire(owner, size)) return false;
     this.#hold(owner, response, size);
     return true;
   }
 
   /**
-   * Resolves when the request has a slot, which it holds until its response closes or until `releaseSlots`. Parties that
-   * share one owner's slots, such as the clients at one address, each get a lane.
+   * Resolves when the request has a slot, which it holds until its response closes or until `releaseSlots`.
    * @throws {DepositoError} `too-many-requests`; `upload-aborted`: the client has disconnected.
    */
-  async acquire(owner: string, response: ApiResponse, wantedSize = 1, party = ""): Promise<void> {
+  async acquire(owner: Owner, response: ApiResponse, wantedSize = 1): Promise<void> {
     const size = Math.min(wantedSize, this.#maxSize);
     if (response.destroyed) throw clientDisconnected();
-    if (!this.tryAcquire(owner, response, size)) await this.#wait(owner, response, size, `${owner} ${party}`);
+    if (!this.tryAcquire(owner, response, size)) await this.#wait(owner, response, size);
   }
 
-  #hold(owner: string, response: ApiResponse, size: number): void {
+  #hold(owner: Owner, response: ApiResponse, size: number): void {
     if (response.locals.slots === undefined) {
       response.locals.slots = [];
       response.on("close", () => releaseSlots(response));
     }
-    response.locals.slots.push({ pool: this.#slots, owner, size });
+    response.locals.slots.push({ queue: this, pool: this.#slots, owner, size });
   }
 
-  #wait(owner: string, response: ApiResponse, size: number, laneName: string): Promise<void> {
+  #wait(owner: Owner, response: ApiResponse, size: number): Promise<void> {
+    const laneName = JSON.stringify(owner);
     const { promise, resolve, reject } = Promise.withResolvers<void>();
     const lane = this.#lanes.get(laneName) ?? new Set();
     let endLimits: (() => void) | undefined;
@@ -94,6 +107,7 @@ export class RequestQueue {
       lane.delete(waiter);
       if (lane.size === 0) this.#lanes.delete(laneName);
       response.off("close", onClose);
+      response.locals.isWaiting = false;
       endLimits?.();
     };
     const giveUp = (error: DepositoError): void => {
@@ -109,46 +123,54 @@ export class RequestQueue {
     };
     const waiter: Waiter = { owner, size, start };
     this.#lanes.set(laneName, lane.add(waiter));
+    response.locals.isWaiting = true;
     // Ahead of `releaseSlots`, which could otherwise hand a slot to this closed response.
     response.prependListener("close", onClose);
     this.#admit();
     // Only now, so that a full queue never refuses a request for which a slot is free.
-    if (lane.has(waiter)) endLimits = this.#limitWait(laneName, response.req, giveUp);
+    if (lane.has(waiter)) endLimits = this.#limitWait(owner, response, giveUp);
     return promise;
   }
 
   /** Calls `refuse` if the request may not wait, now or later. Returns the function that ends a wait. */
-  #limitWait(
-    laneName: string,
-    request: IncomingMessage,
-    refuse: (error: DepositoError) => void,
-  ): (() => void) | undefined {
+  #limitWait(owner: Owner, response: ApiResponse, giveUp: (error: DepositoError) => void): (() => void) | undefined {
     if (this.#waitLimits === undefined) return undefined;
-    const { memory, clock } = this.#waitLimits;
-    const sizeBytes = waitingBytesOf(request);
-    if (!memory.tryAcquire(laneName, sizeBytes)) {
-      refuse(overloaded("this node has no memory for more waiting requests of this client or address"));
+    const { memory, clock, overload } = this.#waitLimits;
+    const refuse = (cause: string): void => {
+      overload?.noteTurnedAway();
+      giveUp(new DepositoError("too-many-requests", `${cause}: retry, and send fewer requests at once`));
+    };
+    const sizeBytes = waitingBytesOf(response.req);
+    if (memory?.tryAcquire(owner, sizeBytes) === false) {
+      refuse("this node has no memory for more waiting requests of this key or address");
       return undefined;
     }
+    const startMs = clock.monotonicMs();
     const cancel = clock.after(maxWaitMs, () =>
-      refuse(overloaded(`the request waited ${maxWaitMs / 60_000} minutes for earlier requests to finish`)),
+      refuse(`the request waited ${maxWaitMs / 60_000} minutes for earlier requests to finish`),
     );
     return () => {
       cancel();
-      memory.release(laneName, sizeBytes);
+      memory?.release(owner, sizeBytes);
+      if (response.destroyed && clock.monotonicMs() - startMs >= patienceMs) overload?.noteTurnedAway();
     };
   }
 
   #admit(): void {
+    let holdsBackLong = false;
     for (const [name, lane] of this.#lanes) {
       const { owner, size, start } = lane.values().next().value as Waiter;
+      if (holdsBackLong && isLong(owner)) continue;
       if (this.#slots.tryAcquire(owner, size)) {
         start();
         // The lane goes to the back, where this loop reaches it again.
         if (this.#lanes.delete(name)) this.#lanes.set(name, lane);
+      } else if (!this.#slots.has(owner)) {
+        // The request does not fit yet, and smaller ones behind it must not starve it. Only a long transfer lets short
+        // requests pass, because it may wait for hours.
+        if (!isLong(owner)) break;
+        holdsBackLong = true;
       }
-      // The next request does not fit yet. Stop here, so that smaller requests behind it cannot starve it.
-      else if (!this.#slots.has(owner)) break;
     }
   }
 }
@@ -158,13 +180,34 @@ export function releaseSlots(response: ApiResponse): void {
   for (const { pool, owner, size } of response.locals.slots?.splice(0) ?? []) pool.release(owner, size);
 }
 
+/**
+ * Exchanges an admitted request's slot for that of a long transfer. Call it before the response starts, and before
+ * reserving memory.
+ * @throws {DepositoError} as `RequestQueue.acquire`, and `CredentialGuard.confirm` after a wait
+ */
+export async function continueAsLong(response: ApiResponse): Promise<void> {
+  const { slots = [], access } = response.locals;
+  const [slot] = slots;
+  // An operator's request keeps the slot of its address.
+  if (slot === undefined || typeof slot.owner === "string" || isLong(slot.owner)) return;
+  const { queue, pool, owner } = slot;
+  slots.shift();
+  pool.release(owner);
+  if (queue.tryAcquire(asLong(owner), response)) return;
+  await queue.acquire(asLong(owner), response);
+  await access?.confirm();
+}
+
+/** Whether the request's body makes it a long transfer. */
+export function hasLongBody({ headers }: Pick<IncomingMessage, "headers">): boolean {
+  if (headers["transfer-encoding"] === undefined) return Number(headers["content-length"] ?? 0) > maxShortBytes;
+  // AWS SDKs send even small files in chunks, to append a checksum.
+  return !(Number(headers["x-amz-decoded-content-length"]) <= maxShortBytes);
+}
+
 function waitingBytesOf({ headers }: IncomingMessage): number {
   const bodyBytes = "transfer-encoding" in headers ? maxUnreadBodyBytes : Number(headers["content-length"] ?? 0);
   return waitingRequestBytes + Math.min(bodyBytes, maxUnreadBodyBytes);
-}
-
-function overloaded(cause: string): DepositoError {
-  return new DepositoError("too-many-requests", `${cause}: retry, and send fewer requests at once`);
 }
 
 function clientDisconnected(): DepositoError {

@@ -43,7 +43,7 @@ export function createApi(options: ApiOptions & PageOptions): Api {
   const httpMetrics = options.httpMetrics ?? new HttpMetrics(options.metrics);
   const problems = new ProblemHandler(options);
   const admission = options.admission ?? createAdmissionControl(options);
-  const streams = new EventStreams(options.limits.eventStreams);
+  const streams = new EventStreams(options.limits.eventStreams, admission.overload);
   const sessions = options.sessions ?? localSessionTokens();
   const authenticator = new Authenticator({ ...options, sessions });
   const shared = { httpMetrics, sessions, cursors: options.cursors ?? localSealedCursors() };

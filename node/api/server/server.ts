@@ -7,13 +7,13 @@ import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import { createServer as createSecureServer } from "node:https";
 import type { Socket } from "node:net";
 import type { Express, Request } from "express";
-import { FairSharePool } from "../../base/flow/fair-share-pool.ts";
 import type { RequestPipelineOptions } from "../admission/request-pipeline.ts";
 import { RequestPipeline } from "../admission/request-pipeline.ts";
 import type { ApiResponse, ResponseLocals } from "../exchange.ts";
 import { RefusalLog } from "../observability/refusal-log.ts";
 import { requestIdFor } from "../observability/request-id.ts";
 import type { ApiConfig, ApiLimits, ApiOptions } from "../options.ts";
+import { ConnectionLimit, remoteEndpointOf } from "./connection-limit.ts";
 import * as http from "./node-http.ts";
 import { endWithError, type FormatRawError, handleParserErrors } from "./parser-errors.ts";
 
@@ -28,8 +28,8 @@ export interface ServerOptions extends RequestPipelineOptions, Pick<ApiOptions, 
 
 /** Returns a server that is not listening yet. */
 export function createApiServer(options: ServerOptions): Server {
-  const { app, config, limits, admission, certificate } = options;
-  const { headersTimeoutMs, connections } = limits;
+  const { app, config, limits, admission, certificate, clock } = options;
+  const { headersTimeoutMs, connections: limit } = limits;
   app.disable("x-powered-by").disable("etag").set("query parser", false);
   app.set("trust proxy", [...(config.trustedProxies ?? [])]);
   const settings = {
@@ -51,16 +51,23 @@ export function createApiServer(options: ServerOptions): Server {
     certificate === undefined ? http.createServer(settings) : certificate.attach(createSecureServer(settings));
   if (certificate !== undefined) trackRawSockets(server, options.protocol.formatRawError);
   const refusals = new RefusalLog(options);
-  limitConnections(server, connections, refusals);
+  const onTurnedAway = (address: string): void => {
+    admission.overload.noteTurnedAway();
+    refusals.logLimit(`all of the port's ${limit} connections are in use`, { address });
+  };
+  const connections = new ConnectionLimit({ limit, clock, onTurnedAway });
+  connections.watch(server);
   handleParserErrors(server, options.protocol.formatRawError);
   const pipeline = new RequestPipeline(options, refusals);
   const admit = (request: IncomingMessage, response: ServerResponse): void => {
+    connections.noteRequest(request, response);
     if (options.divert?.(request, response) === true) return;
     closeIfAbandoned(response);
     pipeline.admit(request as Request, response as ApiResponse);
   };
   server.on("request", admit).on("checkContinue", admit);
   server.on("checkExpectation", (request, response) => {
+    connections.noteRequest(request, response);
     closeIfAbandoned(response);
     pipeline.refuseExpectation(request as Request, response as ApiResponse);
   });
@@ -76,18 +83,6 @@ function closeIfAbandoned(response: ServerResponse): void {
   if (response.socket !== null) return;
   response.on("close", () => {
     if (!response.writableEnded && response.socket === null) response.once("socket", (socket) => socket.destroy());
-  });
-}
-
-/** Closes connections over the limit immediately, without a response. */
-function limitConnections(server: Server, limit: number, refusals: RefusalLog): void {
-  const slots = new FairSharePool(limit);
-  const reason = `this address has used up its share of the port's ${limit} connections`;
-  server.prependListener("connection", (socket: Socket) => {
-    const { remoteAddress = "" } = socket;
-    if (slots.tryAcquire(remoteAddress)) return void socket.once("close", () => slots.release(remoteAddress));
-    refusals.logLimit(reason, { address: remoteAddress });
-    socket.destroy();
   });
 }
 
@@ -131,9 +126,4 @@ function trackRawSockets(server: Server, formatError: FormatRawError): void {
     closeTlsConnections();
     for (const socket of sockets.values()) socket.destroy();
   };
-}
-
-/** Matches a TLS socket to its raw socket: they are different objects with the same remote address and port. */
-function remoteEndpointOf({ remoteAddress, remotePort }: Socket): string {
-  return `${remoteAddress} ${remotePort}`;
 }

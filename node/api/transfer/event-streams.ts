@@ -3,9 +3,10 @@
 import type { ServerResponse } from "node:http";
 import { repeatEvery } from "../../base/clock.ts";
 import { DepositoError } from "../../base/errors.ts";
-import { FairSharePool } from "../../base/flow/fair-share-pool.ts";
+import { FairSharePool, type Share } from "../../base/flow/fair-share-pool.ts";
 import { memoryBudgets } from "../../base/memory-budgets.ts";
 import { abortAtExpiry } from "../admission/client-access.ts";
+import type { Overload } from "../admission/overload.ts";
 import { releaseSlots } from "../admission/request-queue.ts";
 import type { Exchange } from "../exchange.ts";
 import { startResponse } from "../response.ts";
@@ -17,7 +18,7 @@ const recheckIntervalMs = 1000;
 
 export interface StreamOptions {
   /** The caller's `Grant.share`. Undefined if its streams are not limited. */
-  readonly share: string | undefined;
+  readonly share: Share | undefined;
   readonly isAuthorized: () => boolean;
   /** The first text of the body. */
   readonly opening: string;
@@ -36,10 +37,12 @@ export interface EventStream {
 export class EventStreams {
   readonly #open = new Set<EventStream>();
   readonly #slots: FairSharePool;
+  readonly #overload: Overload | undefined;
   #isClosed = false;
 
   /** @param max The maximum number of streams that have a share. */
-  constructor(max: number) {
+  constructor(max: number, overload?: Overload) {
+    this.#overload = overload;
     this.#slots = new FairSharePool(max);
   }
 
@@ -55,8 +58,10 @@ export class EventStreams {
     // The connection closed during authentication, so no `close` event will follow.
     if (response.destroyed) return;
     if (share !== undefined) {
-      if (!this.#slots.tryAcquire(share))
+      if (!this.#slots.tryAcquire(share)) {
+        this.#overload?.noteTurnedAway();
         throw new DepositoError("too-many-requests", "this client has too many event streams on this node: close some");
+      }
       response.once("close", () => this.#slots.release(share));
     }
     startResponse(response, 200, headers);

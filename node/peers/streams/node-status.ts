@@ -150,6 +150,8 @@ const status = z.object({
   providerDigest: lenient(z.string()).optional(),
   /** See `UntrustedProxies.latest`. */
   untrustedProxy: lenient(z.object({ address: z.string(), isLocal: z.boolean() })).optional(),
+  /** See `Overload.turnedAway`. Omitted if it is 0. */
+  turnedAway: lenient(nonNegativeInt).optional(),
   /** See `NodeOptions.repeatedSettings`. Omitted if there are none. */
   repeatedSettings: lenient(z.array(repeatedSetting).readonly()).optional(),
   /** See `Repairs.recent`. Omitted if there are none. */

@@ -19,7 +19,7 @@ import { type NodeChoice, repeatIfLate, spareFor } from "./late-copies.ts";
 
 /** Where the bytes of a deposit go. */
 export interface CopyPlan extends NodeChoice, Pick<RequestContext, "onAbort" | "hasUnreadBytes"> {
-  /** See `Grant.share`. */
+  /** See `Grant.party`. */
   readonly share: string;
   readonly blobId: BlobId;
   /** All storing nodes, best first. The log assigns the replicas that are still missing in this order. */

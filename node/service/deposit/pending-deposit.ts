@@ -143,7 +143,7 @@ export class PendingDeposit {
     requireCandidates(this.#options, chosen, minCopies, sizeBytes);
     const { candidates, ranking, epochs } = chosen;
     const plan = {
-      share: grant.share,
+      share: grant.party,
       onAbort,
       hasUnreadBytes,
       blobId,

@@ -54,7 +54,7 @@ export function planCopy(
   requireReserve(chosen, count);
   requireCandidates(options, chosen, minCopies, sizeBytes);
   const { candidates, ranking, epochs } = chosen;
-  return { share: grant.share, onAbort, blobId, candidates, ranking, epochs, count, minCopies };
+  return { share: grant.party, onAbort, blobId, candidates, ranking, epochs, count, minCopies };
 }
 
 /**

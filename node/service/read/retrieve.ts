@@ -6,6 +6,7 @@
 import { type BufferAccount, borrow, largeChunkBytes } from "../../base/buffer-pool.ts";
 import type { Clock } from "../../base/clock.ts";
 import { DepositoError, type ErrorCode } from "../../base/errors.ts";
+import { asLong, maxShortBytes } from "../../base/flow/fair-share-pool.ts";
 import type { BlobId, NodeId } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import { freeBuffer } from "../../base/transient-buffers.ts";
@@ -52,7 +53,7 @@ export interface RetrieveOptions extends ServiceOptions {
 /** Looks up a file for reading. @throws {DepositoError} `file-not-found` */
 export function retrieve(options: RetrieveOptions, grant: Grant, name: FileName): Retrieval {
   const record = readRecord(options.replication.catalog, grant, name);
-  return retrievalOf(options, record);
+  return retrievalOf(options, record, grant);
 }
 
 /**
@@ -61,10 +62,17 @@ export function retrieve(options: RetrieveOptions, grant: Grant, name: FileName)
  *   memory ──► local disk ──► first peer ──► next peer ──► … ──► remote
  *   (small     ✗ at byte k    ✗ at byte m
  *   blobs)     [start, k)     [k, m)         [m, end)      the reader gets one unbroken range
+ *
+ * Reads from a remote take the share of `reader`, or else that of the file's client.
  */
-export function retrievalOf(options: RetrieveOptions, record: FileRecord, customerKey?: FileKey): Retrieval {
+export function retrievalOf(
+  options: RetrieveOptions,
+  record: FileRecord,
+  reader?: Reader,
+  customerKey?: FileKey,
+): Retrieval {
   const { blobId, seal } = record.blob;
-  const readBlob: Retrieval["read"] = (...request) => readReplicas(options, record, undefined, ...request);
+  const readBlob: Retrieval["read"] = (...request) => readReplicas(options, record, reader, undefined, ...request);
   const retrieval: Retrieval = {
     record,
     readCached: ({ start, end }) => options.blobCache.get(blobId)?.subarray(start, end),
@@ -78,14 +86,16 @@ export function retrievalOf(options: RetrieveOptions, record: FileRecord, custom
     readCached: () => undefined,
     async *read(...request) {
       const key = requireKey(options.clusterKeys, seal, customerKey);
-      yield* readReplicas(options, record, { seal, key }, ...request);
+      yield* readReplicas(options, record, reader, { seal, key }, ...request);
     },
     withKey(key) {
       requireKey(options.clusterKeys, seal, key);
-      return retrievalOf(options, record, key);
+      return retrievalOf(options, record, reader, key);
     },
   };
 }
+
+type Reader = Pick<Grant, "share">;
 
 /** What decrypts a blob. */
 interface Opening {
@@ -96,6 +106,7 @@ interface Opening {
 /** A read in progress. The bytes before `at` have been returned. */
 interface Read {
   record: FileRecord;
+  readonly reader: Reader | undefined;
   readonly opening: Opening | undefined;
   at: number;
   readonly end: number;
@@ -110,6 +121,7 @@ interface Read {
 async function* readReplicas(
   options: RetrieveOptions,
   requested: FileRecord,
+  reader: Reader | undefined,
   opening: Opening | undefined,
   { start, end }: ByteRange,
   signal: AbortSignal,
@@ -119,7 +131,7 @@ async function* readReplicas(
   const { blobId } = requested.blob;
   const { sizeBytes } = opening?.seal ?? requested.blob;
   invariant(0 <= start && start <= end && end <= sizeBytes, () => `[${start}, ${end}) of ${requested.name}`);
-  const read: Read = { record: requested, opening, at: start, end, signal, onRemoteRead };
+  const read: Read = { record: requested, reader, opening, at: start, end, signal, onRemoteRead };
   while (read.at < end) {
     const passStart = read.at;
     const failures = yield* readFromEachSource(options, read);
@@ -130,7 +142,7 @@ async function* readReplicas(
     // The file may have been encrypted, or given up to a remote, since its record was read.
     const current = readVersionByBlob(replication.catalog, blobId);
     if (current?.blob.plainId === blobId)
-      return yield* retrievalOf(options, current).read({ start: at, end }, signal, onRemoteRead);
+      return yield* retrievalOf(options, current, reader).read({ start: at, end }, signal, onRemoteRead);
     if (current === undefined || failures.remote !== undefined || remoteBlobOf(current) === undefined)
       throw unreadableError(options, record, failures);
     read.record = current;
@@ -191,7 +203,7 @@ function sourcesToRead(options: RetrieveOptions, record: FileRecord): readonly (
 
 function readFromRemote(
   options: RetrieveOptions,
-  { clientId }: FileRecord,
+  { record, reader }: Read,
   replica: RemoteBlob,
   range: ByteRange,
   signal: AbortSignal,
@@ -199,7 +211,9 @@ function readFromRemote(
   const blocks = readRemoteReplica(options, replica, range, signal);
   const isLarge = range.end - range.start >= minJoinedBytes;
   const chunks = isLarge ? joinChunks(blocks, options.buffers, options.clock) : blocks;
-  return options.clients.remoteReads.read(replica.remoteId, clientId, chunks, signal);
+  const share = reader?.share ?? record.clientId;
+  const owner = range.end - range.start > maxShortBytes ? asLong(share) : share;
+  return options.clients.remoteReads.read(replica.remoteId, owner, chunks, signal);
 }
 
 function noteFailure(
@@ -228,15 +242,16 @@ function noteFailure(
 /** Opens the rest of the read at `source`. `next` is the source to which a late peer would yield. */
 async function open(
   options: RetrieveOptions,
-  { record, opening, at, end, signal }: Read,
+  read: Read,
   source: NodeId | RemoteBlob,
   next: NodeId | RemoteBlob | undefined,
 ): Promise<AsyncIterable<Uint8Array>> {
+  const { record, opening, at, end, signal } = read;
   signal.throwIfAborted();
   const wanted = { start: at, end };
   const range = opening === undefined ? wanted : sealedRange(opening.seal, wanted);
   let chunks: AsyncIterable<Uint8Array>;
-  if (typeof source !== "string") chunks = readFromRemote(options, record, source, range, signal);
+  if (typeof source !== "string") chunks = readFromRemote(options, read, source, range, signal);
   // A peer always checks the CRCs, because only the holder can report its replica as damaged.
   else if (source !== options.self) chunks = readFromPeer(options, { node: source, record, range, signal, next });
   else {

@@ -154,13 +154,28 @@ export class Grant {
   }
 
   /**
-   * Whose share of a node's slots, queues and memory the request takes. Anonymous readers, guests and users have shares of
-   * their own, so that they cannot shut out the owner.
+   * Whose share of a node's slots, queues and memory the request takes (see `FairSharePool`): that of its group, its
+   * person and its key. Links, service accounts and temporary keys count as the person who made them. Anonymous readers,
+   * guests and users are groups of their own, so that they cannot shut out each other or the owner.
    */
-  get share(): string {
-    if (this.anonymous !== undefined) return `everyone ${this.anonymous.name}`;
-    if (this.isGuest) return `guests of ${this.clientId}`;
-    return this.canChange ? `users of ${this.clientId}` : this.clientId;
+  get share(): { readonly names: readonly [group: string, person: string, key: string] } {
+    const { anonymous, key, keyId, clientId } = this;
+    if (anonymous !== undefined) return { names: [`readers of ${clientId}`, anonymous.name, anonymous.name] };
+    // A folder link or a service account must not crowd out its siblings with temporary keys.
+    if (key?.parent !== undefined) return { names: [this.#group, key.parent, keyId] };
+    return { names: [this.#group, keyId, this.temporaryKey?.accessKeyId ?? keyId] };
+  }
+
+  get #group(): string {
+    const { key, clientId } = this;
+    if (this.isGuest || this.sessionLimits?.link !== undefined) return `guests of ${clientId}`;
+    return this.canChange || (key !== undefined && key.isRoot !== true) ? `users of ${clientId}` : clientId;
+  }
+
+  /** The group and person of `share`, for queues that serve their owners in turn: more keys bring no more turns. */
+  get party(): string {
+    const { names } = this.share;
+    return `${names[0]} ${names[1]}`;
   }
 
   /** Whether the credentials are those of a link to a folder. */

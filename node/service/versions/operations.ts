@@ -36,7 +36,8 @@ export function versionOperations(options: RestoreOptions) {
     /** Lists a folder as it was at a past time, or what has changed in it since. */
     listPast: (request: PastRequest) => listPast(options, request),
     /** Retrieves a version, current or noncurrent. @throws {DepositoError} `file-not-found` */
-    retrieve: async (grant: Grant, ref: VersionRef) => retrievalOf(options, readVersion(source.catalog, grant, ref)),
+    retrieve: async (grant: Grant, ref: VersionRef) =>
+      retrievalOf(options, readVersion(source.catalog, grant, ref), grant),
     revert: (request: RevertRequest) => revert(options, request),
     revertFolder: (request: RevertFolderRequest) => revertFolder(options, request),
     listPoints: (grant: Grant) => listPoints(options.replication.catalog, grant),

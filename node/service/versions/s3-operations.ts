@@ -53,7 +53,7 @@ export function s3VersionOperations(options: RetrieveOptions & VersionOptions) {
       return await findS3Entry(source, { clientId: grant.clientId, name }, id);
     },
     /** Retrieves a version that `find` returned. */
-    retrieval: (record: FileRecord) => retrievalOf(options, record),
+    retrieval: (record: FileRecord, grant?: Grant) => retrievalOf(options, record, grant),
     /**
      * Returns the id of the name's latest entry if that is a delete marker. With `newest`, returns the id of the newest
      * delete marker even if versions follow it.

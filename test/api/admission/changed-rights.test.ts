@@ -192,6 +192,8 @@ test("Admission: a user's requests take nothing from the owner's share of any po
   await s3.request("PUT", "/docs/small", { as, body: "x" });
   await s3.request("GET", "/docs", { as });
   await (await replacements.completion(as))();
-  const owners = new Set(charge.mock.calls.map((call) => call.arguments[0]));
-  assert.deepEqual([owners.has(cluster.client), owners.has(`users of ${cluster.client}`)], [false, true]);
+  const groups = new Set(
+    charge.mock.calls.map(({ arguments: [owner] }) => (typeof owner === "string" ? owner : owner.names[0])),
+  );
+  assert.deepEqual([groups.has(cluster.client), groups.has(`users of ${cluster.client}`)], [false, true]);
 });

@@ -1,10 +1,16 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { maxWaitMs, RequestQueue, waitingRequestBytes } from "../../../node/api/admission/request-queue.ts";
+import { Overload } from "../../../node/api/admission/overload.ts";
+import {
+  hasLongBody,
+  maxWaitMs,
+  RequestQueue,
+  waitingRequestBytes,
+} from "../../../node/api/admission/request-queue.ts";
 import { createAdmissionControl, defaultApiLimits } from "../../../node/api/options.ts";
 import { systemClock } from "../../../node/base/clock.ts";
 import { hasCode } from "../../../node/base/errors.ts";
-import { FairSharePool } from "../../../node/base/flow/fair-share-pool.ts";
+import { asLong, FairSharePool, type Owner } from "../../../node/base/flow/fair-share-pool.ts";
 import { newClientId } from "../../../node/base/ids.ts";
 import { setMemoryLimit } from "../../../node/base/memory-budgets.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
@@ -16,9 +22,10 @@ const [ann, ben, eve] = [newClientId(), newClientId(), newClientId()];
 function queueOf(options: { readonly concurrency: number; readonly maxQueued: number }) {
   const clock = new ManualClock();
   const memory = new FairSharePool(options.maxQueued * waitingRequestBytes);
-  const queue = new RequestQueue({ concurrency: options.concurrency, waitLimits: { memory, clock } });
+  const overload = new Overload(clock);
+  const queue = new RequestQueue({ concurrency: options.concurrency, waitLimits: { memory, clock, overload } });
   const outcomes: string[] = [];
-  const submit = (name: string, client = ann, headers = {}): (() => Promise<void>) => {
+  const submit = (name: string, client: Owner = ann, headers = {}): (() => Promise<void>) => {
     const response = bareResponse();
     response.req.headers = headers;
     queue.acquire(client, response).then(
@@ -31,7 +38,7 @@ function queueOf(options: { readonly concurrency: number; readonly maxQueued: nu
       return settled();
     };
   };
-  return { submit, outcomes, clock };
+  return { submit, outcomes, clock, overload };
 }
 
 function settled(): Promise<void> {
@@ -50,6 +57,42 @@ describe("FairSharePool", () => {
     pool.release("a");
     pool.release("a");
     assert.deepEqual(["a", "d", "e"].map(takeAll), [0, 1, 1]);
+  });
+
+  /** Lets each owner take all that it can, and returns the sum. */
+  function fill(pool: FairSharePool, ownerOf: (index: number) => Owner, owners = 100): number {
+    let taken = 0;
+    for (let index = 0; index < owners; index++) while (pool.tryAcquire(ownerOf(index))) taken += 1;
+    return taken;
+  }
+
+  test("more links gain their maker little, and more users their store", () => {
+    const pool = new FairSharePool(600);
+    const linkOfBen = (index: number) => ({ names: ["store", ben, `link ${index}`] });
+    assert.equal(fill(pool, linkOfBen, 1), 300);
+    assert.equal(fill(pool, linkOfBen), 60);
+    assert.equal(
+      fill(pool, (index) => ({ names: ["store", `user ${index}`, `key ${index}`] })),
+      90,
+    );
+    assert.equal(
+      fill(pool, () => ({ names: ["other store", eve, eve] })),
+      75,
+    );
+  });
+
+  test("long transfers leave a fifth to short work, even of the same owner and after a charge beyond the limit", () => {
+    const pool = new FairSharePool(100);
+    assert.equal(
+      fill(pool, () => asLong(ann)),
+      50,
+    );
+    assert.equal(
+      fill(pool, (index) => asLong(`owner ${index}`)),
+      30,
+    );
+    pool.charge(asLong(ann), 15);
+    assert.deepEqual([pool.canAcquire(ann, 20), pool.canAcquire(ann, 21)], [true, false]);
   });
 });
 
@@ -86,6 +129,28 @@ describe("RequestQueue", () => {
     assert.deepEqual(outcomes, ["a1", "a2", "b1"]);
     await first();
     assert.deepEqual(outcomes, ["a1", "a2", "b1", "a3"]);
+  });
+
+  test("a short request passes the long transfers that wait", async () => {
+    const { submit, outcomes } = queueOf({ concurrency: 5, maxQueued: 16 });
+    for (const name of ["a", "b", "c", "d", "e"]) submit(name, asLong(name));
+    submit("short", "e");
+    await settled();
+    assert.deepEqual(outcomes, ["a", "b", "c", "d", "short"]);
+  });
+
+  test("a refusal and a long wait in vain count as an overload, until 15 minutes have passed without one", async () => {
+    const { submit, clock, overload } = queueOf({ concurrency: 1, maxQueued: 1 });
+    submit("running");
+    await submit("changes its mind")();
+    assert.equal(overload.turnedAway, 0);
+    const giveUp = submit("loses patience");
+    submit("refused");
+    clock.advance(5000);
+    await giveUp();
+    assert.equal(overload.turnedAway, 2);
+    clock.advance(15 * 60_000);
+    assert.equal(overload.turnedAway, 0);
   });
 
   test("waiting clients take turns", async () => {
@@ -126,18 +191,31 @@ describe("RequestQueue", () => {
   });
 });
 
+test("RequestQueue: a body is long if it exceeds 1 MiB, or if its length is unknown", () => {
+  const chunked = { "transfer-encoding": "chunked" };
+  const cases = [
+    [{}, false],
+    [{ "content-length": "1048576" }, false],
+    [{ "content-length": "1048577" }, true],
+    [chunked, true],
+    [{ ...chunked, "x-amz-decoded-content-length": "10" }, false],
+    [{ ...chunked, "x-amz-decoded-content-length": "many" }, true],
+  ] as const;
+  for (const [headers, isLong] of cases) assert.equal(hasLongBody({ headers }), isLong, JSON.stringify(headers));
+});
+
 test("RequestQueue: under a memory limit, requests that are larger than the whole budget run in turn", async (t) => {
   setMemoryLimit({ sizeBytes: 256 << 20, isChosen: true });
   t.after(() => setMemoryLimit(undefined));
   const { largeRequests } = createAdmissionControl({ clock: systemClock, limits: defaultApiLimits });
-  const responses = [0, 1].map(() => bareResponse());
+  const responses = [0, 1, 2].map(() => bareResponse());
   let started = 0;
 
   for (const response of responses) void largeRequests.acquire(ann, response, 21 << 20).then(() => started++);
 
   await settled();
-  assert.equal(started, 1);
+  assert.equal(started, 2);
   responses[0]?.emit("close");
   await settled();
-  assert.equal(started, 2);
+  assert.equal(started, 3);
 });

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { createAdmissionControl } from "../../../node/api/options.ts";
 import { systemClock } from "../../../node/base/clock.ts";
-import { FairSharePool } from "../../../node/base/flow/fair-share-pool.ts";
+import { FairSharePool, type Owner } from "../../../node/base/flow/fair-share-pool.ts";
 import { until } from "../../support/until.ts";
 import { bareResponse } from "../support/bare-response.ts";
 import { S3Client } from "./support/s3-client.ts";
@@ -18,7 +18,6 @@ test("S3: a request waits for the slots that it shares with the HTTP API, and he
   const s3 = await S3Client.open(cluster, 0, {}, admission);
   for (const [owners, owner] of [
     [admission.arrivals, "127.0.0.1"],
-    [admission.addresses, "127.0.0.1"],
     [admission.clients, cluster.client],
   ] as const) {
     const holder = bareResponse();
@@ -36,7 +35,7 @@ test("S3: a request waits for the slots that it shares with the HTTP API, and he
 class RecordingPool extends FairSharePool {
   readonly taken: number[] = [];
 
-  override tryAcquire(owner: string, count = 1): boolean {
+  override tryAcquire(owner: Owner, count = 1): boolean {
     this.taken.push(count);
     return super.tryAcquire(owner, count);
   }

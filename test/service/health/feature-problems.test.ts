@@ -43,6 +43,7 @@ test("Problems: what a node gossips of itself is listed while it matters", () =>
     [{ providerFailure: { at: nowMs - 60 * minuteMs, message: "secret" } }, ""],
     [{ untrustedProxy: { address: "secret", isLocal: true } }, "warning proxy-untrusted"],
     [{ untrustedProxy: { address: "secret", isLocal: false } }, "info proxy-untrusted"],
+    [{ turnedAway: 3 }, "warning node-overloaded"],
     [{ auditLoss: { at: 0, isFailing: true } }, "warning audit-log-failing"],
     [{ auditLoss: { at: nowMs - 14 * minuteMs, isFailing: false } }, "warning audit-log-failing"],
     [{ auditLoss: { at: nowMs - 15 * minuteMs, isFailing: false } }, ""],

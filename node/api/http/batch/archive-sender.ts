@@ -16,11 +16,10 @@ import type { RouteOptions } from "../route.ts";
 import type { ArchiveEntryInfo, ArchiveWriter } from "./archive-writer.ts";
 import { entryName } from "./entry-names.ts";
 
-/** Files up to this size are read ahead, `maxReadAhead` at a time. */
+/** Files up to this size are read ahead, `ArchiveResponse.readAhead` at a time. */
 const maxSmallFileBytes = 64 * 1024;
-const maxReadAhead = 32;
-/** The maximum memory that one archive download uses. */
-export const senderMemoryBytes = 2 * maxReadAhead * maxSmallFileBytes;
+/** The maximum memory that an archive download uses for each file that it reads ahead. */
+export const readAheadBytes = 2 * maxSmallFileBytes;
 /** Output is buffered until it reaches this size. */
 const flushBytes = 64 * 1024;
 const defaultMode = "0644";
@@ -29,6 +28,7 @@ export interface ArchiveResponse {
   readonly names: Iterable<FileName> | AsyncIterable<FileName>;
   /** The number of leading characters to strip from each name in the archive. */
   readonly prefixLength: number;
+  readonly readAhead: number;
   readonly writer: ArchiveWriter;
   readonly headers: Readonly<Record<string, string>>;
   /** Whether the client verifies each file itself. If so, the archive includes digests and omits unreadable files. */
@@ -93,7 +93,7 @@ export class ArchiveSender {
       const reading = this.#read(name);
       reading.catch(() => undefined); // the error surfaces when the promise is awaited below
       readAhead.push(reading);
-      if (readAhead.length < maxReadAhead) continue;
+      if (readAhead.length < this.#archive.readAhead) continue;
       const file = await readAhead.shift();
       if (file !== undefined) yield file;
     }

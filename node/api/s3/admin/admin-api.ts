@@ -123,7 +123,7 @@ export class AdminApi {
       );
     const run = call.withQuery(query);
     const context = { ...connectionStateOf(response), consent: "all" } as const;
-    const caller = { clientId: grant.share, secret, onAbort: context.onAbort };
+    const caller = { clientId: grant.party, secret, onAbort: context.onAbort };
     const received = await readBody(this.#options, exchange);
     if (call.body === undefined && received.length > 0) throw invalidArgument("this call takes no body");
     const body = decodeText(call.body === "encrypted" ? await this.#envelopes.open(received, caller) : received);

@@ -185,7 +185,7 @@ export function retrieveVersion(
 ): Promise<Retrieval> {
   if (versionId === undefined) return service.retrieve(grant, name);
   const { s3 } = service.versions;
-  return s3.find(grant, name, requireVersionId(versionId)).then((found) => s3.retrieval(versionOf(found)));
+  return s3.find(grant, name, requireVersionId(versionId)).then((found) => s3.retrieval(versionOf(found), grant));
 }
 
 /**

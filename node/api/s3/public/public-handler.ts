@@ -101,7 +101,7 @@ export class PublicHandler {
       return await getLocation(this.#options, s3Exchange);
     }
     if (key === "" && !isPage)
-      return await this.#list(s3Exchange, access, bucketOperations[`${request.method} ${subresource}`]);
+      return await this.#list(s3Exchange, bucketOperations[`${request.method} ${subresource}`]);
     if (subresource !== "" || (query.get("versionId") ?? "null") !== "null") throw notPublic();
     refuseOverrides(query);
     // A shared cache may store the page, so only a trusted proxy may override the host with X-Forwarded-Host.
@@ -120,7 +120,7 @@ export class PublicHandler {
     const payload = String(request.headers["x-amz-content-sha256"] ?? unsignedPayload);
     const s3Exchange = { ...this.#toS3Exchange(exchange, { grant, access, query, key }), payload };
     await enforceCors(this.#options, exchange, s3Exchange);
-    if (key === "" && request.method === "GET") await this.#admitListing(s3Exchange, access);
+    if (key === "" && request.method === "GET") await this.#admitListing(s3Exchange);
     await operation.run(this.#options, s3Exchange);
   }
 
@@ -169,22 +169,22 @@ export class PublicHandler {
     return grant;
   }
 
-  async #list(exchange: S3Exchange, access: PublicAccess, operation: Operation | undefined): Promise<void> {
+  async #list(exchange: S3Exchange, operation: Operation | undefined): Promise<void> {
     const { grant, query } = exchange;
     grant.access.describe({ listing: query });
     if (operation === undefined || !mayList(grant, query.get("prefix") ?? "")) throw notPublic();
-    await this.#admitListing(exchange, access);
+    await this.#admitListing(exchange);
     await operation(this.#options, exchange);
   }
 
-  async #admitListing({ response }: Exchange, access: PublicAccess): Promise<void> {
-    await this.#admission.largeRequests.acquire(access.name, response, largeResponseBytes);
+  async #admitListing({ response, grant }: S3Exchange): Promise<void> {
+    await this.#admission.largeRequests.acquire(grant.share, response, largeResponseBytes);
     await this.#admission.transfers.next();
   }
 
   /** Sends a folder's listing as a page. Returns false, and sends nothing, if the folder does not exist. */
   async #serveListing(exchange: S3Exchange, access: PublicAccess, folder: string): Promise<boolean> {
-    await this.#admitListing(exchange, access);
+    await this.#admitListing(exchange);
     const after = new URLSearchParams(exchange.target.query).get("after") || undefined;
     const scope = { prefix: folder, delimiter: "/", maxKeys: entriesPerPage };
     const page = await listPage(this.#options, exchange, scope, after && folder + after);

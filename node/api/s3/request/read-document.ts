@@ -4,10 +4,12 @@
  */
 
 import { createHash } from "node:crypto";
+import { asLong } from "../../../base/flow/fair-share-pool.ts";
 import { freeTransient } from "../../../base/transient-buffers.ts";
 import { S3Error } from "../../../s3-format/errors.ts";
 import { xmlReader } from "../../../s3-format/xml/reader.ts";
 import type { DocumentShape, Parsed } from "../../../s3-format/xml/shape.ts";
+import { hasLongBody } from "../../admission/request-queue.ts";
 import { documentBody } from "../../transfer/file-body.ts";
 import type { RightsCheck } from "../auth/rights.ts";
 import { extraDigests, ObjectBody } from "../body/object-body.ts";
@@ -31,7 +33,8 @@ export async function readDocument<S extends DocumentShape>(
   requireRights(exchange);
   const { grant, response, largeRequests } = exchange;
   const bytes = estimateMemoryBytes(exchange.request);
-  if (bytes > 0) await largeRequests.acquire(grant.share, response, bytes);
+  if (bytes > 0)
+    await largeRequests.acquire(hasLongBody(exchange.request) ? asLong(grant.share) : grant.share, response, bytes);
   const reader = xmlReader(shape);
   for await (const text of streamText(options, exchange)) {
     await exchange.throttle.next();

@@ -1,4 +1,4 @@
-/** The problems that a node reports of its settings, certificate, identity provider, proxies, audit log, jobs and repairs. */
+/** The problems that a node reports of its settings, certificate, identity provider, proxies, load, audit log, jobs and repairs. */
 
 import type { NodeStatus } from "../../../peers/streams/node-status.ts";
 import { type Finding, problemSource } from "./types.ts";
@@ -9,6 +9,7 @@ const codes = [
   "certificate-unusable",
   "sign-on-failing",
   "proxy-untrusted",
+  "node-overloaded",
   "audit-log-failing",
   "job-failing",
   "setting-repeated",
@@ -67,7 +68,7 @@ function* expiryOf(
 }
 
 function* failuresOf(status: NodeStatus, nowMs: number): Found {
-  const { node, certificateFailure, untrustedProxy, auditLoss, failingJobs = [] } = status;
+  const { node, certificateFailure, untrustedProxy, turnedAway, auditLoss, failingJobs = [] } = status;
   const warning = { severity: "warning", subject: node, forClients: false } as const;
   if (certificateFailure !== undefined)
     yield {
@@ -85,6 +86,8 @@ function* failuresOf(status: NodeStatus, nowMs: number): Found {
       values: { node, address: untrustedProxy.address },
       steps: [step("trust-proxy")],
     };
+  if (turnedAway !== undefined)
+    yield { ...warning, code: "node-overloaded", values: { node, count: turnedAway }, steps: [step("reduce-load")] };
   if (auditLoss !== undefined && (auditLoss.isFailing || nowMs - auditLoss.at < auditLossLastsMs))
     yield { ...warning, code: "audit-log-failing", values: { node }, steps: [step("check-audit-log")] };
   const stuck = failingJobs.filter(({ sinceMs }) => nowMs - sinceMs >= jobGraceMs);

@@ -10,9 +10,11 @@ import {
   depositArchiveQuery,
   depositedLine,
 } from "../../../../../client/wire/batch.ts";
+import { asLong } from "../../../../base/flow/fair-share-pool.ts";
 import type { Grant } from "../../../../service/request/grant.ts";
 import { requireAnywhere } from "../../../../service/request/permissions.ts";
 import { abortAtExpiry } from "../../../admission/client-access.ts";
+import { hasLongBody } from "../../../admission/request-queue.ts";
 import type { Exchange } from "../../../exchange.ts";
 import { metadataFromHeaders, metadataHeaderSchemas } from "../../../headers/file-metadata.ts";
 import { idempotencyKeyOf } from "../../../headers/idempotency-key.ts";
@@ -53,7 +55,11 @@ async function receive(options: RouteOptions, exchange: Exchange, grant: Grant):
   const context = batchContextOf(exchange, grant);
   const body = fileBody(options, exchange, []);
   const archive = decodeArchive(exchange, body, digests, (extraBytes) =>
-    options.largeRequests.acquire(grant.share, response, receiverMemoryBytes + extraBytes),
+    options.largeRequests.acquire(
+      hasLongBody(request) ? asLong(grant.share) : grant.share,
+      response,
+      receiverMemoryBytes + extraBytes,
+    ),
   );
   const receiver = new ArchiveReceiver(
     options,

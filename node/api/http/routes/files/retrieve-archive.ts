@@ -7,7 +7,8 @@ import type { Grant } from "../../../../service/request/grant.ts";
 import { requireThroughout } from "../../../../service/request/permissions.ts";
 import type { Service } from "../../../../service/service.ts";
 import type { Exchange } from "../../../exchange.ts";
-import { type ArchiveResponse, ArchiveSender, senderMemoryBytes } from "../../batch/archive-sender.ts";
+import { readAheadOf, reserveArchiveMemory } from "../../batch/archive-memory.ts";
+import { type ArchiveResponse, ArchiveSender } from "../../batch/archive-sender.ts";
 import { TarWriter } from "../../batch/archive-writer.ts";
 import { parseOrRefuse } from "../../batch/item-refusals.ts";
 import { ZipWriter } from "../../batch/zip-writer.ts";
@@ -17,16 +18,15 @@ import type { Route, RouteDoc, RouteOptions } from "../../route.ts";
 
 const mediaTypes = { tar: "application/x-tar", zip: "application/zip" } as const;
 
-const listPageSize = 1000;
+/** The page of names that a download holds shrinks with its memory. */
+const namesPerReadAhead = 31;
 const maxSelectionBytes = 2 * 1024 * 1024;
 
 export function retrieveArchiveRoutes(options: RouteOptions): readonly Route[] {
-  const reserveMemory = (exchange: Exchange, { share }: Grant) =>
-    options.largeRequests.acquire(share, exchange.response, senderMemoryBytes);
   const send = async (
     exchange: Exchange,
     grant: Grant,
-    archive: Omit<ArchiveResponse, "writer" | "headers">,
+    archive: Omit<ArchiveResponse, "writer" | "headers" | "readAhead">,
     { format, title }: { readonly format: keyof typeof mediaTypes; readonly title: string },
   ) => {
     const headers = {
@@ -34,7 +34,8 @@ export function retrieveArchiveRoutes(options: RouteOptions): readonly Route[] {
       "Content-Disposition": contentDisposition(`${title.toWellFormed() || "files"}.${format}`),
     };
     const writer = format === "zip" ? new ZipWriter() : new TarWriter();
-    await new ArchiveSender(options, exchange, grant, { ...archive, writer, headers }).send();
+    const readAhead = readAheadOf(exchange);
+    await new ArchiveSender(options, exchange, grant, { ...archive, writer, headers, readAhead }).send();
   };
   return [
     clientRoute("retrieveArchive", "get", "/v1/archive", ["s3:ListBucket", "s3:GetObject"])
@@ -45,7 +46,7 @@ export function retrieveArchiveRoutes(options: RouteOptions): readonly Route[] {
         const { prefix, format } = query;
         requireThroughout(grant, ["list", "get"], prefix);
         setPartialHeader(exchange.response, grant, prefix);
-        await reserveMemory(exchange, grant);
+        await reserveArchiveMemory(options, exchange, grant);
         const folder = prefix.replace(/(?<!\/)\/+$/, "");
         // As in the CLI, the files under `a/photos/` appear in the archive under `photos/`.
         const prefixLength = folder.lastIndexOf("/") + 1;
@@ -68,7 +69,7 @@ export function retrieveArchiveRoutes(options: RouteOptions): readonly Route[] {
         "not-enough-nodes",
       )
       .query(selectionQuery)
-      .guard(({ exchange, grant }) => reserveMemory(exchange, grant))
+      .guard(({ exchange, grant }) => reserveArchiveMemory(options, exchange, grant, maxSelectionBytes))
       .body(selectionRequest, { ...options.config.limits, maxBytes: maxSelectionBytes })
       .respond(archiveResponses, async ({ exchange, grant, query, body }) => {
         const { format, checked } = query;
@@ -97,13 +98,15 @@ function isValidWithoutPrefix(prefix: string, name: string): boolean {
 
 async function* listNames(
   service: Pick<Service, "list">,
-  { response }: Exchange,
+  exchange: Exchange,
   grant: Grant,
   prefix: string,
 ): AsyncGenerator<FileName> {
+  const { response } = exchange;
+  const limit = namesPerReadAhead * readAheadOf(exchange);
   for (let after: string | undefined, isFirst = true; isFirst || after !== undefined; isFirst = false) {
     const isAborted = () => response.destroyed;
-    const page = await service.list({ grant, prefix, delimiter: undefined, after, limit: listPageSize, isAborted });
+    const page = await service.list({ grant, prefix, delimiter: undefined, after, limit, isAborted });
     for (const { name } of page.records) yield name;
     after = page.next;
   }

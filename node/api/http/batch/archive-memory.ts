@@ -1,0 +1,39 @@
+/**
+ * Reserves the memory of an archive download, which its client may hold for hours. The first downloads of a share read
+ * far ahead, which makes small files fast. Later ones get by with little, so that many of them fit.
+ */
+
+import { asLong } from "../../../base/flow/fair-share-pool.ts";
+import { memoryBudgets } from "../../../base/memory-budgets.ts";
+import type { Grant } from "../../../service/request/grant.ts";
+import { continueAsLong } from "../../admission/request-queue.ts";
+import type { ApiResponse, Exchange } from "../../exchange.ts";
+import type { RouteOptions } from "../route.ts";
+import { readAheadBytes } from "./archive-sender.ts";
+
+const maxReadAhead = 32;
+const minReadAhead = 2;
+
+const readsFarAhead = new WeakSet<ApiResponse>();
+
+/**
+ * Admits the request as a long transfer. `maxBodyBytes` limits its list of names, if it has one.
+ * @throws {DepositoError} as `continueAsLong`
+ */
+export async function reserveArchiveMemory(
+  { largeRequests }: Pick<RouteOptions, "largeRequests">,
+  { request: { headers }, response }: Exchange,
+  grant: Grant,
+  maxBodyBytes = 0,
+): Promise<void> {
+  await continueAsLong(response);
+  const share = asLong(grant.share);
+  if (largeRequests.hasRoom(share, 2 * memoryBudgets().maxReservationBytes)) readsFarAhead.add(response);
+  const bodyBytes = Math.min(maxBodyBytes, Number(headers["content-length"] ?? maxBodyBytes));
+  await largeRequests.acquire(share, response, readAheadOf({ response }) * readAheadBytes + 2 * bodyBytes);
+}
+
+/** How many files fit into the download's reservation. */
+export function readAheadOf({ response }: Pick<Exchange, "response">): number {
+  return readsFarAhead.has(response) ? maxReadAhead : minReadAhead;
+}
