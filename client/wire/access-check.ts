@@ -9,7 +9,8 @@ export const accessQuestion = z
       example: "get",
     }),
     path: z.string().min(1).meta({
-      description: "A file, or a folder with its trailing `/`. `/` is all files",
+      description:
+        "A file or a folder. `/` is all files. Without a trailing `/`, it is the folder that exists or that the deciding statement names, unless a file has this name",
       example: "photos/2026/",
     }),
   })

@@ -32,12 +32,15 @@ export function CheckAccessDialog({ client, name, label, onClose }: CheckAccessP
   const check = async (form: HTMLFormElement) => {
     setResult(undefined);
     setResult(
-      await client.userCan(name, { action: action || fieldValue(form, "s3Action"), path: fieldValue(form, "path") }),
+      await client.userCan(name, {
+        action: action || fieldValue(form, "s3Action"),
+        path: fieldValue(form, "path").trim(),
+      }),
     );
   };
   return (
     <Dialog title={strings.title(escapeUnprintable(label ?? name))} isBusy={isBusy} onClose={onClose}>
-      <form class="fields" onSubmit={submit(check)}>
+      <form class="fields" onSubmit={submit(check)} onInput={() => setResult(undefined)}>
         <p>{strings.help}</p>
         <Select
           label={strings.action}

@@ -17,7 +17,7 @@ export function addUserCan(user: Command): void {
         "Answers allowed, refused, or depends: on the name inside a folder, or on the request, such as its source " +
           "address. Exits with 0 if allowed, and otherwise with 5. The user may also be the id of a key. " +
           "The answer is about signed requests; deposito publish lists what is public. " +
-          `The action is an S3 action or one of ${actions.join(", ")}. A folder ends in /, and / is all files.\n` +
+          `The action is an S3 action or one of ${actions.join(", ")}. The path is a file or a folder, and / is all files.\n` +
           "  deposito user can ana delete photos/2026/\n" +
           "  deposito user can ana s3:GetObject docs/plan.pdf",
       ),

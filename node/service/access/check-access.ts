@@ -3,10 +3,13 @@
 import { DepositoError } from "../../base/errors.ts";
 import type { Coverage } from "../../base/pattern-set.ts";
 import { bucketOf } from "../../catalog/folders/folder.ts";
-import { parseFileName, prefixOfFolder } from "../../catalog/model/names.ts";
+import { isConfigured } from "../../catalog/folders/read-folders.ts";
+import { type FileName, parseFileName, prefixOfFolder } from "../../catalog/model/names.ts";
 import { type Action, actions } from "../../catalog/model/rights.ts";
 import type { CatalogView } from "../../catalog/model/types.ts";
 import { type AccessKey, readKeyByPublicId } from "../../catalog/tables/access-keys.ts";
+import { fileRange } from "../../catalog/tables/keys.ts";
+import { readFile } from "../../catalog/tables/read-rows.ts";
 import type { ServiceOptions } from "../options.ts";
 import type { Access } from "../policy/access.ts";
 import { actionsOfRight, factsOf, isListing, type S3Action, s3Actions } from "../policy/actions.ts";
@@ -15,6 +18,7 @@ import { readHolding } from "../policy/read-principal.ts";
 import { Grant, readSecretRow } from "../request/grant.ts";
 import { shownSource } from "../request/missing-right.ts";
 import { requireFullAccess } from "../request/permissions.ts";
+import { listsWhole } from "../request/scan-scope.ts";
 
 export interface AccessQuestion {
   /** A user's name, or the id of an access key or a service account. */
@@ -35,12 +39,18 @@ export interface AccessAnswer extends Decision {
 }
 
 /** @throws {DepositoError} `forbidden`, `key-not-found`, `invalid-body`, `invalid-name` */
-export function checkAccess(options: ServiceOptions, asker: Grant, question: AccessQuestion): AccessAnswer {
+export async function checkAccess(
+  options: ServiceOptions,
+  asker: Grant,
+  question: AccessQuestion,
+): Promise<AccessAnswer> {
   const { catalog } = options.replication;
   const nowMs = options.clock.wallMs();
   const key = requireSubject(catalog, asker, question.name);
   const action = parseAction(question.action);
-  const path = pathFor(action, question.path);
+  const typed = pathFor(action, question.path);
+  const stored = await storedPathOf(options, asker, typed);
+  let path = stored ?? typed;
   const refused = (obstacle: Obstacle) => ({ action, path, allows: "none", statement: undefined, obstacle }) as const;
   const row = readSecretRow(catalog, question.name, nowMs, options.openid);
   if (row === undefined) return refused(key.endsAt !== undefined && key.endsAt <= nowMs ? "expired" : "disabled");
@@ -49,9 +59,8 @@ export function checkAccess(options: ServiceOptions, asker: Grant, question: Acc
     return refused(key.hasPublishedPassword || holder?.hasPublishedPassword ? "published-password" : "group-disabled");
   const { access } = Grant.ofVerified(row);
   access.describe({ isHypothetical: true });
-  const { allows, statement } = isS3Action(action)
-    ? decideAction(access, action, path)
-    : access.decide(action, path, { isPrefix: isFolder(path) });
+  if (stored === undefined && isNamedByStatement(access, action, `${typed}/`)) path = `${typed}/`;
+  const { allows, statement } = decideOn(access, action, path);
   return {
     action,
     path,
@@ -78,19 +87,51 @@ function parseAction(text: string): Action | S3Action {
 }
 
 const isS3Action = (action: Action | S3Action): action is S3Action => action.startsWith("s3:");
+const s3ActionOf = (action: Action | S3Action): S3Action => (isS3Action(action) ? action : actionsOfRight[action][0]);
 const isFolder = (path: string) => path === "" || path.endsWith("/");
 
 /**
- * Returns the path on which the action is decided. Given `photos/2024`, an action on objects is decided on that file, a
+ * Returns the path on which the action is decided. Given `photos/2024`, an action on objects keeps that path, a
  * listing or `configure` on the folder `photos/2024/`, and an action on buckets on `photos/`.
  */
 function pathFor(action: Action | S3Action, text: string): string {
   if (prefixOfFolder(text) === "" || action === "s3:ListAllMyBuckets") return "";
   const path = parseFileName(text.replace(/^(?:arn:aws:s3:::)?(?:all-files\/)?(?=.)/s, ""));
-  const named = isS3Action(action) ? action : actionsOfRight[action][0];
+  const named = s3ActionOf(action);
   if (factsOf(named).on === "object") return path;
   const folder = isFolder(path) ? path : `${path}/`;
   return isListing(named) || action === "configure" ? folder : bucketOf(folder);
+}
+
+/**
+ * People leave out a folder's slash, as they may when they give a right. So `team/secret` is the file of that name, or
+ * else the folder. Undefined if neither exists, or if the asker may not learn that.
+ */
+async function storedPathOf(
+  { replication: { catalog } }: ServiceOptions,
+  asker: Grant,
+  path: string,
+): Promise<string | undefined> {
+  if (isFolder(path)) return path;
+  const { clientId } = asker;
+  if (asker.may("get", path) && readFile(catalog, clientId, path as FileName) !== undefined) return path;
+  const folder = `${path}/`;
+  if (!listsWhole(asker, folder)) return undefined;
+  if (bucketOf(folder) === folder && isConfigured(catalog, clientId, folder)) return folder;
+  return (await catalog.range({ ...fileRange(clientId, folder, undefined), limit: 1 })).length > 0 ? folder : undefined;
+}
+
+/** A right or a denial can be for a folder that has no files yet. */
+function isNamedByStatement(access: Access, action: Action | S3Action, folder: string): boolean {
+  const right = isS3Action(action) ? (factsOf(action).answersFor[0] ?? "any") : action;
+  const prefixes = decideOn(access, action, folder).statement?.prefixes(s3ActionOf(action), right) ?? [];
+  return prefixes.some((prefix) => prefix.startsWith(folder));
+}
+
+function decideOn(access: Access, action: Action | S3Action, path: string): Decision {
+  return isS3Action(action)
+    ? decideAction(access, action, path)
+    : access.decide(action, path, { isPrefix: isFolder(path) });
 }
 
 /**

@@ -123,7 +123,7 @@ export function userOperations(options: Options) {
     lastingKeys: async (grant: Grant, name: string): Promise<readonly string[]> =>
       grant.hasFullAccess ? (await readLastingKeys(options, requireUser(catalog, grant, name))).map(publicIdOf) : [],
     /** A user may ask for itself and its service accounts. @throws {DepositoError} `invalid-name` */
-    can: async (grant: Grant, question: AccessQuestion) => checkAccess(options, grant, question),
+    can: (grant: Grant, question: AccessQuestion) => checkAccess(options, grant, question),
     /** @throws {DepositoError} `name-taken`, `limit-reached` */
     add: (grant: Grant, user: NewUser, context: SettingContext = {}) => addUser(options, grant, user, context),
     set: (grant: Grant, name: string, change: UserEdit, context: ChangeContext = {}) =>

@@ -173,3 +173,36 @@ test("Rights: users and service accounts are shown with what a Deny takes and a 
   assert.deepEqual(listed?.effectiveRights, expected);
   assert.deepEqual((await service.authenticate(alice)).rights, expected);
 });
+
+test("Can: a path without its slash is the folder that exists or that a right names, unless it is a file", async () => {
+  const as = { clientId: "clara", secret: "the password of clara" };
+  const current = await service.authenticate({ clientId: cluster.client, secret: cluster.secret });
+  const document = documentOf(
+    statement("Allow", "s3:GetObject", "team/*"),
+    statement("Allow", "s3:GetObject", "later/*"),
+    ...["secret/*", "planned/*", "both/*", "exact"].map((path) => statement("Deny", "s3:GetObject", `team/${path}`)),
+  );
+  await policies.set(current, { name: "clara", document });
+  await users.add(current, { name: as.clientId, password: as.secret, policies: ["clara"] });
+  for (const name of ["team/secret/a", "team/open/a", "team/both", "team/both/a"])
+    assert.equal((await owner(`PUT /${name}`, { body: "text" })).status, 200);
+  for (const [question, expected, asker] of [
+    ["get team/secret", "refused team/secret/"],
+    ["s3:GetObject team/secret", "refused team/secret/"],
+    ["get team/planned", "refused team/planned/"],
+    ["get team/open", "allowed team/open/"],
+    ["get team", "depends team/"],
+    ["get later", "allowed later/"],
+    ["get shared", "refused shared/"],
+    ["get team/both", "allowed team/both"],
+    ["get team/exact", "refused team/exact"],
+    ["get team/new.txt", "allowed team/new.txt"],
+    ["get team/secret", "refused team/secret/", as],
+    // She may not list these, so she must not learn that they exist.
+    ["get team/open", "allowed team/open", as],
+    ["get docs/secret", "refused docs/secret", as],
+  ] as const) {
+    const { answer, path } = JSON.parse((await ask("clara", question, asker)).text) as AccessAnswer;
+    assert.equal(`${answer} ${path}`, expected, question);
+  }
+});
