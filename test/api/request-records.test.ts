@@ -137,6 +137,29 @@ test("Records: only the record says that a user is disabled or a key has expired
     }
 });
 
+test("Records: only the record says whether the name or the password was wrong", async () => {
+  await newUser("forgetful");
+  const told = new Set<string>();
+  for (const [name, expected] of [
+    ["forgetful", "forgetful: the password or secret is wrong"],
+    [client.clientId, `${client.clientId}: the password or secret is wrong`],
+    ["nobody", "null: no active user, key or client has this name"],
+  ] as const)
+    for (const sent of [http.get("/v1/files/a"), http.put("/v1/files/a")]) {
+      const { caller, reason } = await recordOf(sent.auth(name, "mistyped"));
+      assert.equal(`${caller}: ${reason}`, expected);
+      const { text, headers } = await sent;
+      told.add(text.replace(String(headers["x-request-id"]), ""));
+    }
+  assert.equal(told.size, 1);
+  assert.doesNotMatch([...told].join(), /secret is wrong|no active/);
+});
+
+test("Records: a request that cannot be parsed has one under the id of its response", async () => {
+  const record = await recordOf(http.get("/v1/files/a").set("x-padding", "x".repeat(20_000)));
+  assert.partialDeepStrictEqual(record, { status: 431, errorCode: "headers-too-large", address: "127.0.0.1" });
+});
+
 test("Records: a limit gives its reason", async () => {
   const strict = await S3Client.open(cluster, 0, { failedAuthenticationsPerMinute: 1 });
   const guess = () => strict.request("GET", "/", { as: { ...client, secret: "mistyped" } });

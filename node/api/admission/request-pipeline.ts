@@ -17,7 +17,7 @@ import {
 } from "../observability/request-recorder.ts";
 import type { AdmissionControl, ApiOptions } from "../options.ts";
 import { requestTarget } from "../request-target.ts";
-import type { FormatRawError } from "../server/parser-errors.ts";
+import type { FormatRawError, RefuseUnparsed } from "../server/parser-errors.ts";
 import { clientAddressOf } from "./attempt-limit.ts";
 
 /** The protocol-specific steps of the pipeline. The HTTP API and S3 each implement them. */
@@ -88,6 +88,14 @@ export class RequestPipeline {
     const refusal = new DepositoError("expectation-failed", "only Expect: 100-continue is supported");
     protocol.refuse(refusal, this.#createExchange(request, response));
   }
+
+  readonly refuseUnparsed: RefuseUnparsed = (errorCode, reason, requestId, { bytesRead, remoteAddress = "" }) => {
+    const refusal = this.#options.protocol.formatRawError(errorCode, reason, requestId);
+    // A browser opens connections in advance. One that times out unused is no failed request.
+    if (bytesRead > 0)
+      this.#recorder.endUnparsed({ requestId, address: remoteAddress, status: refusal.status, errorCode, reason });
+    return refusal;
+  };
 
   #createExchange(request: Request, response: ApiResponse): Exchange {
     const { clock, audit, protocol, admission } = this.#options;

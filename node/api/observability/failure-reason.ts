@@ -6,6 +6,7 @@
 import { unescape as decodeLeniently } from "node:querystring";
 import { hasCode } from "../../base/errors.ts";
 import type { S3Code } from "../../s3-format/errors.ts";
+import { WrongCredentials } from "../../service/access/authentication.ts";
 import type { Exchange, Failure } from "../exchange.ts";
 import { hasBody } from "../transfer/unused-body.ts";
 
@@ -83,6 +84,7 @@ export function isDenial({ code, error }: Failure): boolean {
 export function reasonOf({ code, message, error }: Failure, exchange: Exchange, isAboutFiles: boolean): string {
   const { request, response, target } = exchange;
   if (hasCode(error, "upload-aborted")) return "the client disconnected before its request was complete";
+  if (error instanceof WrongCredentials) return error.reason;
   if (code === "InternalError" || code === "internal-error")
     return "an internal error: look for the request's id in the node's log";
   const { host = "" } = request.headers;

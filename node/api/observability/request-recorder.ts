@@ -6,6 +6,7 @@
 import type { Socket } from "node:net";
 import { asExpectedError, hasCode } from "../../base/errors.ts";
 import type { ClientId } from "../../base/ids.ts";
+import type { RequestRecord } from "../../base/telemetry/request-record.ts";
 import { maxNameBytes } from "../../catalog/model/names.ts";
 import type { Service } from "../../service/service.ts";
 import type { Exchange, Requester } from "../exchange.ts";
@@ -108,6 +109,26 @@ export class RequestRecorder {
       receivedBytes,
       sentBytes,
       durationMs: Math.round(durationMs * 1000) / 1000,
+    });
+  }
+
+  /** For a request that the parser has refused, of which nothing else is known. */
+  endUnparsed(known: Pick<RequestRecord, "requestId" | "address" | "status" | "errorCode" | "reason">): void {
+    const { clock, requests, protocol, self } = this.#options;
+    requests?.count(undefined, true, 0, 0);
+    requests?.add({
+      at: isoTime(clock.wallMs()),
+      node: self,
+      api: protocol.api,
+      client: null,
+      caller: null,
+      method: "-",
+      operation: "unparsed",
+      name: null,
+      receivedBytes: 0,
+      sentBytes: 0,
+      durationMs: 0,
+      ...known,
     });
   }
 

@@ -4,6 +4,7 @@
  */
 
 import type { IncomingMessage, Server, ServerResponse } from "node:http";
+import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import type { ProblemCode } from "../../base/errors.ts";
 import { newRequestId } from "../observability/request-id.ts";
@@ -16,11 +17,13 @@ export interface RawErrorResponse {
   readonly body: string;
 }
 export type FormatRawError = (code: ProblemCode, detail: string, requestId: string) => RawErrorResponse;
+/** Records the failure, and returns its response. */
+export type RefuseUnparsed = (code: ProblemCode, detail: string, requestId: string, socket: Socket) => RawErrorResponse;
 
 /**
  * Installs the handler for parser errors. It responds only after earlier requests on the same connection have finished.
  */
-export function handleParserErrors(server: Server, formatError: FormatRawError): void {
+export function handleParserErrors(server: Server, formatError: RefuseUnparsed): void {
   const inFlight = new WeakMap<Duplex, { request: IncomingMessage; response: ServerResponse }>();
   const refused = new WeakSet<Duplex>();
   const track = (request: IncomingMessage, response: ServerResponse): void => {
@@ -67,11 +70,13 @@ function detailOf(code: ProblemCode, error: ParserError): string {
 }
 
 /** Writes an error response directly to a socket and closes the socket. */
-export function endWithError(socket: Duplex, formatError: FormatRawError, code: ProblemCode, detail: string): void {
+export function endWithError(socket: Duplex, formatError: RefuseUnparsed, code: ProblemCode, detail: string): void {
   if (!socket.writable) return void socket.destroy();
   socket.on("error", () => socket.destroy());
   const requestId = newRequestId();
-  socket.end(serializeResponse(formatError(code, detail, requestId), requestId), () => socket.destroy());
+  socket.end(serializeResponse(formatError(code, detail, requestId, socket as Socket), requestId), () =>
+    socket.destroy(),
+  );
 }
 
 /** Serializes a complete HTTP/1.1 response with `Connection: close`. */

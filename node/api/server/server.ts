@@ -15,7 +15,7 @@ import { requestIdFor } from "../observability/request-id.ts";
 import type { ApiConfig, ApiLimits, ApiOptions } from "../options.ts";
 import { ConnectionLimit, remoteEndpointOf } from "./connection-limit.ts";
 import * as http from "./node-http.ts";
-import { endWithError, type FormatRawError, handleParserErrors } from "./parser-errors.ts";
+import { endWithError, handleParserErrors, type RefuseUnparsed } from "./parser-errors.ts";
 
 export interface ServerOptions extends RequestPipelineOptions, Pick<ApiOptions, "certificate"> {
   /** Supplies the prototypes of requests and responses. The HTTP API also uses it for routing. */
@@ -49,16 +49,16 @@ export function createApiServer(options: ServerOptions): Server {
   };
   const server =
     certificate === undefined ? http.createServer(settings) : certificate.attach(createSecureServer(settings));
-  if (certificate !== undefined) trackRawSockets(server, options.protocol.formatRawError);
   const refusals = new RefusalLog(options);
+  const pipeline = new RequestPipeline(options, refusals);
+  if (certificate !== undefined) trackRawSockets(server, pipeline.refuseUnparsed);
   const onTurnedAway = (address: string): void => {
     admission.overload.noteTurnedAway();
     refusals.logLimit(`all of the port's ${limit} connections are in use`, { address });
   };
   const connections = new ConnectionLimit({ limit, clock, onTurnedAway });
   connections.watch(server);
-  handleParserErrors(server, options.protocol.formatRawError);
-  const pipeline = new RequestPipeline(options, refusals);
+  handleParserErrors(server, pipeline.refuseUnparsed);
   const admit = (request: IncomingMessage, response: ServerResponse): void => {
     connections.noteRequest(request, response);
     if (options.divert?.(request, response) === true) return;
@@ -108,7 +108,7 @@ function messageClassesFor(app: Express) {
  * Tracks the raw TCP sockets of an HTTPS server, which itself sees a connection only after the TLS handshake. This lets
  * the node tell plain HTTP clients to use HTTPS, and close stalled handshakes at shutdown.
  */
-function trackRawSockets(server: Server, formatError: FormatRawError): void {
+function trackRawSockets(server: Server, formatError: RefuseUnparsed): void {
   const sockets = new Map<string, Socket>();
   server.prependListener("connection", (socket: Socket) => {
     const endpoint = remoteEndpointOf(socket);

@@ -36,6 +36,7 @@ type AuthOptions = Pick<ServiceOptions, "replication" | "clock" | "openid"> & {
 
 /** A random 256-bit secret cannot be guessed, so a fast hash is enough to store it. */
 const secretBytes = 32;
+const refusalText = "give the id and the secret of a registered client";
 
 /** Registers a new client. Its secret is returned only to the caller. */
 export async function registerClient(
@@ -80,8 +81,9 @@ export async function registerClient(
  */
 export async function authenticate(options: AuthOptions, credentials: Proof, sender?: Sender): Promise<Grant> {
   await options.barrier.pass();
-  const grant = await verify(options, readRow(options, credentials), credentials, sender);
-  if (grant === undefined) throw unauthenticated();
+  const row = readRow(options, credentials);
+  const grant = await verify(options, row, credentials, sender);
+  if (grant === undefined) throw new WrongCredentials(row, credentials);
   return grant;
 }
 
@@ -116,7 +118,7 @@ export async function authenticateOptimistically(
   const latest = readRow(options, credentials);
   const wasChecked = row !== undefined && row.secretHash === latest?.secretHash;
   const confirmed = wasChecked ? undefined : await verify(options, latest, credentials, sender);
-  if (confirmed === undefined) throw unauthenticated();
+  if (confirmed === undefined) throw new WrongCredentials(latest, credentials);
   return { grant: confirmed, confirm: async () => undefined };
 }
 
@@ -224,5 +226,18 @@ export function newSecret(random: RandomSource): string {
 }
 
 export function unauthenticated(): DepositoError {
-  return new DepositoError("unauthenticated", "give the id and the secret of a registered client");
+  return new DepositoError("unauthenticated", refusalText);
+}
+
+/** The sender gets one message for every cause, and so does not learn which names exist. */
+export class WrongCredentials extends DepositoError {
+  /** The cause, only for the record of the request. */
+  readonly reason: string;
+
+  constructor(row: SecretRow | undefined, proof: Proof) {
+    super("unauthenticated", refusalText);
+    if (row === undefined) this.reason = "no active user, key or client has this name";
+    else if ("fingerprint" in proof) this.reason = "the session was ended, as by a sign-out or a new password";
+    else this.reason = "the password or secret is wrong";
+  }
 }
