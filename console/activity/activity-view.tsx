@@ -3,12 +3,12 @@
 import { useEffect, useState } from "preact/hooks";
 import type { DepositoClient, OperatorClient, RequestActivityJson } from "../../client/index.ts";
 import { AreaChart } from "../components/area-chart.tsx";
-import { useQuery } from "../components/async-hooks.ts";
+import { useQuery, useSettled } from "../components/async-hooks.ts";
 import { ErrorMessage } from "../components/error-message.tsx";
 import { SearchField } from "../components/search-field.tsx";
 import { usePolled } from "../components/use-polled.ts";
 import { bytes, count, list } from "../format.ts";
-import { activityClient, readKeyNames, searchFailures } from "../state/activity.ts";
+import { activityClient, readKeyNames, requestIdIn, searchFailures } from "../state/activity.ts";
 import { account } from "../state/session.ts";
 import { text } from "../text/text.ts";
 import { FailureTable } from "./failure-table.tsx";
@@ -33,19 +33,33 @@ export function ActivityView() {
 function Activity({ api }: { readonly api: DepositoClient | OperatorClient }) {
   const { activity: strings, loading } = text.value;
   const [search, setSearch] = useState("");
-  const { data, error } = usePolled((signal) =>
-    Promise.all([api.requestActivity({ signal }), api.recentFailures({}, { signal })]),
+  const settled = useSettled(search);
+  const { data, error } = usePolled(
+    async (signal) => {
+      const requestId = requestIdIn(settled);
+      const [activity, recent, ofId] = await Promise.all([
+        api.requestActivity({ signal }),
+        api.recentFailures({}, { signal }),
+        requestId === undefined ? undefined : api.recentFailures({ requestId }, { signal }),
+      ]);
+      return { activity, recent, ofId, search: settled };
+    },
+    undefined,
+    settled,
   );
-  const callers = new Set(data?.[1].failures.map(({ caller }) => caller ?? ""));
+  const callers = new Set(data?.recent.failures.map(({ caller }) => caller ?? ""));
   callers.delete("");
   // A separate query, so that the failures still show when the keys cannot be read.
   const { data: keyNames = new Map<string, string>() } = useQuery([...callers].toSorted().join(), (signal) =>
     readKeyNames([...callers], signal),
   );
   if (data === undefined) return error === undefined ? <p>{loading}</p> : <ErrorMessage error={error} />;
-  const [{ minutes }, { failures }] = data;
-  const silentNodes = [...new Set(data.flatMap((answer) => answer.silentNodes))];
-  const found = searchFailures(failures, search, keyNames);
+  const { activity, recent, ofId } = data;
+  const [{ minutes }, { failures }] = [activity, recent];
+  const silentNodes = [...new Set([activity, recent, ofId].flatMap((answer) => answer?.silentNodes ?? []))];
+  const isAnswered = data.search === search;
+  const found = isAnswered && ofId?.failures.length ? ofId.failures : searchFailures(failures, search, keyNames);
+  const none = failures.length === 0 ? strings.none : strings.noMatch;
   return (
     <>
       <ErrorMessage error={error} />
@@ -67,7 +81,7 @@ function Activity({ api }: { readonly api: DepositoClient | OperatorClient }) {
       </div>
       <p class="dim">{strings.help}</p>
       {found.length > 0 && <FailureTable failures={found} keyNames={keyNames} />}
-      {found.length === 0 && <p class="more">{failures.length === 0 ? strings.none : strings.noMatch}</p>}
+      {found.length === 0 && <p class="more">{isAnswered ? none : loading}</p>}
     </>
   );
 }

@@ -5,7 +5,7 @@ import type { FailedRequestJson } from "../../client/index.ts";
 import { TableHead } from "../components/action-table.tsx";
 import { Time } from "../components/time.tsx";
 import { shortTime } from "../format.ts";
-import type { KeyNames } from "../state/activity.ts";
+import { type KeyNames, requestText } from "../state/activity.ts";
 import { cluster } from "../state/cluster.ts";
 import { account } from "../state/session.ts";
 import { text } from "../text/text.ts";
@@ -58,7 +58,7 @@ function FailureRow({ failure, keyNames }: { readonly failure: FailedRequestJson
         <small>{escapeUnprintable(failure.address)}</small>
       </th>
       <td>
-        {escapeUnprintable(failure.operation)}
+        {escapeUnprintable(requestText(failure))}
         {name !== null && <small>{escapeUnprintable(name)}</small>}
       </td>
       <td>

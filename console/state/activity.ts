@@ -31,6 +31,16 @@ export async function readKeyNames(callers: readonly string[], signal: AbortSign
   return names;
 }
 
+/** The method and the operation, as in `PUT /v1/files/{name}`. */
+export function requestText({ method, operation }: FailedRequestJson): string {
+  return `${method} ${operation}`;
+}
+
+/** The search, if it can be a request's id. The nodes must look for that, because a list has only the latest of similar failures. */
+export function requestIdIn(search: string): string | undefined {
+  return /^\s*([\x21-\x7e]{1,128})\s*$/.exec(search)?.[1];
+}
+
 /** Returns the failures that have all words of `search`, in any of their texts or in their key's name. */
 export function searchFailures(
   failures: readonly FailedRequestJson[],
@@ -39,8 +49,8 @@ export function searchFailures(
 ): FailedRequestJson[] {
   const words = search.toLowerCase().split(/\s+/);
   return failures.filter((failure) => {
-    const { caller, client: clientId, address, operation, name, status, errorCode, reason, requestId, node } = failure;
-    const fields = [caller, clientId, address, operation, name, status, errorCode, reason, requestId, node];
+    const { caller, client: clientId, address, name, status, errorCode, reason, requestId, node } = failure;
+    const fields = [caller, clientId, address, requestText(failure), name, status, errorCode, reason, requestId, node];
     const searched = [...fields, keyNames.get(caller)].join(" ").toLowerCase();
     return words.every((word) => searched.includes(word));
   });

@@ -38,7 +38,8 @@ test("Console: an administrator finds out afterwards why requests failed", async
   await put("bruno", "photos/secret.txt", { secret: "not the password" });
   const deniedId = await put("bruno", "photos/gifts/bike.txt");
   await put("bruno", "tiny/large.txt");
-  for (let attempt = 0; attempt < 3; attempt++) await put("carla", "fotos/cat.txt");
+  const foldedId = await put("carla", "fotos/first.txt");
+  for (let attempt = 0; attempt < 2; attempt++) await put("carla", "fotos/cat.txt");
   await put("diego", "photos/proxied.txt", { host: "backend:9000" });
   await put(key.keyId, `photos/${markup}\u202e.txt`, { secret: key.secret });
 
@@ -59,7 +60,7 @@ test("Console: an administrator finds out afterwards why requests failed", async
     await inspect("activity");
     const causes = {
       "secret.txt": /bruno.*SignatureDoesNotMatch.*secret/,
-      "bike.txt": /bruno.*PutObject.*AccessDenied.*no-gifts/,
+      "bike.txt": /bruno.*PUT PutObject.*AccessDenied.*no-gifts/,
       "large.txt": /bruno.*quota/,
       "cat.txt": /3 times since.*carla.*fotos.*NoSuchBucket/,
       "proxied.txt": /diego.*backend:9000/,
@@ -73,6 +74,10 @@ test("Console: an administrator finds out afterwards why requests failed", async
     await page.getByLabel("Search failures").fill(deniedId);
     await failure("cat.txt").waitFor({ state: "detached" });
     assert.match(await rows("Recent failures").innerText(), /bike\.txt/);
+    // The list has only the latest of the three similar failures.
+    await page.getByLabel("Search failures").fill(` ${foldedId} `);
+    await failure("first.txt").getByText(foldedId).waitFor();
+    assert.equal(await rows("Recent failures").count(), 1);
     await page.getByLabel("Search failures").fill("viewer");
     await failure(markup)
       .getByRole("rowheader", { name: `viewer ${key.keyId}` })
@@ -81,6 +86,27 @@ test("Console: an administrator finds out afterwards why requests failed", async
     await page.getByText("No failure matches the search.").waitFor();
     await put("diego", "videos/dog.txt");
     await failure("dog.txt").waitFor();
+  });
+
+  await t.test("a wrong password is named to the administrator, and not to the one who signs in", async () => {
+    const stranger = await ConsoleUser.open(browser, api);
+    const told = new Set<string>();
+    for (const name of [root.id, "nobody"]) {
+      await stranger.page.reload();
+      await stranger.page.getByLabel("User").fill(name);
+      await stranger.page.getByLabel("Password").fill("not the password");
+      await stranger.page.keyboard.press("Enter");
+      told.add(await stranger.page.getByRole("alert").innerText());
+    }
+    await stranger.page.context().close();
+    assert.equal(told.size, 1);
+    await page.getByLabel("Search failures").fill("get 401");
+    assert.match(
+      await failure("the password or secret is wrong").innerText(),
+      /minioadmin.*GET \/v1\/clients\/me.*401/s,
+    );
+    await failure("no active user, key or client has this name").getByText("Not identified").waitFor();
+    await inspect("wrong-password");
   });
 
   await t.test("users and keys show their last refusal, and no other failure", async () => {
@@ -103,6 +129,18 @@ test("Console: an administrator finds out afterwards why requests failed", async
       await dialog.getByRole("button", { name: "Check" }).click();
       await dialog.getByText(answer, { exact: true }).waitFor();
     }
+    await dialog.getByRole("button", { name: "Close" }).click();
+  });
+
+  await t.test("Check access takes a path without its slash for the folder, and drops an outdated answer", async () => {
+    await owner.choose("Actions for bruno", "Check access");
+    const dialog = page.getByRole("dialog");
+    await dialog.getByLabel("File or folder").fill("photos/gifts");
+    await dialog.getByRole("button", { name: "Check" }).click();
+    await dialog.getByText("Refused: download photos/gifts/").waitFor();
+    await inspect("check-folder");
+    await dialog.getByLabel("File or folder").fill("photos/other");
+    await dialog.getByText("Refused").waitFor({ state: "detached" });
     await dialog.getByRole("button", { name: "Close" }).click();
   });
 

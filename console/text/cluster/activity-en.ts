@@ -10,7 +10,7 @@ export const activityEn = {
   total: (amount: string) => `${amount} in total`,
   peak: (amount: string) => `up to ${amount} a minute`,
   failures: "Recent failures",
-  help: "Similar failures share a row, which shows the latest. A node forgets its failures when it restarts.",
+  help: "Similar failures share a row, which shows the latest. A search for a request ID finds the others. A node forgets its failures when it restarts.",
   search: "Search failures",
   none: "No recent failures.",
   noMatch: "No failure matches the search.",

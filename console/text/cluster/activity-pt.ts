@@ -11,7 +11,7 @@ export const activityPt: typeof activityEn = {
   total: (amount) => `${amount} no total`,
   peak: (amount) => `até ${amount} por minuto`,
   failures: "Falhas recentes",
-  help: "Falhas semelhantes ocupam uma só linha, que mostra a última. Um nó esquece suas falhas ao reiniciar.",
+  help: "Falhas semelhantes ocupam uma só linha, que mostra a última. A busca pelo ID da requisição encontra as outras. Um nó esquece suas falhas ao reiniciar.",
   search: "Buscar falhas",
   none: "Nenhuma falha recente.",
   noMatch: "Nenhuma falha corresponde à busca.",
