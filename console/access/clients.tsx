@@ -6,7 +6,6 @@ import type { ClientEntry, OperatorClient } from "../../client/index.ts";
 import { ActionTable } from "../components/action-table.tsx";
 import { useAction, useQuery } from "../components/async-hooks.ts";
 import { Button } from "../components/button.tsx";
-import { Confirm } from "../components/dialog.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
 import { bytes, count } from "../format.ts";
 import { usedQuota } from "../state/access/quota.ts";
@@ -14,6 +13,7 @@ import { text } from "../text/text.ts";
 import { AddClient } from "./add-client.tsx";
 import { lastUseText } from "./last-use.ts";
 import { QuotaDialog } from "./quota-dialog.tsx";
+import { RemoveClientDialog } from "./remove-client-dialog.tsx";
 
 const maxShown = 500;
 
@@ -23,7 +23,6 @@ export function Clients({ operator, isOpen }: { readonly operator: OperatorClien
   const [changes, setChanges] = useState(0);
   const [toRemove, setToRemove] = useState<ClientEntry>();
   const [toLimit, setToLimit] = useState<ClientEntry>();
-  const [remainingFiles, setRemainingFiles] = useState<number>();
   const { error: actionError, run } = useAction();
   const { data: clients, error } = useQuery(String(changes), async (signal) => {
     const found: ClientEntry[] = [];
@@ -36,14 +35,12 @@ export function Clients({ operator, isOpen }: { readonly operator: OperatorClien
       await operator.editClient(client.clientId, { disabled: !client.disabled });
       reload();
     });
-  const remove = async ({ clientId }: ClientEntry) => {
-    for (let isRemoved = false; !isRemoved;) {
-      const { removed, files } = await operator.removeClient(clientId);
-      isRemoved = removed;
-      setRemainingFiles(files);
-    }
-    reload();
-  };
+  // The list may be hours old, and a dialog must show what the client holds now.
+  const start = (open: (client: ClientEntry) => void, { clientId }: ClientEntry) =>
+    void run(async () => {
+      open(await operator.client(clientId));
+      reload();
+    });
   return (
     <details open={isOpen}>
       <summary>
@@ -63,9 +60,9 @@ export function Clients({ operator, isOpen }: { readonly operator: OperatorClien
             <ClientRow
               key={client.clientId}
               client={client}
-              onEditQuota={() => setToLimit(client)}
+              onEditQuota={() => start(setToLimit, client)}
               onToggleDisabled={() => void toggleDisabled(client)}
-              onRemove={() => setToRemove(client)}
+              onRemove={() => start(setToRemove, client)}
             />
           ))}
         </ActionTable>
@@ -83,19 +80,15 @@ export function Clients({ operator, isOpen }: { readonly operator: OperatorClien
         />
       )}
       {toRemove !== undefined && (
-        <Confirm
-          title={strings.removeClient(nameOf(toRemove))}
-          detail={strings.removeClientDetail(toRemove.files, toRemove.bytes)}
-          action={strings.remove}
-          isDestructive
+        <RemoveClientDialog
+          operator={operator}
+          client={toRemove}
+          name={nameOf(toRemove)}
           onClose={() => {
             setToRemove(undefined);
-            setRemainingFiles(undefined);
+            reload();
           }}
-          onConfirm={() => remove(toRemove)}
-        >
-          {remainingFiles !== undefined && <p role="status">{strings.removing(remainingFiles)}</p>}
-        </Confirm>
+        />
       )}
     </details>
   );

@@ -5,10 +5,11 @@ import { spaceParts } from "../../client/display/space.ts";
 import type { DepositoClient, FolderSpace, PageRequest, SpaceReport } from "../../client/index.ts";
 import { BackupSummary } from "../backup/backup-status.tsx";
 import { ActionTable } from "../components/action-table.tsx";
-import { useAction, useQuery } from "../components/async-hooks.ts";
+import { useAction } from "../components/async-hooks.ts";
 import { Button } from "../components/button.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
 import { PagedList } from "../components/paged-list.tsx";
+import { usePolled } from "../components/use-polled.ts";
 import { ChooseFolderDialog } from "../files/actions/choose-folder-dialog.tsx";
 import { NewFolderDialog } from "../files/actions/new-folder-dialog.tsx";
 import { bytes, list } from "../format.ts";
@@ -90,11 +91,17 @@ function BucketTable({ page: { entries: rows, isWhole, hasNone }, onOpen, onFree
   const { columns } = strings;
   const names = isWhole ? [""] : rows.flatMap(({ folder }) => folder || []).toSorted();
   const key = JSON.stringify(names);
-  const settings = useQuery(key, async (signal) =>
-    names.length === 0 ? undefined : await readSettings(names, signal),
+  // Polled like the rows, or a bucket that was published elsewhere would stay "private" beside current figures.
+  const settings = usePolled(
+    async (signal) => {
+      if (names.length > 0) await readSettings(names, signal);
+      return key;
+    },
+    undefined,
+    key,
   );
   // Until then, a public bucket would be shown as private.
-  if (settings.key !== key) return <p class="loading">{loading}</p>;
+  if (settings.data !== key && settings.error === undefined) return <p class="loading">{loading}</p>;
   return (
     <>
       <ErrorMessage error={settings.error} />

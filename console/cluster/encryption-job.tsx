@@ -34,6 +34,11 @@ export function EncryptionJob({ operator }: { readonly operator: OperatorClient 
     setHasRun(true);
     reload();
   };
+  // An idle job's count is not polled, and may be hours old.
+  const ask = () => {
+    reload();
+    setAsking(true);
+  };
   const summary =
     plain && (left === 0 ? strings.plain.none : strings.plain.some(plain.files, plain.versions, bytes(plain.bytes)));
   // After a start, the previous result says that the job is idle until the files are counted again.
@@ -56,17 +61,18 @@ export function EncryptionJob({ operator }: { readonly operator: OperatorClient 
         </>
       )}
       {isIdle && hasRun && <p>{strings.plain.backUpAfterStop}</p>}
-      {isIdle && left > 0 && <Button onClick={() => setAsking(true)}>{strings.start}</Button>}
+      {isIdle && left > 0 && <Button onClick={ask}>{strings.start}</Button>}
       {isAsking && (
         <Confirm
           title={strings.plain.confirmStart}
           detail={strings.startDetail}
           action={strings.start}
           isDestructive
+          isReady={!isLoading}
           onClose={() => setAsking(false)}
           onConfirm={() => setRunning(true)}
         >
-          <p>{summary}</p>
+          <p>{isLoading ? strings.counting : summary}</p>
         </Confirm>
       )}
     </>

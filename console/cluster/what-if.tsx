@@ -7,10 +7,11 @@ import { useState } from "preact/hooks";
 import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
 import type { ClusterStatusJson, WhatIfJson } from "../../client/index.ts";
 import { TableHead } from "../components/action-table.tsx";
-import { useQuery } from "../components/async-hooks.ts";
 import { ErrorMessage } from "../components/error-message.tsx";
 import { Choice } from "../components/form-fields.tsx";
+import { usePolled } from "../components/use-polled.ts";
 import { count } from "../format.ts";
+import { connection } from "../state/cluster.ts";
 import { filesLink } from "../state/route.ts";
 import { statusClient } from "../state/session.ts";
 import { text } from "../text/text.ts";
@@ -27,9 +28,22 @@ export function WhatIf({ status: { nodes, remotes = [] } }: { readonly status: C
   const off = [...nodes.map(({ id }) => id), ...remoteChoices.flatMap(({ ids }) => ids)].filter((id) =>
     selected.includes(id),
   );
-  const { data, error, key } = useQuery(off.join(), async (signal) =>
-    off.length === 0 ? undefined : await statusClient.value?.whatIf(off, { signal }),
+  // Somebody stops a node on this answer. So it goes as soon as a node's state changes, and does not wait for a poll.
+  const question = JSON.stringify([
+    off,
+    connection.value,
+    nodes.map(({ id, state, condition, membership }) => [id, state, condition, membership]),
+    remotes.map(({ name, state }) => [name, state]),
+  ]);
+  const { data, error } = usePolled(
+    async (signal) => ({
+      question,
+      result: off.length === 0 ? undefined : await statusClient.value?.whatIf(off, { signal }),
+    }),
+    () => off.length > 0,
+    question,
   );
+  const result = error === undefined && data?.question === question ? data.result : undefined;
   const areOff = (ids: readonly string[]) => ids.every((id) => off.includes(id));
   const toggle = (ids: readonly string[]) =>
     setSelected(areOff(ids) ? off.filter((id) => !ids.includes(id)) : [...off, ...ids]);
@@ -53,7 +67,8 @@ export function WhatIf({ status: { nodes, remotes = [] } }: { readonly status: C
       </fieldset>
       <ErrorMessage error={error} />
       <div role="status">
-        {off.length > 0 && key === off.join() && data !== undefined && <WhatIfResult result={data} />}
+        {result !== undefined && <WhatIfResult result={result} />}
+        {result === undefined && off.length > 0 && error === undefined && <p class="dim">{text.value.loading}</p>}
       </div>
     </details>
   );

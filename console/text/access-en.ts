@@ -96,7 +96,9 @@ export const accessEn = {
   enable: "Enable",
   removeClient: (name: string) => `Remove client ${name}?`,
   removeClientDetail: (files: number, size: number) =>
-    `This permanently deletes the client, its keys and ${files === 1 ? "1 file" : `${count(files)} files`} (${bytes(size)}).`,
+    `This permanently deletes the client, its keys and ${files === 1 ? "1 file" : `${count(files)} files`} (${bytes(size)}). Its trash and S3 versions are deleted too.`,
+  clientHasGrown:
+    "Nothing was removed, because the client has stored more since this dialog opened. Check the new figures above. If they keep growing, disable the client first.",
   removing: (remaining: number) => `Files remaining: ${count(remaining)}`,
 
   quota: {

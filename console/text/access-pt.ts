@@ -99,7 +99,9 @@ export const accessPt: AccessText = {
   enable: "Ativar",
   removeClient: (name) => `Remover o cliente ${name}?`,
   removeClientDetail: (files, size) =>
-    `Isso exclui permanentemente o cliente, suas chaves e ${files === 1 ? "1 arquivo" : `${count(files)} arquivos`} (${bytes(size)}).`,
+    `Isso exclui permanentemente o cliente, suas chaves e ${files === 1 ? "1 arquivo" : `${count(files)} arquivos`} (${bytes(size)}). A lixeira e as versões do S3 também são excluídas.`,
+  clientHasGrown:
+    "Nada foi removido, porque o cliente armazenou mais desde que esta janela foi aberta. Confira os novos números acima. Se continuarem a crescer, desative o cliente primeiro.",
   removing: (left) => `Arquivos restantes: ${count(left)}`,
 
   quota: {

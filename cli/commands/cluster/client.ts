@@ -1,6 +1,7 @@
 /** `deposito client add|ls|new-secret|set|remove`: lets an operator manage the cluster's clients (accounts). */
 
 import type { Command } from "commander";
+import { hasGrown } from "../../../client/base/client-usage.ts";
 import { timeText } from "../../../client/display/format.ts";
 import { sizeText } from "../../../client/display/sizes.ts";
 import type { ClientEdit, ClientEntry, ClientRemoval } from "../../../client/index.ts";
@@ -112,10 +113,8 @@ async function add(session: Session, label: string | undefined, { quota }: AddOp
 async function remove(session: Session, id: string): Promise<void> {
   const { output, signal } = session;
   const operator = session.operator();
-  const client = await operator.client(id, { signal });
+  const client = await confirmRemoval(session, await operator.client(id, { signal }));
   const { clientId, label, files, bytes } = client;
-  const name = label === null ? clientId : `${clientId} (${label})`;
-  await requireConsent(session, [output.texts.clientRemoval(name, files, sizeText(bytes, output.texts.locale))]);
   const progress = await output.openProgress(1, undefined);
   const transfer = progress.start(id);
   let remaining: ClientRemoval;
@@ -124,6 +123,17 @@ async function remove(session: Session, id: string): Promise<void> {
     transfer.update(client.files - remaining.files, client.files);
   } while (!remaining.removed);
   output.result({ clientId, label, files, bytes, removed: true }, `${output.texts.outcomes.removed}  ${clientId}`);
+}
+
+/** Asks again if the client has stored more while the question was open. */
+async function confirmRemoval(session: Session, shown: ClientEntry): Promise<ClientEntry> {
+  const { output, signal } = session;
+  const { clientId, label, files, bytes } = shown;
+  const name = label === null ? clientId : `${clientId} (${label})`;
+  await requireConsent(session, [output.texts.clientRemoval(name, files, sizeText(bytes, output.texts.locale))]);
+  if (session.isForced) return shown;
+  const now = await session.operator().client(clientId, { signal });
+  return hasGrown(shown, now) ? await confirmRemoval(session, now) : now;
 }
 
 function editOf({ label, quota, disable, enable }: SetOptions): ClientEdit {
