@@ -34,6 +34,12 @@ export const bucket = z
       description:
         "The stored totals; `files` and `bytes` are the current files. Omitted if the key may not list all of the bucket, or until an upgraded cluster has counted its files",
     }),
+    quotaBytes: z
+      .int()
+      .positive()
+      .nullable()
+      .optional()
+      .meta({ description: "The bucket's quota, or null. Omitted like `usage`" }),
     backup: backupStatus.optional().meta({ description: "Omitted like `usage`, or if the bucket was not counted" }),
   })
   .meta({ id: "Bucket" });

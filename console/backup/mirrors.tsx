@@ -14,6 +14,7 @@ import { untilText } from "./backup-status.tsx";
 import { AddMirrorDialog, PromoteMirrorDialog, RemoveMirrorDialog } from "./mirror-dialogs.tsx";
 import { mirrorNeedsAttention, mirrorStateText } from "./mirror-state.ts";
 import { backupName } from "./set-up-backup.tsx";
+import { StoreName, useAddresses } from "./store-name.tsx";
 
 const dialogs = { promote: PromoteMirrorDialog, remove: RemoveMirrorDialog };
 const groups = [["promote"], ["remove"]] as const;
@@ -21,6 +22,10 @@ const groups = [["promote"], ["remove"]] as const;
 export function Mirrors({ status }: { readonly status: ClusterStatusJson }) {
   const { mirrors = [] } = status;
   const [isAdding, setAdding] = useState(false);
+  const addresses = useAddresses(
+    "mirrors",
+    mirrors.map(({ name }) => name),
+  );
   const strings = text.value.mirrors;
   const api = operator.value;
   if (api === undefined || backupName.value === undefined) return null;
@@ -40,7 +45,13 @@ export function Mirrors({ status }: { readonly status: ClusterStatusJson }) {
       {mirrors.length > 0 && (
         <ActionTable label={strings.title} titles={Object.values(strings.columns)}>
           {mirrors.map((mirror) => (
-            <MirrorRow key={mirror.name} api={api} mirror={mirror} status={status} />
+            <MirrorRow
+              key={mirror.name}
+              api={api}
+              mirror={mirror}
+              address={addresses.get(mirror.name)}
+              status={status}
+            />
           ))}
         </ActionTable>
       )}
@@ -52,18 +63,17 @@ export function Mirrors({ status }: { readonly status: ClusterStatusJson }) {
 interface RowProps {
   readonly api: OperatorClient;
   readonly mirror: MirrorStatusJson;
+  readonly address: string | undefined;
   readonly status: ClusterStatusJson;
 }
 
-function MirrorRow({ api, mirror, status }: RowProps) {
+function MirrorRow({ api, mirror, address, status }: RowProps) {
   const strings = text.value.mirrors;
   const { columns, actions } = strings;
   const { name, state, until, missingFiles, lastError } = mirror;
   return (
     <tr class={`node ${mirrorNeedsAttention(status, name) ? "down" : state === "up" ? "up" : "unknown"}`}>
-      <th scope="row">
-        <strong>{name}</strong>
-      </th>
+      <StoreName name={name} address={address} />
       <td class="node-condition">
         <span>{mirrorStateText(mirror)}</span>
       </td>

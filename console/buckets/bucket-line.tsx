@@ -1,7 +1,7 @@
 /** One row of the Buckets page. */
 
 import { spaceKinds } from "../../client/display/space.ts";
-import type { FolderSpace } from "../../client/index.ts";
+import type { Bucket, FolderSpace } from "../../client/index.ts";
 import { BackupState } from "../backup/backup-status.tsx";
 import { Button } from "../components/button.tsx";
 import { bytes } from "../format.ts";
@@ -38,6 +38,7 @@ export function BucketLine({ row, largestBytes, onOpen, onFree }: LineProps) {
             {strings.space.current} {bytes(bucket.usage.bytes)}
           </small>
         )}
+        {bucket !== undefined && <Quota bucket={bucket} />}
       </td>
       <td>{folder !== "" && describePublic(folder)}</td>
       <td>{bucket !== undefined && <BackupState backup={bucket.backup} />}</td>
@@ -55,6 +56,14 @@ export function BucketLine({ row, largestBytes, onOpen, onFree }: LineProps) {
       </td>
     </tr>
   );
+}
+
+function Quota({ bucket: { quotaBytes, usage } }: { readonly bucket: Bucket }) {
+  if (!quotaBytes || usage === undefined) return null;
+  const { title, used } = text.value.access.quota;
+  const fraction = (usage.bytes + usage.s3Versions.bytes) / quotaBytes;
+  const line = `${title}: ${used(quotaBytes, fraction)}`;
+  return <small>{fraction >= 1 ? <em>{line}</em> : line}</small>;
 }
 
 function SpaceBar({ space, largestBytes }: { readonly space: FolderSpace; readonly largestBytes: number }) {

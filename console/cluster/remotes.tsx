@@ -6,6 +6,7 @@ import { statusSizeText, usedText } from "../../client/display/sizes.ts";
 import type { ClusterStatusJson, RemoteStatusJson } from "../../client/index.ts";
 import { BackupActions } from "../backup/backup-actions.tsx";
 import { RecoveryKeyButton } from "../backup/set-up-backup.tsx";
+import { StoreName, useAddresses } from "../backup/store-name.tsx";
 import { TableHead } from "../components/action-table.tsx";
 import { ago, count } from "../format.ts";
 import { locale } from "../state/preferences.ts";
@@ -15,6 +16,10 @@ import { Cell } from "./node-row.tsx";
 
 export function Remotes({ status }: { readonly status: ClusterStatusJson }) {
   const { remotes = [] } = status;
+  const addresses = useAddresses(
+    "remotes",
+    remotes.map(({ name }) => name),
+  );
   if (remotes.length === 0) return null;
   const { title, columns } = text.value.remoteStatus;
   return (
@@ -27,7 +32,7 @@ export function Remotes({ status }: { readonly status: ClusterStatusJson }) {
         <TableHead titles={Object.values(columns)} hasActions={operator.value !== undefined} />
         <tbody>
           {remotes.map((remote) => (
-            <RemoteRow key={remote.name} remote={remote} status={status} />
+            <RemoteRow key={remote.name} remote={remote} address={addresses.get(remote.name)} status={status} />
           ))}
         </tbody>
       </table>
@@ -35,7 +40,13 @@ export function Remotes({ status }: { readonly status: ClusterStatusJson }) {
   );
 }
 
-function RemoteRow({ remote, status }: { readonly remote: RemoteStatusJson; readonly status: ClusterStatusJson }) {
+interface RowProps {
+  readonly remote: RemoteStatusJson;
+  readonly address: string | undefined;
+  readonly status: ClusterStatusJson;
+}
+
+function RemoteRow({ remote, address, status }: RowProps) {
   const labels = text.value.remoteStatus;
   const { columns } = labels;
   const { name, state, draining, backlog, damaged, lastBackupAt, lastError } = remote;
@@ -46,9 +57,7 @@ function RemoteRow({ remote, status }: { readonly remote: RemoteStatusJson; read
   ];
   return (
     <tr class={`node ${condition}`} data-remote={name}>
-      <th scope="row">
-        <strong>{name}</strong>
-      </th>
+      <StoreName name={name} address={address} />
       <td class="node-condition">
         <span>{remoteStateText(remote, labels, status)}</span>
       </td>

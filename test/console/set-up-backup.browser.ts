@@ -154,6 +154,11 @@ test("Console: it manages mirrors, shows the protection, and removes the backup 
     await button("Close").click();
     await summary.getByText(/^Mirror offsite: up, backed up until \d/).waitFor();
     await row.getByText(/\d\d:\d\d:\d\d/).waitFor();
+    await row.getByText(addressOf("second"), { exact: true }).waitFor();
+    await page.getByRole("table", { name: "Remotes" }).getByText(addressOf("first"), { exact: true }).waitFor();
+    assert.ok(!(await page.content()).includes(root.secret));
+    await row.scrollIntoViewIfNeeded();
+    await look("addresses");
     await user.choose("Actions for offsite", "Make it the backup");
     await dialog.getByText("deposito remote promote offsite").waitFor();
     await button("Close").click();

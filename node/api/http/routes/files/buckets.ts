@@ -240,7 +240,7 @@ function bucketJson(service: Service, grant: Grant, { name, createdAt }: ListedB
     name,
     createdAt: isoTime(createdAt),
     trashDays: restorableMsOf(rules) / dayMs,
-    ...(usage && { usage }),
+    ...(usage && { usage, quotaBytes: service.buckets.settings(grant, folder).quotaBytes ?? null }),
     ...backupField(service.backupStatus(grant, folder)),
   };
 }
