@@ -7,6 +7,7 @@ import { allows, presetActions } from "../../client/base/rights.ts";
 import type { CreatedKey, DepositoClient, KeyRequest } from "../../client/index.ts";
 import { Confirm } from "../components/dialog.tsx";
 import { Choice, Field, fieldValue, Select } from "../components/form-fields.tsx";
+import { confirmMissingBuckets } from "../state/access/missing-buckets.ts";
 import { hasFullAccess } from "../state/access/own-key.ts";
 import { type Program, programSettings, programs } from "../state/access/program-settings.ts";
 import { foldersOf, keyRightsOf, type RightRow, rowsOf } from "../state/access/rights-draft.ts";
@@ -44,6 +45,10 @@ export function CreateKeyDialog({ client, onClose, onCreated }: CreateKeyDialogP
   const { rights, denied } = foldersOf(rows);
   const writesAll = hasFullAccess.value && allows(rights, "delete", "") && denied.length === 0;
   const canBeAdmin = writesAll && days === "";
+  const create = async (form: HTMLFormElement) => {
+    await confirmMissingBuckets(client, rows);
+    onCreated(await client.addKey(readKeyForm(form, rows)));
+  };
   return (
     <Confirm
       title={strings.create}
@@ -51,7 +56,7 @@ export function CreateKeyDialog({ client, onClose, onCreated }: CreateKeyDialogP
       action={strings.create}
       isReady={rows.some(({ actions }) => actions.length > 0)}
       onClose={onClose}
-      onConfirm={async (form) => onCreated(await client.addKey(readKeyForm(form, rows)))}
+      onConfirm={create}
     >
       <Field
         label={strings.label}

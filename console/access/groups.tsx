@@ -12,6 +12,7 @@ import { Confirm } from "../components/dialog.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
 import { Choice, Field, fieldValue } from "../components/form-fields.tsx";
 import { PagedList } from "../components/paged-list.tsx";
+import { confirmMissingBuckets } from "../state/access/missing-buckets.ts";
 import { foldersOf, rowsOfFolders, withNewRow } from "../state/access/rights-draft.ts";
 import { folderPolicyOf, readGroupPolicies, saveGroup, without } from "../state/access/save-policy.ts";
 import { text } from "../text/text.ts";
@@ -168,7 +169,10 @@ function GroupDialog({ client, group, policies, onClose, onSaved }: GroupDialogP
       action={group === undefined ? strings.add : access.users.save}
       onClose={onClose}
       messageOf={policyMessageOf}
-      onConfirm={(form) => save(form).finally(onSaved)}
+      onConfirm={async (form) => {
+        await confirmMissingBuckets(client, rows);
+        await save(form).finally(onSaved);
+      }}
     >
       {group === undefined && (
         <Field label={access.label} name="name" required maxLength={128} spellcheck={false} autocapitalize="none" />

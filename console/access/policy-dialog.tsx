@@ -9,6 +9,7 @@ import { Button } from "../components/button.tsx";
 import { Confirm } from "../components/dialog.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
 import { Field } from "../components/form-fields.tsx";
+import { confirmMissingBuckets } from "../state/access/missing-buckets.ts";
 import { foldersOf, foldersToSend, type RightRow, rowsOfFolders, withNewRow } from "../state/access/rights-draft.ts";
 import { isEmpty, requireUnchanged } from "../state/access/save-policy.ts";
 import { text } from "../text/text.ts";
@@ -41,6 +42,7 @@ export function PolicyDialog({
   const { preview, error, isValid } = usePreview(client, name === "" || isBlank ? undefined : { name, ...draft });
   const isTaken = policy === undefined && typeof preview?.current === "string";
   const save = async () => {
+    if (typeof content !== "string") await confirmMissingBuckets(client, content);
     await requireUnchanged(client, { name, ...draft }, policy?.document ?? null);
     await client.policies.set(name, draft);
     onSaved(name);

@@ -9,6 +9,7 @@ import { Button } from "../components/button.tsx";
 import { Confirm } from "../components/dialog.tsx";
 import { Field, fieldValue } from "../components/form-fields.tsx";
 import { generatePassword } from "../state/access/generate-password.ts";
+import { confirmMissingBuckets } from "../state/access/missing-buckets.ts";
 import { foldersOf, rowsOfFolders, withNewRow } from "../state/access/rights-draft.ts";
 import { denialPolicyOf, saveUser } from "../state/access/save-policy.ts";
 import { baseUrl } from "../state/base-url.ts";
@@ -38,6 +39,7 @@ export function AddUserDialog({ client, onClose, onSaved }: DialogProps<UserCred
     const credentials = { name: fieldValue(form, "name"), password: fieldValue(form, "password") };
     const { rights, denied } = foldersOf(rows);
     const chosen = { user: credentials.name, existing: undefined, denied, policies: chosenNames(form, "policy") };
+    await confirmMissingBuckets(client, rows);
     await saveUser(client, chosen, async (policies) => {
       await client.addUser({ ...credentials, rights: rightsToSend(rights), policies });
     });
@@ -74,6 +76,7 @@ export function EditRightsDialog({ client, user, policies: all, onClose, onSaved
     });
   };
   const save = async (form: HTMLFormElement) => {
+    await confirmMissingBuckets(client, rows);
     await saveUser(client, { user: user.name, existing, denied, policies: chosenNames(form, "policy") }, send);
     onSaved();
   };

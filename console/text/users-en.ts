@@ -20,6 +20,8 @@ export const usersEn = {
   rightsHelp: "A folder includes its subfolders. Enter / for all files.",
   addFolder: "Add folder",
   removeRow: (position: number) => `Remove row ${position}`,
+  noSuchBucket: (bucket: string) =>
+    `There is no bucket named ${bucket}. Is it misspelled? If you go ahead, its row applies to whatever gets this name later.`,
   editRights: "Edit rights",
   rightsOf: (name: string) => `Rights of ${name}`,
   editDetail: "Changes apply at once, also where the user is signed in.",
@@ -49,7 +51,7 @@ export const usersEn = {
   check: {
     open: "Check access",
     title: (name: string) => `What can ${name} do?`,
-    help: "The answer names the right or statement that decides. A folder ends in /.",
+    help: "The answer names the right or statement that decides. Enter / for all files.",
     other: "another S3 action",
     s3Action: "Name in S3",
     action: "Action",

@@ -21,6 +21,8 @@ export const usersPt: typeof usersEn = {
   rightsHelp: "Uma pasta inclui suas subpastas. Digite / para todos os arquivos.",
   addFolder: "Adicionar pasta",
   removeRow: (position) => `Remover a linha ${position}`,
+  noSuchBucket: (bucket) =>
+    `Não existe um bucket chamado ${bucket}. O nome está certo? Se você continuar, a linha dele valerá para o que receber esse nome depois.`,
   editRights: "Editar direitos",
   rightsOf: (name) => `Direitos de ${name}`,
   editDetail: "As alterações valem imediatamente, inclusive nas sessões abertas do usuário.",
@@ -50,7 +52,7 @@ export const usersPt: typeof usersEn = {
   check: {
     open: "Verificar acesso",
     title: (name) => `O que ${name} pode fazer?`,
-    help: "A resposta indica o direito ou a declaração que decide. Uma pasta termina em /.",
+    help: "A resposta indica o direito ou a declaração que decide. Digite / para todos os arquivos.",
     other: "outra ação do S3",
     s3Action: "Nome no S3",
     action: "Ação",

@@ -48,7 +48,7 @@ test("Console: a client creates and removes a key, and an operator removes a cli
     const dialog = page.getByRole("dialog");
     await dialog.getByLabel("Name").fill("taken");
     await visitor.screenshot("create-key");
-    await dialog.getByLabel("Folder").fill("old");
+    await dialog.getByLabel("Folder").fill("photos/old");
     await dialog.getByRole("button", { name: "Create key" }).click();
     await dialog.getByRole("alert").getByText("taken").first().waitFor();
     await visitor.assertAccessible();

@@ -63,6 +63,7 @@ test("Console: an operator sets a quota and invites a machine, and a new key com
   });
 
   await t.test("a new key comes with the commands for each S3 program", async () => {
+    await client.put("My photos/one.jpg", "x");
     const user = await ConsoleUser.open(browser, api, {}, "/console#/access");
     await user.signInAsClient(credentials);
     const created = user.page.getByRole("dialog");

@@ -12,6 +12,7 @@ test("Console: the owner manages users, who see only what they may use", async (
   await server.start();
   const api = server.client();
   for (const name of ["photos/2026/one.txt", "taxes/return.txt"]) await api.put(name, "text");
+  await api.createBucket("inbox");
   const owner = await ConsoleUser.open(browser, server.apiUrl, {}, "/console#/access");
   await owner.signInAsClient({ clientId: root.id, secret: root.secret });
   const { page } = owner;

@@ -51,6 +51,12 @@ export function rightsOf(rows: readonly RightRow[]): Right[] {
   });
 }
 
+/** The names of the buckets of the rows whose folder was typed in this form. */
+export function newBucketsOf(rows: readonly RightRow[]): string[] {
+  const typed = rows.filter(({ folder, saved }) => saved === undefined || folder !== folderText(saved.prefix));
+  return [...new Set(rightsOf(typed).flatMap(({ prefix }) => /^[^/]+(?=\/)/.exec(prefix) ?? []))];
+}
+
 export function rowsOfFolders({ rights, denied }: PolicyFolders = { rights: [], denied: [] }): readonly RightRow[] {
   return rowsOf([...rights, ...denied.map((prefix) => ({ prefix, actions: levelActions.none }))]);
 }
