@@ -310,7 +310,7 @@ describe("Archives read by other programs", () => {
       "import io, sys, zipfile; print(*zipfile.ZipFile(io.BytesIO(sys.stdin.buffer.read())).namelist(), sep='|')";
     assert.equal(
       String(execFileSync("python3", ["-c", list], { input })),
-      "..%5C..%5Cup|C%3A/absolute|..%20/up|12:30 .. fine\n",
+      "..%5C..%5Cup|C%3A/absolute|..%20/up|12%3A30 .. fine\n",
     );
   });
 });

@@ -1,7 +1,7 @@
 /** Streams many stored files to a client as one tar or zip archive, reading small files ahead. */
 
+import { archiveEntryOf } from "../../../../client/archive/entry.ts";
 import { sha256Keyword } from "../../../../client/tar/digests.ts";
-import { isFolder } from "../../../../client/tar/format.ts";
 import { DepositoError, hasCode } from "../../../base/errors.ts";
 import { unlessAborted } from "../../../base/flow/abort.ts";
 import type { FileName } from "../../../catalog/model/names.ts";
@@ -14,7 +14,6 @@ import type { Exchange } from "../../exchange.ts";
 import { disconnectIdle, securityHeaders, startResponse } from "../../response.ts";
 import type { RouteOptions } from "../route.ts";
 import type { ArchiveEntryInfo, ArchiveWriter } from "./archive-writer.ts";
-import { entryName } from "./entry-names.ts";
 
 /** Files up to this size are read ahead, `ArchiveResponse.readAhead` at a time. */
 const maxSmallFileBytes = 64 * 1024;
@@ -22,7 +21,6 @@ const maxSmallFileBytes = 64 * 1024;
 export const readAheadBytes = 2 * maxSmallFileBytes;
 /** Output is buffered until it reaches this size. */
 const flushBytes = 64 * 1024;
-const defaultMode = "0644";
 
 export interface ArchiveResponse {
   readonly names: Iterable<FileName> | AsyncIterable<FileName>;
@@ -153,19 +151,12 @@ export class ArchiveSender {
   }
 
   #entryInfoOf({ record }: Retrieval): ArchiveEntryInfo {
-    const { name, blob, attributes = {} } = record;
-    const { sourceModifiedAt: sourceTime, sourceMode = defaultMode } = attributes;
-    // Round the cluster's own timestamps down to seconds: the fraction is of no use, and would need an extra pax
-    // record.
-    const modifiedMs =
-      sourceTime === undefined ? Math.floor(modifiedAtOf(record) / 1000) * 1000 : Date.parse(sourceTime);
     const { prefixLength, isChecked } = this.#archive;
-    const sizeBytes = sizeOf(record);
+    const { blob, attributes: { sourceModifiedAt, sourceMode } = {} } = record;
+    const [name, sizeBytes] = [record.name.slice(prefixLength), sizeOf(record)];
     return {
-      name: isChecked ? name.slice(prefixLength) : entryName(name.slice(prefixLength), sizeBytes),
-      sizeBytes,
-      modifiedMs,
-      mode: modeOf(sourceMode, isFolder({ name, sizeBytes })),
+      ...archiveEntryOf({ name, sizeBytes, storedMs: modifiedAtOf(record), sourceModifiedAt, sourceMode }),
+      ...(isChecked && { name }),
       records: new Map(isChecked ? [[sha256Keyword, shownSha256(this.#options.service.clusterKeys, blob)]] : []),
     };
   }
@@ -207,15 +198,6 @@ export class ArchiveSender {
  * length. It is neither a valid tar header nor a valid end of a zip file.
  */
 const truncationMarker = Buffer.alloc(512, "This archive is not complete. ");
-
-/**
- * Keeps only the permission bits: any key that may add files can set `sourceMode`, and root would unpack a setuid file
- * as setuid root. A folder is made searchable for everyone who may read it, and writable for its owner.
- */
-function modeOf(sourceMode: string, isDirectory: boolean): number {
-  const mode = Number.parseInt(sourceMode, 8) & 0o777;
-  return isDirectory ? mode | 0o700 | ((mode & 0o044) >> 2) : mode;
-}
 
 function withName(error: unknown, name: FileName): unknown {
   if (!(error instanceof DepositoError)) return error;

@@ -1,17 +1,13 @@
 /**
  * The interface through which `ArchiveSender` writes an archive format, and its tar implementation. The zip
- * implementation is in `zip-writer.ts`.
+ * implementation is in `client/archive/`.
  */
 
+import type { ArchiveEntry } from "../../../../client/archive/entry.ts";
 import { paddingOf } from "../../../../client/tar/format.ts";
 import { tarEnd, tarHead } from "../../../../client/tar/write.ts";
 
-export interface ArchiveEntryInfo {
-  readonly name: string;
-  readonly sizeBytes: number;
-  readonly modifiedMs: number;
-  /** As for `chmod`. */
-  readonly mode: number;
+export interface ArchiveEntryInfo extends ArchiveEntry {
   /** Extra pax records. Included only on request, because other programs would warn about them. */
   readonly records: ReadonlyMap<string, string>;
 }

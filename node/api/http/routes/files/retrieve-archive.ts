@@ -1,6 +1,7 @@
 /** HTTP routes for bulk downloads: they stream many files, selected by prefix or by name, as one tar or zip archive. */
 
 import { create as contentDisposition } from "content-disposition";
+import { ZipWriter } from "../../../../../client/archive/zip-writer.ts";
 import { retrieveArchiveQuery, selectionQuery, selectionRequest } from "../../../../../client/wire/batch.ts";
 import { type FileName, parseFileName } from "../../../../catalog/model/names.ts";
 import type { Grant } from "../../../../service/request/grant.ts";
@@ -11,7 +12,6 @@ import { readAheadOf, reserveArchiveMemory } from "../../batch/archive-memory.ts
 import { type ArchiveResponse, ArchiveSender } from "../../batch/archive-sender.ts";
 import { TarWriter } from "../../batch/archive-writer.ts";
 import { parseOrRefuse } from "../../batch/item-refusals.ts";
-import { ZipWriter } from "../../batch/zip-writer.ts";
 import { clientRoute } from "../../declare-route.ts";
 import { setPartialHeader } from "../../json/partial-mark.ts";
 import type { Route, RouteDoc, RouteOptions } from "../../route.ts";
@@ -33,7 +33,7 @@ export function retrieveArchiveRoutes(options: RouteOptions): readonly Route[] {
       "Content-Type": mediaTypes[format],
       "Content-Disposition": contentDisposition(`${title.toWellFormed() || "files"}.${format}`),
     };
-    const writer = format === "zip" ? new ZipWriter() : new TarWriter();
+    const writer = format === "zip" ? new ZipWriter("utc") : new TarWriter();
     const readAhead = readAheadOf(exchange);
     await new ArchiveSender(options, exchange, grant, { ...archive, writer, headers, readAhead }).send();
   };

@@ -3,6 +3,7 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { mkdirSync, readFileSync, statSync, symlinkSync, utimesSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { beforeEach, describe, test } from "node:test";
+import { ZipNames } from "../../../../../client/archive/zip-names.ts";
 import { paddingOf } from "../../../../../client/tar/format.ts";
 import { tarEnd, tarHead } from "../../../../../client/tar/write.ts";
 import type { ArchiveEnd, DepositedLine } from "../../../../../client/wire/batch.ts";
@@ -384,7 +385,7 @@ describe("GET /v1/archive", () => {
           body: JSON.stringify({ names: [fullName], folder: `${folder}${prefix}` }),
         });
         const archive = Buffer.from(await response.arrayBuffer());
-        assert.ok(archive.includes(fullName), fullName);
+        assert.ok(archive.includes(format === "zip" ? new ZipNames().take(fullName) : fullName), fullName);
       }
     });
 
