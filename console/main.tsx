@@ -3,6 +3,7 @@
  * status or a guest's link, and renders the app.
  */
 
+import "./polyfills.ts";
 import "@fontsource-variable/ibm-plex-sans/wght.css";
 import "@fontsource/ibm-plex-mono/latin-400.css";
 import "./style/base.css";
@@ -26,10 +27,19 @@ import { followLink } from "./state/guest/link.ts";
 import { finishProviderSignIn } from "./state/provider-sign-in.ts";
 import { removeOldDownloads } from "./state/transfers/downloads.ts";
 
-if (guestLink === undefined) {
-  void finishProviderSignIn();
-  followCluster();
-  void removeOldDownloads();
-} else followLink();
-const root = document.getElementById("console");
-if (root !== null) render(guestLink === undefined ? <App /> : <GuestApp />, root);
+function start(root: HTMLElement): void {
+  if (guestLink === undefined) {
+    void finishProviderSignIn();
+    followCluster();
+    void removeOldDownloads();
+  } else followLink();
+  render(guestLink === undefined ? <App /> : <GuestApp />, root);
+}
+
+// index.html has checked what every page needs. The console's menus also need popovers, but a guest's page has no menu.
+const tooOld = document.getElementById("too-old") as HTMLElement;
+if (guestLink === undefined && !("showPopover" in HTMLElement.prototype)) tooOld.hidden = false;
+if (tooOld.hidden) {
+  tooOld.remove();
+  start(document.getElementById("console") as HTMLElement);
+}

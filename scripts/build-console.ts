@@ -24,13 +24,19 @@ const withIntegrity: Plugin = {
   transformIndexHtml: {
     order: "post",
     handler: (html, { bundle = {} }) =>
-      html.replaceAll(/<script [^>]*src="\.\/console\/([^"]+)"/g, (tag, name: string) => {
-        const script = bundle[name];
-        if (script?.type !== "chunk") throw new Error(`${name} is not a script of the page`);
-        return `${tag} integrity="sha256-${createHash("sha256").update(script.code).digest("base64")}"`;
-      }),
+      html
+        .replaceAll(/<script [^>]*src="\.\/console\/([^"]+)"/g, (tag, name: string) => {
+          const script = bundle[name];
+          if (script?.type !== "chunk") throw new Error(`${name} is not a script of the page`);
+          return `${tag} ${integrityOf(script.code)}`;
+        })
+        .replaceAll(/<script>(?=(.*?)<\/script>)/gs, (_, code: string) => `<script ${integrityOf(code)}>`),
   },
 };
+
+function integrityOf(code: string): string {
+  return `integrity="sha256-${createHash("sha256").update(code).digest("base64")}"`;
+}
 
 export const viteConfig: InlineConfig = {
   root: folder,
@@ -49,8 +55,8 @@ export const viteConfig: InlineConfig = {
     // In kB. The console is one script, because the content security policy names each script by its hash.
     chunkSizeWarningLimit: 750,
     modulePreload: { polyfill: false },
-    target: "es2024",
-    cssTarget: ["chrome123", "firefox121", "safari17.5"],
+    // The oldest browsers that index.html admits. The target lowers syntax and styles; polyfills.ts adds functions.
+    target: ["safari16.4", "chrome121", "firefox121"],
     // `npm start` builds the page in a fresh clone, where warnings about a busy machine would not help the user.
     rolldownOptions: { checks: { pluginTimings: false } },
   },
