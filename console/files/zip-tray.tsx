@@ -1,33 +1,73 @@
-/** Shows the progress or the failure of a ZIP download while no selection tray does. */
+/** Shows the progress of a zip download, its failure unless the selection's tray does, and what a saved zip lacks. */
 
 import { Button } from "../components/button.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
 import { percent } from "../format.ts";
 import { selectedEntries } from "../state/files/selection.ts";
+import { guestLink } from "../state/guest/credentials.ts";
 import { clearFailure, downloads, zipKey } from "../state/transfers/downloads.ts";
+import { type ZipGaps, type ZipRun, zipGaps, zipRun } from "../state/transfers/zip-download.ts";
 import { text } from "../text/text.ts";
 import { downloadKeyOf } from "./actions/commands.ts";
+import { NameList } from "./actions/name-list.tsx";
 
 export function ZipTray() {
   const state = downloads.value.get(zipKey);
+  if (state === undefined) return zipGaps.value === undefined ? null : <Gaps {...zipGaps.value} />;
+  if ("share" in state) return zipRun.value === undefined ? null : <Progress share={state.share} {...zipRun.value} />;
   const selected = selectedEntries.value;
-  if (state === undefined || (selected.length > 0 && downloadKeyOf(selected) === zipKey)) return null;
-  const { toolbar, file, close } = text.value;
+  if (selected.length > 0 && downloadKeyOf(selected) === zipKey) return null;
+  const { toolbar, close } = text.value;
   return (
-    <section class="tray" aria-label={toolbar.download}>
+    <section class="tray zip" aria-label={toolbar.download}>
       <header>
-        <h2>{"share" in state ? file.fetching(percent(state.share)) : toolbar.downloadFailed}</h2>
-        {"error" in state && (
-          <Button class="quiet" onClick={() => clearFailure(zipKey)}>
-            {close}
-          </Button>
-        )}
+        <h2>{toolbar.downloadFailed}</h2>
+        <Button class="quiet" onClick={() => clearFailure(zipKey)}>
+          {close}
+        </Button>
       </header>
-      {"share" in state ? (
-        <progress value={state.share} aria-label={toolbar.download} />
-      ) : (
-        <ErrorMessage error={state.error} />
-      )}
+      <ErrorMessage error={state.error} />
+    </section>
+  );
+}
+
+function Progress({ share, sizeBytes, isWaiting, cancel }: ZipRun & { readonly share: number }) {
+  const { toolbar, zip: strings, cancel: cancelLabel } = text.value;
+  return (
+    <section class="tray zip" aria-label={toolbar.download}>
+      <header>
+        <h2>{sizeBytes === undefined ? strings.preparing : strings.fetching(percent(share), sizeBytes)}</h2>
+        <Button class="quiet" onClick={cancel}>
+          {cancelLabel}
+        </Button>
+      </header>
+      <progress value={share} aria-label={toolbar.download} />
+      <p class="dim" role="status">
+        {isWaiting && strings.waiting}
+      </p>
+    </section>
+  );
+}
+
+function Gaps({ isPartial, leftOut }: ZipGaps) {
+  const { toolbar, zip: strings, close } = text.value;
+  return (
+    <section class="tray zip" aria-label={toolbar.download}>
+      <header>
+        <h2>{strings.incomplete}</h2>
+        <Button class="quiet" onClick={() => (zipGaps.value = undefined)}>
+          {close}
+        </Button>
+      </header>
+      <div class="problem" role="alert">
+        {isPartial && <p>{guestLink === undefined ? strings.partialRights : strings.partialLink}</p>}
+        {leftOut.length > 0 && (
+          <>
+            <p>{strings.leftOut(leftOut.length)}</p>
+            <NameList names={leftOut} />
+          </>
+        )}
+      </div>
     </section>
   );
 }

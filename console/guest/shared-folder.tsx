@@ -2,6 +2,7 @@
 
 import { useEffect, useLayoutEffect, useRef } from "preact/hooks";
 import type { OwnLinkJson } from "../../client/wire/folder-links.ts";
+import { useQuery } from "../components/async-hooks.ts";
 import { Breadcrumbs } from "../components/breadcrumbs.tsx";
 import { Button } from "../components/button.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
@@ -10,10 +11,11 @@ import { Viewer } from "../files/details/viewer.tsx";
 import { FileGrid } from "../files/grid/file-grid.tsx";
 import { ZipTray } from "../files/zip-tray.tsx";
 import { dayAndMinute } from "../format.ts";
-import { downloadFolder, isZipRunning } from "../state/files/folder-download.ts";
 import { followListing, type Listing, listing, listingError } from "../state/files/listing.ts";
 import { totalsOf } from "../state/files/totals.ts";
 import { filesLink, replaceRoute, route } from "../state/route.ts";
+import { client } from "../state/session.ts";
+import { downloadFolder, isZipRunning, totalsUnder } from "../state/transfers/zip-download.ts";
 import { text } from "../text/text.ts";
 
 export function SharedFolder({ link, title }: { readonly link: OwnLinkJson; readonly title: string }) {
@@ -21,6 +23,7 @@ export function SharedFolder({ link, title }: { readonly link: OwnLinkJson; read
   const { folder, file } = route.value.view === "files" ? route.value : { folder: link.folder, file: undefined };
   const shown = listing.value?.folder === folder ? listing.value : undefined;
   const closeViewer = useCloseViewer(folder, file);
+  const { isCounting, totals } = useTotals(shown);
   const { guest: strings, files } = text.value;
   return (
     <>
@@ -28,7 +31,7 @@ export function SharedFolder({ link, title }: { readonly link: OwnLinkJson; read
         <Breadcrumbs root={title || files.root} top={link.folder} folder={folder} link={filesLink} />
         <Button
           class="primary"
-          disabled={isZipRunning.value || !shown?.entries.length}
+          disabled={isZipRunning.value || isCounting || !shown?.entries.length}
           onClick={() => void downloadFolder(folder)}
         >
           <Icon name="download" />
@@ -36,7 +39,8 @@ export function SharedFolder({ link, title }: { readonly link: OwnLinkJson; read
         </Button>
       </div>
       <p class="link-facts dim">
-        {shown?.extent === "whole" && <Totals shown={shown} />}
+        {isCounting && <span>{strings.counting}</span>}
+        {totals !== undefined && totals.files > 0 && <span>{strings.totals(totals.files, totals.size)}</span>}
         <span>{strings.until(dayAndMinute(link.expiresAt))}</span>
       </p>
       <div class="trays">
@@ -48,9 +52,17 @@ export function SharedFolder({ link, title }: { readonly link: OwnLinkJson; read
   );
 }
 
-function Totals({ shown: { entries } }: { readonly shown: Listing }) {
-  const files = entries.filter(({ type }) => type === "file");
-  return files.length === 0 ? null : <span>{text.value.guest.totals(files.length, totalsOf(files).size)}</span>;
+/** Counts what *Download all* would fetch, with the subfolders, and counts again when the grid's files change. */
+function useTotals(shown: Listing | undefined) {
+  const folder = shown?.extent === "coming" ? undefined : shown?.folder;
+  const entries = shown?.entries ?? [];
+  const key = folder === undefined ? "" : `${entries.length} ${totalsOf(entries).size} ${folder}`;
+  const query = useQuery(key, async (signal) => {
+    const api = client.peek();
+    return api && folder !== undefined ? { folder, ...(await totalsUnder(api, folder, signal)) } : undefined;
+  });
+  const totals = query.data?.folder === folder ? query.data : undefined;
+  return { totals, isCounting: shown !== undefined && totals === undefined && (key === "" || query.key !== key) };
 }
 
 function Entries({ shown }: { readonly shown: Listing | undefined }) {

@@ -19,6 +19,7 @@ import { gridEn } from "./grid-en.ts";
 import { historyEn } from "./history-en.ts";
 import { guestEn } from "./links/guest-en.ts";
 import { folderLinksEn } from "./links/share-en.ts";
+import { zipEn } from "./links/zip-en.ts";
 import { rulesEn } from "./rules-en.ts";
 import { shellEn } from "./shell-en.ts";
 
@@ -126,6 +127,7 @@ export const en = {
   ...historyEn,
   ...gridEn,
   guest: guestEn,
+  zip: zipEn,
   problems: {
     unreachable: "This node is not responding.",
     digest: "The data was corrupted in transit. Try again.",

@@ -169,7 +169,6 @@ export const filesEn = {
     notKept: "There is no trash here, so these will be permanently deleted. This cannot be undone.",
     partlyKept: "Not all of these have a trash. Some or all files in the following will be permanently deleted:",
     maybeKept: "This can be undone only if the folder's rules keep deleted files.",
-    tooMany: (max: number) => `A ZIP download is limited to ${count(max)} files, unless you select a single folder.`,
     undo: "Undo",
     rename: "Rename",
     renameTitle: (name: string) => `Rename ${name}`,

@@ -174,8 +174,6 @@ export const filesPt: FilesText = {
       "Não há lixeira aqui, por isso estes itens serão excluídos permanentemente. Esta ação não pode ser desfeita.",
     partlyKept: "Nem todos têm lixeira. Alguns ou todos os arquivos destes itens serão excluídos permanentemente:",
     maybeKept: "Esta ação só pode ser desfeita se as regras da pasta mantiverem os arquivos excluídos.",
-    tooMany: (max) =>
-      `O download em ZIP é limitado a ${count(max)} arquivos, a menos que você selecione uma única pasta.`,
     undo: "Desfazer",
     rename: "Renomear",
     renameTitle: (name) => `Renomear ${name}`,

@@ -17,6 +17,7 @@ import { gridPt } from "./grid-pt.ts";
 import { historyPt } from "./history-pt.ts";
 import { guestPt } from "./links/guest-pt.ts";
 import { folderLinksPt } from "./links/share-pt.ts";
+import { zipPt } from "./links/zip-pt.ts";
 import { rulesPt } from "./rules-pt.ts";
 import { shellPt } from "./shell-pt.ts";
 
@@ -124,6 +125,7 @@ export const pt: Text = {
   ...historyPt,
   ...gridPt,
   guest: guestPt,
+  zip: zipPt,
   problems: {
     unreachable: "Este nó não está respondendo.",
     digest: "Os dados foram corrompidos na transferência. Tente novamente.",

@@ -13,11 +13,11 @@ import type { Entry } from "../../state/files/entries.ts";
 import { moveEntries, newNames, planRulesMove, warningsOf } from "../../state/files/move.ts";
 import { baseNameOf, parentOf } from "../../state/files/names.ts";
 import { mayAddTo, mayMoveAway, mayWithin } from "../../state/files/own-folders.ts";
-import { totalsOf } from "../../state/files/totals.ts";
 import { folder } from "../../state/route.ts";
 import { readSettings } from "../../state/rules/rules.ts";
 import { owner } from "../../state/session.ts";
-import { download, downloads, downloadZip, zipKey } from "../../state/transfers/downloads.ts";
+import { download, downloads, zipKey } from "../../state/transfers/downloads.ts";
+import { downloadZip } from "../../state/transfers/zip-download.ts";
 import type { Text } from "../../text/en.ts";
 
 /** The commands that ask before they act. `CommandDialog` shows their dialogs. */
@@ -107,7 +107,7 @@ const commands: readonly Command[] = [
       const key = downloadKeyOf(entries);
       const state = downloads.value.get(key);
       if (state !== undefined && "share" in state) return;
-      void (key === zipKey ? downloadZip(entries, folder.value ?? "", totalsOf(entries).size) : download(key));
+      void (key === zipKey ? downloadZip(entries, folder.value ?? "") : download(key));
     },
   },
   {

@@ -56,12 +56,7 @@ function SelectionBar({ entries }: { readonly entries: readonly Entry[] }) {
           ),
         )}
       </header>
-      {failed !== undefined && "error" in failed && (
-        <ErrorMessage
-          error={failed.error}
-          message={failed.error instanceof RangeError ? failed.error.message : undefined}
-        />
-      )}
+      {failed !== undefined && "error" in failed && <ErrorMessage error={failed.error} />}
     </section>
   );
 }

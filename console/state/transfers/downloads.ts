@@ -4,13 +4,10 @@
  */
 
 import { computed, effect, signal } from "@preact/signals";
+import { iterateChunks, toReadableStream } from "../../../client/base/source.ts";
 import type { DepositoClient, Retrieval } from "../../../client/index.ts";
-import { text } from "../../text/text.ts";
-import type { Entry } from "../files/entries.ts";
-import { PartialFolder } from "../files/partial-folder.ts";
 import { guestLink } from "../guest/credentials.ts";
 import { owner, transferClient } from "../session.ts";
-import { take } from "../take.ts";
 import { warnBeforeUnload } from "./warn-before-unload.ts";
 
 /** The fraction downloaded, from 0 to 1, or the error that ended the download. */
@@ -42,59 +39,13 @@ export async function download(name: string, version?: number): Promise<void> {
   });
 }
 
-/** The maximum number of names in one archive request. */
-const maxNames = 10_000;
-
-/**
- * Downloads entries of `folder` as one ZIP archive.
- * @throws {RangeError} if the selection has more than `maxNames` files and is not a single folder.
- */
-export async function downloadZip(entries: readonly Entry[], folder: string, sizeBytes: number): Promise<void> {
-  const [first] = entries;
-  const isWholeFolder = entries.length === 1 && first?.type === "folder";
-  const prefix = isWholeFolder ? first.name : folder;
-  const name = `${prefix.split("/").at(-2) ?? "files"}.zip`;
-  const signedIn = owner.value;
-  let partial: PartialFolder | undefined;
-  const onPartial = (hiding: string) => (partial ??= new PartialFolder(hiding));
-  await fetchAs(zipKey, async (api, signal, onBytes) => {
-    if (isWholeFolder && (await api.page({ prefix, limit: 1, signal })).isPartial === true) onPartial(prefix);
-    const selection = isWholeFolder ? { prefix } : { names: await collectNames(entries, api, onPartial), folder };
-    const stream = await api.archive({ ...selection, format: "zip", signal });
-    let bytes = 0;
-    const counted = new TransformStream<Uint8Array<ArrayBuffer>, Uint8Array<ArrayBuffer>>({
-      transform: (chunk, controller) => {
-        onBytes((bytes += chunk.length), sizeBytes);
-        controller.enqueue(chunk);
-      },
-    });
-    return { name, size: sizeBytes, stream: stream.pipeThrough(counted) };
-  });
-  if (partial !== undefined && owner.value === signedIn && !downloads.value.has(zipKey))
-    downloads.value = new Map(downloads.value).set(zipKey, { error: partial });
-}
-
 /** The key of the archive in `downloads`. No file has an empty name, and only one archive downloads at a time. */
 export const zipKey = "";
 
-async function collectNames(
-  entries: readonly Entry[],
-  api: DepositoClient,
-  onPartial: (folder: string) => void,
-): Promise<readonly string[]> {
-  const names: string[] = [];
-  for (const entry of entries) {
-    const options = { prefix: entry.name, onPartial: () => onPartial(entry.name) };
-    if (entry.type === "file") names.push(entry.name);
-    else for (const { name } of await take(api.list(options), maxNames + 1)) names.push(name);
-    if (names.length > maxNames) throw new RangeError(text.value.selection.tooMany(maxNames));
-  }
-  return names;
-}
-
 type Fetched = Pick<Retrieval, "name" | "size" | "stream">;
 
-async function fetchAs(
+/** Saves what `open` returns, and keeps its progress or its failure in `downloads`. */
+export async function fetchAs(
   key: string,
   open: (api: DepositoClient, signal: AbortSignal, onBytes: (bytes: number, total: number) => void) => Promise<Fetched>,
 ): Promise<void> {
@@ -153,13 +104,28 @@ const type = "application/octet-stream";
 
 async function readToBlob({ stream, size }: Fetched): Promise<Blob> {
   const directory = size > maxInMemoryBytes ? await privateDirectory() : undefined;
-  if (directory === undefined) return new Response(stream, { headers: { "content-type": type } }).blob();
+  if (directory === undefined) return await readInMemory(stream);
   const name = crypto.randomUUID();
   const handle = await directory.getFileHandle(name, { create: true });
   await stream.pipeTo(await handle.createWritable());
   setTimeout(() => void directory.removeEntry(name), cleanupDelayMs);
   const file = await handle.getFile();
   return file.slice(0, file.size, type);
+}
+
+/** Chromium replaces the error of a response's stream with "Failed to fetch", so this keeps the original. */
+function readInMemory(stream: Fetched["stream"]): Promise<Blob> {
+  const { promise: failure, reject } = Promise.withResolvers<never>();
+  async function* chunks() {
+    try {
+      yield* iterateChunks(stream);
+    } catch (error) {
+      reject(error);
+      throw error;
+    }
+  }
+  const response = new Response(toReadableStream(chunks()), { headers: { "content-type": type } });
+  return Promise.race([failure, response.blob()]);
 }
 
 /**

@@ -5,6 +5,7 @@ import { bytes, count, counted } from "../../format.ts";
 export const guestEn = {
   until: (time: string) => `This link works until ${time}`,
   totals: (files: number, size: number) => `${counted(files, "file")}, ${bytes(size)}`,
+  counting: "Counting the files…",
   downloadAll: "Download all",
   sendTo: "Send files to",
   yourName: "Your name (optional)",

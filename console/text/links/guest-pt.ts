@@ -6,6 +6,7 @@ import type { guestEn } from "./guest-en.ts";
 export const guestPt: typeof guestEn = {
   until: (time) => `Este link funciona até ${time}`,
   totals: (files, size) => `${counted(files, "arquivo")}, ${bytes(size)}`,
+  counting: "Contando os arquivos…",
   downloadAll: "Baixar tudo",
   sendTo: "Enviar arquivos para",
   yourName: "Seu nome (opcional)",
