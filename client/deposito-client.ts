@@ -95,7 +95,8 @@ export interface PageOptions extends FileFilter {
   readonly delimiter?: string | undefined;
   /**
    * List only names that contain this text after the prefix, ignoring case. A text with `*` also matches as a pattern
-   * for a whole file or folder name, such as `*.pdf`. A page may then be short or empty and still have a `next`.
+   * for a whole file or folder name, such as `*.pdf`. With a delimiter, a matching folder stands for those of its
+   * files whose own names do not match. A page may be short or empty and still have a `next`.
    */
   readonly search?: string | undefined;
   /**

@@ -576,7 +576,7 @@ const maxWords = 16;
 export const recordsQuery = listQuery.extend({
   search: z.string().min(1).optional().meta({
     description:
-      "Only names that contain this text after the prefix, ignoring case and accents. A text with `*` also matches as a pattern for a whole file or folder name, such as `*.pdf`. With a delimiter, `prefixes` lists the folders, at any depth, whose own name matches. A short or empty page may still have a `next`",
+      "Only names that contain this text after the prefix, ignoring case and accents. A text with `*` also matches as a pattern for a whole file or folder name, such as `*.pdf`. With a delimiter, `prefixes` lists the folders, at any depth, whose own name matches. Of what lies in such a folder, only the files and folders whose own name matches too are listed. A short or empty page may still have a `next`",
     example: "cat",
   }),
   words: z

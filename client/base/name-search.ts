@@ -14,6 +14,19 @@ export function nameMatcher(texts: readonly string[]): (name: string) => boolean
 }
 
 /**
+ * Returns a test of whether the name of one file or folder, without a `/`, matches any of `texts`. Undefined if none can,
+ * because every text has a `/`.
+ */
+export function segmentMatcher(texts: readonly string[]): ((segment: string) => boolean) | undefined {
+  const tests = texts.filter((text) => !text.includes("/")).map((text) => textMatcher(normalize(text)));
+  if (tests.length === 0) return undefined;
+  return (segment) => {
+    const normalized = normalize(segment);
+    return tests.some((matches) => matches(normalized));
+  };
+}
+
+/**
  * Returns a test of whether a whole file name under `prefix` matches the pattern, ignoring case and accents. The folders
  * in a name are left out, unless the pattern has a `/`. Then only `prefix` is.
  */

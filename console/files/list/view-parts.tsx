@@ -2,7 +2,7 @@
 
 import type { SortOrder } from "../../state/files/entries.ts";
 import { type Listing, rows, sortOrder } from "../../state/files/listing.ts";
-import { canSelect, selectedEntries, setSelection } from "../../state/files/selection.ts";
+import { canSelect, isEntrySelected, setSelection } from "../../state/files/selection.ts";
 import { text } from "../../text/text.ts";
 
 export interface ViewProps {
@@ -18,7 +18,7 @@ export function SelectAll() {
     <input
       type="checkbox"
       aria-label={text.value.selection.all}
-      checked={entries.length > 0 && selectedEntries.value.length === entries.length}
+      checked={entries.length > 0 && entries.every(isEntrySelected)}
       onChange={({ currentTarget }) => setSelection(entries, currentTarget.checked)}
     />
   );

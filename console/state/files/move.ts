@@ -19,7 +19,7 @@ import { totalsOf } from "./totals.ts";
 import type { TrashChoice } from "./trash-period.ts";
 
 /** Whether `folder` is one of these entries, or lies inside one. */
-function isWithin(entries: readonly Entry[], folder: string): boolean {
+export function isWithin(entries: readonly Entry[], folder: string): boolean {
   return entries.some(({ type, name }) => type === "folder" && folder.startsWith(name));
 }
 
@@ -47,7 +47,7 @@ export async function moveEntries(entries: readonly Entry[], folder: string, tra
 
 /** Returns the new name of each entry that a move into `folder` renames. */
 export function newNames(entries: readonly Entry[], folder: string): ReadonlyMap<string, string> {
-  const moving = outermost(entries).filter(({ name }) => parentOf(name) !== folder);
+  const moving = entries.filter(({ name }) => parentOf(name) !== folder);
   return new Map(moving.map(({ name }) => [name, folder + name.slice(parentOf(name).length)]));
 }
 
@@ -96,13 +96,4 @@ export async function readMovedBuckets(
     if (bucket !== undefined) buckets.push(bucket);
   }
   return { buckets, holders };
-}
-
-/** Search results can list a folder beside its own contents. Those move with the folder. */
-function outermost(entries: readonly Entry[]): readonly Entry[] {
-  const names = new Set(entries.map(({ name }) => name));
-  return entries.filter(({ name }) => {
-    for (let parent = parentOf(name); parent !== ""; parent = parentOf(parent)) if (names.has(parent)) return false;
-    return true;
-  });
 }

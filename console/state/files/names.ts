@@ -18,6 +18,14 @@ export function isBaseName(name: string): boolean {
   return !/^\.{0,2}$|\//.test(name);
 }
 
+/** Gives `image (2).jpg` for `image.jpg` and 2, and `photos (2)/` for `photos/`. */
+export function withSuffix(name: string, suffix: string | number): string {
+  if (name.endsWith("/")) return `${name.slice(0, -1)} (${suffix})/`;
+  const dot = name.lastIndexOf(".");
+  const end = dot > parentOf(name).length ? dot : name.length;
+  return `${name.slice(0, end)} (${suffix})${name.slice(end)}`;
+}
+
 export function isTopFolder(name: string): boolean {
   return name.endsWith("/") && parentOf(name) === "";
 }
@@ -26,4 +34,13 @@ export function isTopFolder(name: string): boolean {
 export function topFoldersOf(names: Iterable<string>): readonly string[] {
   const folders = new Set(Array.from(names, (name) => name.slice(0, name.indexOf("/") + 1)));
   return [...folders].filter((folder) => folder !== "");
+}
+
+/** Search results can list a folder beside its own contents. An action on the folder covers those. */
+export function outermost<Item extends { readonly name: string }>(items: readonly Item[]): readonly Item[] {
+  const names = new Set(items.map(({ name }) => name));
+  return items.filter(({ name }) => {
+    for (let parent = parentOf(name); parent !== ""; parent = parentOf(parent)) if (names.has(parent)) return false;
+    return true;
+  });
 }

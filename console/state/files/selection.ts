@@ -6,12 +6,13 @@ import { folder } from "../route.ts";
 import { owner } from "../session.ts";
 import type { Entry } from "./entries.ts";
 import { rows } from "./listing.ts";
+import { outermost } from "./names.ts";
 
 /** The entity tag of each selected name. A file that is replaced afterwards drops out of the selection. */
 const selectedEtags = signal<ReadonlyMap<string, string>>(new Map());
 /** The selected entries that are in the current list. Actions never affect entries that a search hides. */
 export const selectedEntries = computed(() =>
-  selectedEtags.value.size === 0 ? [] : rows.value.filter(isEntrySelected),
+  selectedEtags.value.size === 0 ? [] : outermost(rows.value.filter(isEntrySelected)),
 );
 /** The name of the entry last reached by keyboard or mouse. Keyboard navigation continues from there. */
 export const cursor = signal<string | undefined>(undefined);

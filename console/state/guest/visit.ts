@@ -5,6 +5,7 @@
 
 import { signal } from "@preact/signals";
 import { visitFolder } from "../../../client/base/folder-links.ts";
+import { withSuffix } from "../files/names.ts";
 import { recall, remember } from "../tab-storage.ts";
 import type { PickedFile } from "../transfers/dropped-files.ts";
 import { guestLink } from "./credentials.ts";
@@ -34,7 +35,7 @@ export function nameInVisit(picked: readonly PickedFile[]): readonly PickedFile[
   const named = picked.map(({ path, file }) => {
     const stamp = path.endsWith("/") ? "" : `${file.size} ${file.lastModified}`;
     let free = path;
-    for (let number = 2; (stamps.get(free) ?? stamp) !== stamp; number++) free = numbered(path, number);
+    for (let number = 2; (stamps.get(free) ?? stamp) !== stamp; number++) free = withSuffix(path, number);
     stamps.set(free, stamp);
     return { path: folder + free, file };
   });
@@ -45,12 +46,8 @@ export function nameInVisit(picked: readonly PickedFile[]): readonly PickedFile[
 
 /** Returns the name to try next, for a file whose name has turned out to hold other or unknown bytes. */
 export function nextNameInVisit(name: string, file: File): string {
-  const path = numbered(name.slice(visit.peek()?.folder.length), 2);
+  const path = withSuffix(name.slice(visit.peek()?.folder.length), 2);
   return (nameInVisit([{ path, file }])[0] as PickedFile).path;
-}
-
-function numbered(path: string, number: number): string {
-  return path.replace(/(?:(?<=[^/])\.[^./]*)?$/, (extension) => ` (${number})${extension}`);
 }
 
 /** A guest cannot read a record, so the tab keeps the digest of each file that the server has confirmed. */

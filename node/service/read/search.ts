@@ -16,6 +16,8 @@ import type { ListPage, ListRequest } from "./list-types.ts";
 export interface SearchRequest extends ListRequest {
   /** Whether the part of a name after the prefix is wanted. It is called for each row, so it must be quick. */
   readonly search?: ((name: string) => boolean) | undefined;
+  /** Whether a file or folder inside a matching folder is wanted too, by its own name. By default none is. */
+  readonly searchInside?: ((segment: string) => boolean) | undefined;
 }
 
 export function isSearch(request: SearchRequest): boolean {
@@ -28,8 +30,9 @@ const rowsPerRead = 1024;
 const maxRows = 100_000;
 
 /**
- * Returns a page of the names that match after `prefix`, and whose files pass the filter. A matching folder is returned
- * instead of its contents: given `photos/cats/1.jpg`, a search for `cat` finds only `photos/cats/`.
+ * Returns a page of the names that match after `prefix`, and whose files pass the filter. A matching folder stands
+ * for its contents, except those that match by their own names: given `cats/1.jpg` and `cats/cat.jpg`, a search for
+ * `cat` finds `cats/` and `cats/cat.jpg`.
  *
  * A page may be short or empty and still have a `next`.
  * @throws {DepositoError} `upload-aborted` if the client disconnects.
@@ -49,7 +52,7 @@ export async function search(
   if (scope === undefined) return page();
   const range = fileRange(clientId, scope.prefix, after);
   let { from } = range;
-  let group = after === undefined || matchingGroup(after, request) !== after ? undefined : after;
+  let group = after === undefined ? undefined : skippedGroup(after, request);
   let last = after;
   for (let scanned = 0; scanned < rowsInPage; scanned += rowsPerRead) {
     const rows = await scope.catalog.range({ from, before: range.before, limit: rowsPerRead });
@@ -58,13 +61,13 @@ export async function search(
     for (const row of rows) {
       const name = parseFileKeyName(row.key);
       if (group !== undefined && name.startsWith(group)) continue;
-      group = undefined;
       const file = wantedFile(request, row, name);
-      if (file !== undefined) {
+      group = file && skippedGroup(name, request);
+      for (const { path, record } of newEntries(file, name, last, request)) {
         if (records.length + prefixes.length === limit) return page(last);
-        group = matchingGroup(name, request);
-        if (group === undefined) records.push(file);
-        else prefixes.push(group);
+        if (record === undefined) prefixes.push(path);
+        else records.push(record);
+        last = path;
       }
       last = group ?? name;
     }
@@ -85,6 +88,46 @@ function wantedFile(
   if (matches?.(name.slice(prefix.length)) === false) return undefined;
   const file = listedFile(grant.clientId, row, name);
   return filter?.(file) === false ? undefined : file;
+}
+
+interface ResultEntry {
+  readonly path: string;
+  /** Undefined for a folder. */
+  readonly record?: FileRecord;
+}
+
+/** Leaves out the folders that `last`, the previous name or entry, has brought into the result already. */
+function newEntries(
+  file: FileRecord | undefined,
+  name: string,
+  last: string | undefined,
+  request: SearchRequest,
+): readonly ResultEntry[] {
+  if (file === undefined) return [];
+  return entriesOf(file, name, request).filter(
+    ({ path, record }) => record !== undefined || last?.startsWith(path) !== true,
+  );
+}
+
+/** The entries of the result that a matching file gives, in order: the folders around it, and then the file itself. */
+function entriesOf(file: FileRecord, name: string, request: SearchRequest): readonly ResultEntry[] {
+  const { delimiter, searchInside } = request;
+  const group = matchingGroup(name, request);
+  if (group === undefined || delimiter === undefined) return [{ path: name, record: file }];
+  const entries: ResultEntry[] = [{ path: group }];
+  for (let start = group.length; searchInside !== undefined && start < name.length;) {
+    const at = name.indexOf(delimiter, start);
+    const end = at === -1 ? name.length : at + delimiter.length;
+    if (searchInside(name.slice(start, at === -1 ? end : at)))
+      entries.push(at === -1 ? { path: name, record: file } : { path: name.slice(0, end) });
+    start = end;
+  }
+  return entries;
+}
+
+/** The matching folder around `name`, if nothing inside it can be wanted. */
+function skippedGroup(name: string, request: SearchRequest): string | undefined {
+  return request.searchInside === undefined ? matchingGroup(name, request) : undefined;
 }
 
 /** The outermost folder of `name` that matches the search by itself. */

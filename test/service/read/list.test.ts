@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import * as fc from "fast-check";
-import { nameMatcher } from "../../../client/base/name-search.ts";
+import { nameMatcher, segmentMatcher } from "../../../client/base/name-search.ts";
 import { systemClock } from "../../../node/base/clock.ts";
 import { TickLimiter } from "../../../node/base/flow/tick-limiter.ts";
 import { newBlobId, newClientId, parseReplicaCount, type Sha256, version } from "../../../node/base/ids.ts";
@@ -22,6 +22,7 @@ type ListOverrides = Partial<{
   after: string | undefined;
   limit: number;
   search: (name: string) => boolean;
+  searchInside: ((segment: string) => boolean) | undefined;
   isAborted: () => boolean;
 }>;
 
@@ -196,9 +197,29 @@ test("List: a search continues where its page ended, however few matches the pag
   }
 });
 
-test("List: a search skips the contents of a matching folder", async () => {
+test("List: a matching folder does not hide what matches by its own name, on pages of any size", async () => {
+  const names = ["invoices/", "invoices/a", "invoices/invoice-1.pdf", "invoices/old invoices/invoice-2.pdf"];
+  const catalog = catalogOf([...names, "invoices/old invoices/z", "invoices/z/b", "z"]);
+  const searches = { search: nameMatcher(["invoice"]), searchInside: segmentMatcher(["invoice"]) };
+  for (const limit of [1, 2, 3, 1000]) {
+    const found: string[] = [];
+    let after: string | undefined;
+    do {
+      const page = await listPage(catalog, { delimiter: "/", ...searches, after, limit });
+      found.push(...page.prefixes, ...namesOf(page));
+      after = page.next;
+    } while (after !== undefined);
+    assert.deepEqual(found.sort(), ["invoices/", names[2], "invoices/old invoices/", names[3]]);
+  }
+});
+
+test("List: a search for / skips the contents of each folder", async () => {
   const catalog = catalogOf([...Array.from({ length: 20_000 }, (_, at) => `big/${at}`), "small/1", "z"]);
-  const page = await listPage(catalog, { delimiter: "/", search: nameMatcher(["/"]) });
+  const page = await listPage(catalog, {
+    delimiter: "/",
+    search: nameMatcher(["/"]),
+    searchInside: segmentMatcher(["/"]),
+  });
   assert.deepEqual([page.prefixes, namesOf(page)], [["big/", "small/"], []]);
   assert.ok(catalog.rowsRead < 3000, `${catalog.rowsRead} rows were read`);
 });

@@ -4,7 +4,7 @@
  */
 
 import { z } from "zod";
-import { nameMatcher } from "../../../../../client/base/name-search.ts";
+import { nameMatcher, segmentMatcher } from "../../../../../client/base/name-search.ts";
 import {
   type EditPlanJson,
   editPlan,
@@ -224,7 +224,8 @@ export function listRoute({ service, largeRequests }: RouteOptions): Route {
         throw new DepositoError("invalid-query", "a filter finds files in all subfolders; leave out the delimiter");
       const names = { grant, prefix, delimiter, after, limit, filter, isAborted };
       const texts = search === undefined ? words : [search, ...words];
-      const listRequest: SearchRequest = texts.length === 0 ? names : { ...names, search: nameMatcher(texts) };
+      const listRequest: SearchRequest =
+        texts.length === 0 ? names : { ...names, search: nameMatcher(texts), searchInside: segmentMatcher(texts) };
       const page = await service.list(listRequest);
       const rest: Omit<RecordPage, "records"> = {
         prefixes: [...page.prefixes],
