@@ -50,7 +50,8 @@ function InvitationDialog({
   const { invite: strings } = access;
   const addresses = list(invitation.addresses);
   return (
-    <Dialog title={strings.created} onClose={onClose}>
+    // The command has a token that cannot be shown again.
+    <Dialog title={strings.created} onClose={undefined}>
       <div class="fields">
         <p>{strings.paste(dateTime(invitation.expiresAt))}</p>
         <ShellCommands commands={joinCommand(invitation)} label={strings.command} />

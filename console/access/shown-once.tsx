@@ -16,7 +16,7 @@ interface ShownOnceProps {
 
 export function ShownOnce({ title, detail, values, onClose, children }: ShownOnceProps) {
   return (
-    <Dialog title={title} onClose={onClose}>
+    <Dialog title={title} onClose={undefined}>
       <p>{detail}</p>
       <dl class="shown-once">
         {values.map(([label, value]) => (

@@ -14,7 +14,8 @@ interface DialogProps {
   readonly title: string;
   /** True while the confirmed action is in flight. The dialog cannot be closed during that time. */
   readonly isBusy?: boolean;
-  readonly onClose: () => void;
+  /** Undefined if only one of the dialog's own buttons may close it. */
+  readonly onClose: (() => void) | undefined;
   readonly children: ComponentChildren;
 }
 

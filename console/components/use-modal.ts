@@ -5,9 +5,9 @@ import { useLayoutEffect, useRef } from "preact/hooks";
 
 /**
  * Returns the ref for the dialog's element. `onClose` is called once if the user dismisses the dialog, and must unmount
- * it. `isBusy` refuses a dismissal, as far as the browser allows.
+ * it. `isBusy` refuses a dismissal, as far as the browser allows. Without `onClose`, the dialog cannot be dismissed.
  */
-export function useModal(onClose: () => void, isBusy = false): RefObject<HTMLDialogElement | null> {
+export function useModal(onClose: (() => void) | undefined, isBusy = false): RefObject<HTMLDialogElement | null> {
   const element = useRef<HTMLDialogElement>(null);
   const latest = useRef({ onClose, isBusy });
   latest.current = { onClose, isBusy };
@@ -18,9 +18,14 @@ export function useModal(onClose: () => void, isBusy = false): RefObject<HTMLDia
     const dismiss = (event: Event) => {
       // The `cancel` event of a file input bubbles.
       if (event.target !== dialog) return;
-      if (latest.current.isBusy && event.cancelable) return event.preventDefault();
-      listening.abort();
-      latest.current.onClose();
+      const { onClose: close, isBusy: refuses } = latest.current;
+      if ((refuses || close === undefined) && event.cancelable) return event.preventDefault();
+      if (close !== undefined) {
+        listening.abort();
+        close();
+      }
+      // A page cannot refuse a repeated Escape.
+      else if (!dialog.open) dialog.showModal();
     };
     // `close` comes up to a frame after `cancel`, when the next key may have opened another dialog. It serves only the
     // browsers that skip `cancel` on a repeated Escape.

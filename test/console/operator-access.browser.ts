@@ -35,6 +35,7 @@ test("Console: an operator sets a quota and invites a machine, and a new key com
     await dialog.getByText("so no other machine can join it").waitFor();
     await operator.assertAccessible();
     await page.keyboard.press("Escape");
+    await dialog.getByRole("button", { name: "Close" }).click();
   });
 
   await t.test("a quota shows its effect before it applies, and can be removed", async () => {

@@ -47,6 +47,7 @@ test("Console: links to folders", async (t) => {
     await dialog.getByRole("button", { name: "Copy: Link" }).waitFor();
     await check(user, name);
     await user.page.keyboard.press("Escape");
+    await dialog.getByRole("button", { name: "I have saved it" }).click();
     const [clientId = "", secret = ""] = url.slice(url.lastIndexOf("/") + 1).split(".");
     return new DepositoClient({ endpoints: [api], clientId, secret });
   }

@@ -261,7 +261,7 @@ test("Console: the owner manages users, who see only what they may use", async (
     await dialog.getByRole("heading", { name: "Client created" }).waitFor();
     const [, id = "", secret = ""] = await dialog.locator("code").allTextContents();
     await owner.assertAccessible();
-    await page.keyboard.press("Escape");
+    await dialog.getByRole("button", { name: "I have saved it" }).click();
     assert.equal((await server.client({ id, secret }).account()).label, "neighbour");
     const buttonsOf = (name: string) =>
       page.getByRole("table", { name: "Clients" }).getByRole("row", { name }).getByRole("button");
