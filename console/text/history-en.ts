@@ -49,9 +49,24 @@ export const historyEn = {
       restore: (done: number, all: number) => `${count(done)} of ${count(all)} restored`,
       purge: (done: number, all: number) => `${count(done)} of ${count(all)} permanently deleted`,
     },
+    noDeletedMatch: "No deleted file matches.",
+    replaced: {
+      title: "Replaced files",
+      detail:
+        "Earlier content, and deleted files whose name was used again. Each is restored as a copy with its date in the name, so the present file stays.",
+      truncated: (shown: number) =>
+        `Only the first ${count(shown)} versions were read. For the others, open the trash of a subfolder.`,
+      all: "Select every replaced file",
+      ended: "What happened",
+      how: { replaced: "Replaced", deleted: "Deleted" },
+      restore: "Restore a copy",
+      copies: "Restored copies",
+      purge: "Delete these versions",
+      purgeDetail: "Only the selected versions are deleted, and the present files stay. This cannot be undone.",
+    },
     skipped: "Skipped files",
     reasons: {
-      taken: "a newer file has taken this name. The deleted one is in that file's version history",
+      taken: "a newer file has taken this name. The deleted one is now under Replaced files",
       gone: "no longer in the trash",
       locked: (until: string) => `a version is locked until ${until}`,
       held: "a version is under a legal hold, which must be ended first",

@@ -52,9 +52,24 @@ export const historyPt: HistoryText = {
       restore: (done, all) => `${count(done)} de ${count(all)} restaurados`,
       purge: (done, all) => `${count(done)} de ${count(all)} excluídos de vez`,
     },
+    noDeletedMatch: "Nenhum arquivo excluído corresponde à busca.",
+    replaced: {
+      title: "Arquivos substituídos",
+      detail:
+        "Conteúdo anterior, e arquivos excluídos cujo nome voltou a ser usado. Cada um é restaurado como cópia com a data no nome, e o arquivo atual fica.",
+      truncated: (shown) =>
+        `Apenas as primeiras ${count(shown)} versões foram lidas. Para as demais, abra a lixeira de uma subpasta.`,
+      all: "Selecionar cada arquivo substituído",
+      ended: "O que aconteceu",
+      how: { replaced: "Substituído", deleted: "Excluído" },
+      restore: "Restaurar uma cópia",
+      copies: "Cópias restauradas",
+      purge: "Excluir estas versões",
+      purgeDetail: "Só as versões selecionadas são excluídas, e os arquivos atuais ficam. Não é possível desfazer.",
+    },
     skipped: "Arquivos ignorados",
     reasons: {
-      taken: "um arquivo mais novo usa este nome. O excluído está no histórico de versões dele",
+      taken: "um arquivo mais novo usa este nome. O excluído agora está em Arquivos substituídos",
       gone: "não está mais na lixeira",
       locked: (until) => `uma versão está bloqueada até ${until}`,
       held: "uma versão está sob retenção legal, que precisa ser encerrada antes",

@@ -10,7 +10,11 @@ import { text } from "../text/text.ts";
 
 interface Named {
   readonly name: string;
+  /** Stands for the row in `picked` and `onOpen`, if several rows can have one name. */
+  readonly id?: string;
 }
+
+const idOf = ({ id, name }: Named): string => id ?? name;
 
 export interface Column<Row> {
   readonly title: string;
@@ -21,6 +25,8 @@ export interface Column<Row> {
 
 interface PickTableProps<Row> {
   readonly label: string;
+  /** The label of the checkbox for all rows, if the page has another such table. */
+  readonly allLabel?: string;
   /** Names are shown relative to this folder. */
   readonly folder: string;
   readonly rows: readonly Row[];
@@ -50,13 +56,13 @@ export function PickTable<Row extends Named>(props: PickTableProps<Row>) {
     return () => document.removeEventListener("keydown", enter);
   }, []);
   const { files, selection } = text.value;
-  const pickable = rows.filter(isPickable).map(({ name }) => name);
+  const pickable = rows.filter(isPickable).map(idOf);
   const toggle = (name: string) =>
     onPick(new Set(picked.has(name) ? [...picked].filter((other) => other !== name) : [...picked, name]));
-  const open = (event: MouseEvent, { name }: Row) => {
-    if (name.endsWith("/") || event.ctrlKey || event.metaKey || event.shiftKey) return;
+  const open = (event: MouseEvent, row: Row) => {
+    if (row.name.endsWith("/") || event.ctrlKey || event.metaKey || event.shiftKey) return;
     event.preventDefault();
-    onOpen(name);
+    onOpen(idOf(row));
   };
   return (
     <>
@@ -66,7 +72,7 @@ export function PickTable<Row extends Named>(props: PickTableProps<Row>) {
             <td class="tick">
               <input
                 type="checkbox"
-                aria-label={selection.all}
+                aria-label={props.allLabel ?? selection.all}
                 disabled={pickable.length === 0}
                 checked={pickable.length > 0 && pickable.every((name) => picked.has(name))}
                 onChange={({ currentTarget }) => onPick(new Set(currentTarget.checked ? pickable : []))}
@@ -84,14 +90,14 @@ export function PickTable<Row extends Named>(props: PickTableProps<Row>) {
           {rows.slice(0, shown).map((row) => {
             const [path, link] = [escapeUnprintable(row.name.slice(folder.length) || row.name), linkOf(row)];
             return (
-              <tr key={row.name} class={picked.has(row.name) ? "picked" : undefined}>
+              <tr key={idOf(row)} class={picked.has(idOf(row)) ? "picked" : undefined}>
                 <td class="tick">
                   {isPickable(row) && (
                     <input
                       type="checkbox"
                       aria-label={selection.selectOne(path)}
-                      checked={picked.has(row.name)}
-                      onChange={() => toggle(row.name)}
+                      checked={picked.has(idOf(row))}
+                      onChange={() => toggle(idOf(row))}
                     />
                   )}
                 </td>

@@ -52,7 +52,7 @@ test("Console: batch actions on files and folders", async (t) => {
     await client.remove("docs/a.txt");
     await visitor.choose("Folder", "Deleted files");
     await page.getByRole("table", { name: "Trash" }).getByLabel("Select a.txt").check();
-    await page.getByRole("button", { name: "Restore" }).click();
+    await page.getByRole("button", { name: "Restore", exact: true }).click();
     await page.getByText("1 of 1 restored").waitFor();
     await page.goBack();
     assert.deepEqual(await left(), names);

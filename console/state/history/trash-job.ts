@@ -8,12 +8,15 @@ import type { ReturnedBucket } from "../../../client/wire/versions.ts";
 import { confirm } from "../consent.ts";
 import { dismissBatch } from "../files/batch.ts";
 import { lockEndMs } from "../files/lock-end.ts";
+import { withSuffix } from "../files/names.ts";
 import { route } from "../route.ts";
 import { owner, transferClient } from "../session.ts";
 import { take } from "../take.ts";
+import { localTimeValue } from "./past.ts";
 import { fileCount } from "./trash.ts";
 
-export type TrashAction = "restore" | "purge";
+/** `restore` and `purge` act on a deleted file with its history, the others on one version of a name that is in use. */
+export type TrashAction = "restore" | "purge" | "restoreCopy" | "purgeVersion";
 
 /** Why a file was left in the trash, or was not in it any more. */
 export type Skipped = { readonly name: string } & (
@@ -28,6 +31,8 @@ export interface TrashJob {
   readonly skipped: readonly Skipped[];
   /** The deleted buckets that returned with their files. */
   readonly returned: readonly ReturnedBucket[];
+  /** The names that restored copies have got. */
+  readonly copies: readonly string[];
   /** The error that stopped the job. */
   readonly error: unknown;
   readonly isFinished: boolean;
@@ -68,21 +73,24 @@ export async function runTrashJob(action: TrashAction, files: readonly FileVersi
   const { signal: stopped } = (controller = new AbortController());
   const skipped: Skipped[] = [];
   const returned: ReturnedBucket[] = [];
-  const job = { returned, confirm: askOnce(confirm) };
+  const copies: string[] = [];
+  const job = { returned, copies, confirm: askOnce(confirm) };
   const hasFiles = fileCount(files) > 0;
   let [done, error] = [0, undefined as unknown];
   // A job on empty folders has only their markers to count.
   const countOf = (entries: readonly FileVersion[]) => (hasFiles ? fileCount(entries) : entries.length);
   const total = countOf(files);
   const report = (isFinished: boolean) => {
-    if (owner.value === initialOwner) trashJob.value = { action, done, total, skipped, returned, error, isFinished };
+    if (owner.value === initialOwner)
+      trashJob.value = { action, done, total, skipped, returned, copies, error, isFinished };
   };
   const queue = files.values();
   const work = async () => {
     for (const file of queue) {
       if (stopped.aborted || error !== undefined) return;
       try {
-        const refusal = await applyTo(api, action, file, job);
+        const isVersion = action === "restoreCopy" || action === "purgeVersion";
+        const refusal = await (isVersion ? applyToVersion : applyTo)(api, action, file, job);
         if (refusal === undefined) done += countOf([file]);
         else skipped.push(refusal);
       } catch (thrown) {
@@ -98,6 +106,53 @@ export async function runTrashJob(action: TrashAction, files: readonly FileVersi
   finishedJobs.value += 1;
 }
 
+interface RunningJob {
+  readonly returned: ReturnedBucket[];
+  readonly copies: string[];
+  readonly confirm: Confirm;
+}
+
+/** Bounds the search for a free name, because a revert has other reasons for `precondition-failed` too. */
+const maxCopies = 100;
+
+async function applyToVersion(
+  api: DepositoClient,
+  action: TrashAction,
+  file: FileVersion,
+  job: RunningJob,
+): Promise<Skipped | undefined> {
+  const { name, version } = file;
+  try {
+    if (action === "purgeVersion") await api.versions.remove(name, { version });
+    else await restoreCopy(api, file, job);
+    return undefined;
+  } catch (error) {
+    const slug = error instanceof DepositoProblem ? error.slug : undefined;
+    // `invalid-query`: the version is the current one again.
+    if (slug === "file-not-found" || slug === "invalid-query") return { name, reason: "gone" };
+    if (slug !== "forbidden" || action !== "purgeVersion" || lockEndMs(file) <= Date.now()) throw error;
+    return { name, reason: "locked", untilMs: lockEndMs(file) };
+  }
+}
+
+/** Copies the version to a free name beside its own, so that the file which has that name now stays as it is. */
+async function restoreCopy(api: DepositoClient, { name, version, since }: FileVersion, job: RunningJob): Promise<void> {
+  const time = localTimeValue(Date.parse(since)).slice(0, 16).replace("T", " ").replace(":", ".");
+  for (let number = 1; ; number++) {
+    const copy = withSuffix(name, number === 1 ? time : `${time}, ${number}`);
+    try {
+      const options = { from: name, overwrite: false, confirm: job.confirm };
+      const { buckets = [] } = await api.versions.revert(copy, version, options);
+      job.returned.push(...buckets);
+      job.copies.push(copy);
+      return;
+    } catch (error) {
+      const isTaken = error instanceof DepositoProblem && error.slug === "precondition-failed";
+      if (!isTaken || number === maxCopies) throw error;
+    }
+  }
+}
+
 /** Skips the versions that a file has taken along from this name. */
 async function newestVersion(versions: DepositoClient["versions"], name: string): Promise<FileVersion | undefined> {
   for await (const entry of versions.entries(name, { followMoves: true })) if (!("type" in entry)) return entry;
@@ -108,7 +163,7 @@ async function applyTo(
   { versions }: DepositoClient,
   action: TrashAction,
   { name, version }: FileVersion,
-  job: { readonly returned: ReturnedBucket[]; readonly confirm: Confirm },
+  job: RunningJob,
 ): Promise<Skipped | undefined> {
   // The name may have been used again since it was listed. Neither that file nor its history may be touched.
   const newest = await newestVersion(versions, name);

@@ -1,4 +1,4 @@
-/** The contents of the trash: deleted files that are still kept, as rows for one folder or for a search. */
+/** The contents of the trash: deleted and replaced files that are still kept, as rows for one folder or for a search. */
 
 import { nameMatcher } from "../../../client/base/name-search.ts";
 import type { AuthorJson, FileVersion } from "../../../client/index.ts";
@@ -10,6 +10,8 @@ export const maxTrashFiles = 100_000;
 /** A deleted file, or a folder with deleted files in it. */
 export interface TrashRow {
   readonly name: string;
+  /** Only for a replaced file, whose name can have several rows. */
+  readonly id?: string;
   readonly files: readonly FileVersion[];
   readonly size: number;
   /** When the last of the files was deleted. */
@@ -72,4 +74,35 @@ export function trashRows(deleted: readonly FileVersion[], folder: string, searc
       expiresMs: files.reduce((first, file) => Math.min(first, expiryMs(file)), Number.POSITIVE_INFINITY),
     }))
     .sort((one, other) => other.deletedMs - one.deletedMs);
+}
+
+/**
+ * Returns a row for each of the `kept` versions that is not among the `deleted` files: it was replaced, or was deleted
+ * and its name was used again. The rows are those at any depth that match the search, most recently ended first.
+ */
+export function replacedRows(
+  kept: readonly FileVersion[],
+  deleted: readonly FileVersion[],
+  folder: string,
+  search: string,
+): readonly TrashRow[] {
+  const listed = new Set(deleted.map(versionId));
+  const isMatch = nameMatcher(search.match(/\S+/g) ?? []);
+  return kept
+    .filter(
+      (file) => !file.name.endsWith("/") && !listed.has(versionId(file)) && isMatch(file.name.slice(folder.length)),
+    )
+    .map((file) => ({
+      name: file.name,
+      id: versionId(file),
+      files: [file],
+      size: file.size,
+      deletedMs: Date.parse(file.endedAt ?? ""),
+      expiresMs: expiryMs(file),
+    }))
+    .sort((one, other) => other.deletedMs - one.deletedMs);
+}
+
+function versionId({ name, version }: FileVersion): string {
+  return `${version}/${name}`;
 }
