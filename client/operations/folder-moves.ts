@@ -47,4 +47,10 @@ export class Folders {
     const request = { method: "POST", path: "/v1/moves?dryRun=true", json: { from, to, overwrite }, signal };
     return (await this.#connection.requestJson<StartedMove>(request, { consequences: "list" })).consequences ?? [];
   }
+
+  /** What copying the folder's files would destroy or open: the same as a move, except that the source stays as it is. */
+  async copyConsequences(from: string, to: string, options: FolderMoveOptions = {}): Promise<readonly Consequence[]> {
+    const ofSource = ["publication-stays", "links-ended", "deleted-earlier"];
+    return (await this.consequences(from, to, options)).filter(({ code }) => !ofSource.includes(code));
+  }
 }

@@ -11,7 +11,7 @@ import { cluster } from "../state/cluster.ts";
 import { locale } from "../state/preferences.ts";
 import { operator } from "../state/session.ts";
 import { text } from "../text/text.ts";
-import { completeBackup, partialMessage } from "./complete-backup.ts";
+import { completeBackup } from "./complete-backup.ts";
 import { mirrorNeedsAttention, mirrorStateText } from "./mirror-state.ts";
 import { Protection } from "./protection.tsx";
 import { backupName, SetUpBackupButton } from "./set-up-backup.tsx";
@@ -92,7 +92,7 @@ function BackUpNowButton({ backup }: { readonly backup: BackupStatusJson }) {
       <Button disabled={isBusy} onClick={() => void run(() => completeBackup(api, remote))}>
         {text.value.setUpBackup[isBusy ? "backingUp" : "backUpNow"]}
       </Button>
-      <ErrorMessage error={error} message={partialMessage(error)} />
+      <ErrorMessage error={error} />
     </>
   );
 }

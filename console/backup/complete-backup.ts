@@ -3,9 +3,8 @@
 import { doubtAbout } from "../../client/display/backup-status.ts";
 import type { OperatorClient, Remotes } from "../../client/index.ts";
 import { cluster, refreshCluster } from "../state/cluster.ts";
+import { ExplainedError } from "../state/explain-error.ts";
 import { text } from "../text/text.ts";
-
-class PartialBackup extends Error {}
 
 export async function completeBackup(
   api: OperatorClient,
@@ -13,12 +12,7 @@ export async function completeBackup(
 ): Promise<void> {
   const { name, kind } = await api.remotes.completeBackup(...request);
   await refreshCluster();
-  if (kind === "partial") throw new PartialBackup(text.value.backupStatus.noPoint(name));
+  if (kind === "partial") throw new ExplainedError(text.value.backupStatus.noPoint(name));
   const doubt = cluster.value && doubtAbout(name, cluster.value);
-  if (doubt !== undefined) throw new PartialBackup(text.value.backupStatus.reasons[doubt](name));
-}
-
-/** The `message` for `ErrorMessage`, which would call this failure unexpected. */
-export function partialMessage(error: unknown): string | undefined {
-  return error instanceof PartialBackup ? error.message : undefined;
+  if (doubt !== undefined) throw new ExplainedError(text.value.backupStatus.reasons[doubt](name));
 }

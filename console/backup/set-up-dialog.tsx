@@ -13,7 +13,7 @@ import { cluster } from "../state/cluster.ts";
 import { operator } from "../state/session.ts";
 import { text } from "../text/text.ts";
 import { BackupSummary } from "./backup-status.tsx";
-import { completeBackup, partialMessage } from "./complete-backup.ts";
+import { completeBackup } from "./complete-backup.ts";
 import { backupName, isSettingUpBackup } from "./set-up-backup.tsx";
 import { freeName, RestoreText, StoreFields, storeOf } from "./store-fields.tsx";
 
@@ -123,7 +123,7 @@ function Progress({ api, name }: { readonly api: OperatorClient; readonly name: 
           <BackupSummary />
         )}
       </div>
-      <ErrorMessage error={error} message={partialMessage(error)} />
+      <ErrorMessage error={error} />
       <CloseAction onClose={close} />
     </Dialog>
   );

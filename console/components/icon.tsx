@@ -21,6 +21,7 @@ const paths = {
   // Actions.
   "new-folder": `${folder}M10 9.25v4M8 11.25h4`,
   move: `${folder}M7 11.25h6M11 9.25l2 2-2 2`,
+  copy: "M7.5 2.5h6l3 3v9h-9zM4 6v11.5h9",
   upload: "M10 13V3M6 7l4-4 4 4M3.5 13v4h13v-4",
   download: "M10 3v10M6 9l4 4 4-4M3.5 13v4h13v-4",
   rename: "M3.5 16.5l1-4 9-9 3 3-9 9zM11.5 5.5l3 3",

@@ -7,6 +7,7 @@ import { Breadcrumbs } from "../components/breadcrumbs.tsx";
 import { Button } from "../components/button.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
 import { Icon } from "../components/icon.tsx";
+import { FailedDownloads } from "../files/actions/failed-downloads.tsx";
 import { Viewer } from "../files/details/viewer.tsx";
 import { FileGrid } from "../files/grid/file-grid.tsx";
 import { ZipTray } from "../files/zip-tray.tsx";
@@ -45,6 +46,7 @@ export function SharedFolder({ link, title }: { readonly link: OwnLinkJson; read
       </p>
       <div class="trays">
         <ZipTray />
+        <FailedDownloads />
       </div>
       <Entries shown={shown} />
       {file !== undefined && <Viewer name={file} onClose={closeViewer} />}

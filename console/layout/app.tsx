@@ -15,6 +15,7 @@ import { ErrorMessage } from "../components/error-message.tsx";
 import { BatchTray } from "../files/actions/batch-tray.tsx";
 import { DepositTray } from "../files/actions/deposit-tray.tsx";
 import { DropTarget } from "../files/actions/drop-target.tsx";
+import { FailedDownloads } from "../files/actions/failed-downloads.tsx";
 import { SelectionTray } from "../files/actions/selection-tray.tsx";
 import { FilesView } from "../files/files-view.tsx";
 import { ZipTray } from "../files/zip-tray.tsx";
@@ -66,6 +67,7 @@ export function App() {
       <div class="trays">
         <SelectionTray />
         <ZipTray />
+        <FailedDownloads />
         <BatchTray />
         {!isDropFolder.value && <DepositTray />}
       </div>

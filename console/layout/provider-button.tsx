@@ -4,7 +4,8 @@ import { escapeUnprintable } from "../../client/display/invisible-characters.ts"
 import { DepositoProblem } from "../../client/index.ts";
 import { useAction, useQuery } from "../components/async-hooks.ts";
 import { Button } from "../components/button.tsx";
-import { ErrorMessage } from "../components/error-message.tsx";
+import { ErrorDetail, ErrorMessage } from "../components/error-message.tsx";
+import { explainError } from "../state/explain-error.ts";
 import { ForeignSignIn, providerName, signInFailure, startProviderSignIn } from "../state/provider-sign-in.ts";
 import { text } from "../text/text.ts";
 
@@ -33,7 +34,7 @@ function Failure({ provider, error }: { readonly provider: string; readonly erro
       <p>
         <strong>{error.slug === "provider-unusable" ? strings.down(provider) : strings.failed(provider)}</strong>
       </p>
-      <p>{escapeUnprintable(error.detail)}</p>
+      <ErrorDetail {...explainError(error)} />
     </div>
   );
 }

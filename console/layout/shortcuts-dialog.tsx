@@ -42,6 +42,7 @@ function shortcutGroups(): readonly (readonly [title: string, shortcuts: readonl
         [["Shift", "F10"], shortcuts.menu],
         [["F2"], selection.rename],
         [["m"], selection.move],
+        [["c"], selection.copy],
         [["Delete"], shortcuts.delete],
       ],
     ],

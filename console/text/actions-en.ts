@@ -74,6 +74,8 @@ export const actionsEn = {
     filter: "Filter folders",
     none: "No folders here.",
     truncated: (shown: number) => `Showing the first ${count(shown)}. Use the filter to find others.`,
+    copyHere: "Copy here",
+    numbered: (name: string) => `A copy beside its original gets a number: ${name}`,
     moveHere: "Move here",
     detail: "Open the destination folder. Existing files with the same name will not be replaced.",
   },
@@ -81,6 +83,7 @@ export const actionsEn = {
   onlyFolders: {
     selected: (number: number) => `${folders(number)} selected`,
     deleteTitle: (number: number) => `Delete ${folders(number)}?`,
+    copyTitle: (number: number) => `Copy ${folders(number)}`,
     moveTitle: (number: number) => `Move ${folders(number)}`,
   },
   emptyFolders: (number: number) => (number === 1 ? "1 empty folder" : `${count(number)} empty folders`),

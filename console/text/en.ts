@@ -20,6 +20,7 @@ import { historyEn } from "./history-en.ts";
 import { guestEn } from "./links/guest-en.ts";
 import { folderLinksEn } from "./links/share-en.ts";
 import { zipEn } from "./links/zip-en.ts";
+import { problemsEn } from "./problems/problems-en.ts";
 import { rulesEn } from "./rules-en.ts";
 import { shellEn } from "./shell-en.ts";
 
@@ -128,17 +129,7 @@ export const en = {
   ...gridEn,
   guest: guestEn,
   zip: zipEn,
-  problems: {
-    unreachable: "This node is not responding.",
-    digest: "The data was corrupted in transit. Try again.",
-    overQuota:
-      "This would exceed your quota. Delete files or earlier versions, or ask the cluster's administrator to raise it.",
-    proxySize:
-      "A proxy in front of the server refused an upload of this size. Ask its administrator to raise the limit (in nginx, client_max_body_size).",
-    uploadCutOff:
-      "The upload was cut off, although the server responds. A proxy may limit the size of uploads (in nginx, client_max_body_size).",
-    unexpected: "Something went wrong.",
-  },
+  problems: problemsEn,
 };
 
 export type Text = typeof en;

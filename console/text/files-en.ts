@@ -177,6 +177,9 @@ export const filesEn = {
     move: "Move",
     moveTitle: (files: number, size: string) =>
       files === 1 ? `Move 1 file (${size})` : `Move ${count(files)} files (${size})`,
+    copy: "Copy",
+    copyTitle: (files: number, size: string) =>
+      files === 1 ? `Copy 1 file (${size})` : `Copy ${count(files)} files (${size})`,
     keep: "Replicas",
     keepTitle: (files: number, size: string) =>
       files === 1 ? `Set replicas for 1 file (${size})` : `Set replicas for ${count(files)} files (${size})`,
@@ -186,12 +189,14 @@ export const filesEn = {
       remove: (done: number, all: number) => `${count(done)} of ${count(all)} deleted`,
       restore: (done: number, all: number) => `${count(done)} of ${count(all)} restored`,
       move: (done: number, all: number) => `${count(done)} of ${count(all)} moved`,
+      copy: (done: number, all: number) => `${count(done)} of ${count(all)} copied`,
       keep: (done: number, all: number) => `${count(done)} of ${count(all)} updated`,
     },
     refused: {
       remove: "Not deleted, because they were replaced after you selected them:",
       restore: "Not restored, because they are no longer kept or readable, or an existing file would be lost:",
       move: "Not moved, because they were replaced or deleted after you selected them, or the new name is taken:",
+      copy: "Not copied, because the destination has a file of that name, or they were replaced or deleted after you selected them:",
       keep: "Not updated, because they were replaced after you selected them:",
     },
   },

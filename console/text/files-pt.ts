@@ -183,6 +183,9 @@ export const filesPt: FilesText = {
     move: "Mover",
     moveTitle: (files, size) =>
       files === 1 ? `Mover 1 arquivo (${size})` : `Mover ${count(files)} arquivos (${size})`,
+    copy: "Copiar",
+    copyTitle: (files, size) =>
+      files === 1 ? `Copiar 1 arquivo (${size})` : `Copiar ${count(files)} arquivos (${size})`,
     keep: "Réplicas",
     keepTitle: (files, size) =>
       files === 1
@@ -194,12 +197,14 @@ export const filesPt: FilesText = {
       remove: (done, all) => `${count(done)} de ${count(all)} excluídos`,
       restore: (done, all) => `${count(done)} de ${count(all)} restaurados`,
       move: (done, all) => `${count(done)} de ${count(all)} movidos`,
+      copy: (done, all) => `${count(done)} de ${count(all)} copiados`,
       keep: (done, all) => `${count(done)} de ${count(all)} atualizados`,
     },
     refused: {
       remove: "Não excluídos, porque foram substituídos depois de selecionados:",
       restore: "Não restaurados, porque não estão mais disponíveis ou um arquivo existente seria perdido:",
       move: "Não movidos, porque foram substituídos ou excluídos depois de selecionados, ou o novo nome já existe:",
+      copy: "Não copiados, porque o destino tem um arquivo com esse nome, ou foram substituídos ou excluídos depois de selecionados:",
       keep: "Não atualizados, porque foram substituídos depois de selecionados:",
     },
   },

@@ -18,6 +18,7 @@ import { historyPt } from "./history-pt.ts";
 import { guestPt } from "./links/guest-pt.ts";
 import { folderLinksPt } from "./links/share-pt.ts";
 import { zipPt } from "./links/zip-pt.ts";
+import { problemsPt } from "./problems/problems-pt.ts";
 import { rulesPt } from "./rules-pt.ts";
 import { shellPt } from "./shell-pt.ts";
 
@@ -126,15 +127,5 @@ export const pt: Text = {
   ...gridPt,
   guest: guestPt,
   zip: zipPt,
-  problems: {
-    unreachable: "Este nó não está respondendo.",
-    digest: "Os dados foram corrompidos na transferência. Tente novamente.",
-    overQuota:
-      "Isto excederia sua cota. Exclua arquivos ou versões anteriores, ou peça ao administrador do cluster que a aumente.",
-    proxySize:
-      "Um proxy na frente do servidor recusou um envio deste tamanho. Peça ao administrador dele para aumentar o limite (no nginx, client_max_body_size).",
-    uploadCutOff:
-      "O envio foi interrompido, embora o servidor responda. Um proxy pode estar limitando o tamanho dos envios (no nginx, client_max_body_size).",
-    unexpected: "Algo deu errado.",
-  },
+  problems: problemsPt,
 };

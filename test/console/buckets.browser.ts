@@ -179,7 +179,7 @@ test("Console: buckets and their trash", async (t) => {
     assert.deepEqual(await buckets(), ["photos", "scratch"]);
     await open("trash/");
     await page.getByLabel("Select work/").check();
-    await page.getByRole("button", { name: "Restore" }).click();
+    await page.getByRole("button", { name: "Restore", exact: true }).click();
     await page.getByText("2 of 2 restored").waitFor();
     assert.deepEqual([await names("work/"), await daysOf("work/")], [["work/a", "work/sub/b"], 30]);
     await page.setViewportSize({ width: 1280, height: 800 });
@@ -288,7 +288,13 @@ test("Console: buckets and their trash", async (t) => {
     assert.equal(await ann.page.getByRole("button", { name: /Upload|New / }).count(), 0);
     await ann.page.getByRole("link", { name: "read/" }).press("Shift+F10");
     await ann.page.getByRole("menu").waitFor();
-    assert.deepEqual(await ann.page.getByRole("menuitem").allTextContents(), ["Open", "Download", "Share", "Settings"]);
+    assert.deepEqual(await ann.page.getByRole("menuitem").allTextContents(), [
+      "Open",
+      "Download",
+      "Share",
+      "Settings",
+      "Copy",
+    ]);
     await ann.page.keyboard.press("Escape");
     await ann.page.getByRole("link", { name: "write/" }).click();
     await ann.page.getByText("This folder is empty.").waitFor();

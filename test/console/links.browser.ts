@@ -359,6 +359,6 @@ test("Console: a user with the policy writeonly is asked before an upload replac
     .getByRole("dialog")
     .getByRole("button", { name: /^Replace/ })
     .click();
-  await page.getByText(/1 file uploaded|do not allow/).waitFor();
+  await page.getByText(/1 file uploaded|not allowed/).waitFor();
   assert.equal(await (await client.get("inbox/scan.txt")).text(), "new");
 });

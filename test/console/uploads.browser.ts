@@ -86,7 +86,7 @@ test("Console: small files upload in batches", async (t) => {
   await t.test("a file that the node refuses gets its own error, and the others are stored", async () => {
     const tooLong = { name: "x".repeat(2000), type: "text/plain", bytes: Buffer.from("x") };
     await user.drop([tooLong, ...filesOf("mixed")]);
-    await page.getByText("The file name is not valid").waitFor();
+    await page.getByText("This name is not allowed").waitFor();
     await page.getByText("12 of 13 uploaded").waitFor();
     await page.getByRole("button", { name: "Cancel: xxx" }).press("Enter");
     await dismiss();

@@ -48,10 +48,7 @@ export function addCp(program: Command): void {
 
 async function copyFolder(session: Session, from: string, to: string, options: CpOptions): Promise<void> {
   const asked = { overwrite: options.new !== true, signal: session.signal };
-  // A copy replaces and opens what a move would. Only its source stays as it is.
-  const consequences = (await session.client().folders.consequences(from, to, asked)).filter(
-    ({ code }) => !["publication-stays", "links-ended", "deleted-earlier"].includes(code),
-  );
+  const consequences = await session.client().folders.copyConsequences(from, to, asked);
   if (consequences.length > 0) await requireConsent(session, await session.describe(consequences));
   let hasFiles = false;
   await inParallel(groupSmallFiles(listPrefix(session, from)), new AdaptiveConcurrency(), async (files) => {

@@ -1,5 +1,5 @@
 /**
- * The panel that shows the progress of a batch action (delete, restore, move, change the replica count), and lists the
+ * The panel that shows the progress of a batch action (delete, restore, move, copy, change the replica count), and lists the
  * files that the action skipped.
  */
 

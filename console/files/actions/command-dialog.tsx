@@ -15,6 +15,7 @@ import { folder, search, searchFor } from "../../state/route.ts";
 import { text } from "../../text/text.ts";
 import { ConfirmRemove, ConfirmReplicaCount } from "./batch-dialogs.tsx";
 import { pendingCommand } from "./commands.ts";
+import { CopyDialog } from "./copy-dialog.tsx";
 import { FolderPicker } from "./folder-picker.tsx";
 import { MoveWarnings, usePlannedMove } from "./move-warnings.tsx";
 import { NewFolderDialog } from "./new-folder-dialog.tsx";
@@ -44,6 +45,8 @@ export function CommandDialog() {
       return <RenameDialog entry={entries[0] as Entry} suggestion={suggestion} onClose={onClose} />;
     case "move":
       return <MoveDialog entries={entries} initial={destination} onClose={onClose} />;
+    case "copy":
+      return <CopyDialog entries={entries} onClose={onClose} />;
     case "keep":
       return <ConfirmReplicaCount {...props} />;
     case "remove":

@@ -22,7 +22,7 @@ import type { Text } from "../../text/en.ts";
 
 /** The commands that ask before they act. `CommandDialog` shows their dialogs. */
 type DialogId =
-  "new-folder" | "share" | "view-link" | "upload-link" | "settings" | "rename" | "move" | "keep" | "remove";
+  "new-folder" | "share" | "view-link" | "upload-link" | "settings" | "rename" | "move" | "copy" | "keep" | "remove";
 
 export interface Command {
   readonly id: "download" | DialogId;
@@ -147,6 +147,13 @@ const commands: readonly Command[] = [
     icon: "move",
     key: "m",
     appliesTo: canChange(mayMoveAway),
+  },
+  {
+    ...withDialog("copy"),
+    label: ({ selection }) => selection.copy,
+    icon: "copy",
+    key: "c",
+    appliesTo: canChange((name) => may("get", name) && mayWithin("add", "")),
   },
   {
     ...withDialog("keep"),

@@ -231,7 +231,7 @@ function describeStage(stage: DepositStage, sizeBytes: number, { deposits: strin
       if (stage.retryError === undefined) return strings.sending(percentSent, stage.bytesPerSecond);
       return strings.interrupted(
         percentSent,
-        stage.retryError instanceof DepositoProblem ? stage.retryError.title : strings.noResponse,
+        stage.retryError instanceof DepositoProblem ? text.value.problems.notYet : strings.noResponse,
       );
     }
     case "batched":

@@ -1,9 +1,8 @@
 /** A button that downloads a file or a ZIP archive, and shows the progress as its label. */
 
-import { useEffect } from "preact/hooks";
 import { Button } from "../../components/button.tsx";
 import { percent } from "../../format.ts";
-import { clearFailure, download, downloads } from "../../state/transfers/downloads.ts";
+import { download, downloads } from "../../state/transfers/downloads.ts";
 import { text } from "../../text/text.ts";
 
 interface DownloadButtonProps {
@@ -18,7 +17,6 @@ export function DownloadButton({ name, isPrimary = false, fetch = () => download
   const { file: strings } = text.value;
   const state = downloads.value.get(name);
   const progress = state !== undefined && "share" in state ? state.share : undefined;
-  useEffect(() => () => clearFailure(name), [name]);
   return (
     <Button class={isPrimary ? "primary" : undefined} disabled={progress !== undefined} onClick={() => void fetch()}>
       {progress === undefined ? strings.download : strings.fetching(percent(progress))}

@@ -9,7 +9,7 @@ import type { Entry } from "../../state/files/entries.ts";
 import { selectedEntries, setSelection } from "../../state/files/selection.ts";
 import { totalsOf } from "../../state/files/totals.ts";
 import { folder } from "../../state/route.ts";
-import { downloads } from "../../state/transfers/downloads.ts";
+import { downloads, zipKey } from "../../state/transfers/downloads.ts";
 import { text } from "../../text/text.ts";
 import { CommandDialog } from "./command-dialog.tsx";
 import { commandsFor, downloadKeyOf } from "./commands.ts";
@@ -34,7 +34,7 @@ function SelectionBar({ entries }: { readonly entries: readonly Entry[] }) {
   const { selection, actions } = text.value;
   const { files, size } = totalsOf(entries);
   const downloadKey = downloadKeyOf(entries);
-  const failed = downloads.value.get(downloadKey);
+  const failed = downloadKey === zipKey ? downloads.value.get(zipKey) : undefined;
   return (
     <section class="tray" aria-labelledby="chosen-title">
       <header>

@@ -18,7 +18,6 @@ import { isSingleServer } from "../../state/cluster.ts";
 import { lockEndMs } from "../../state/files/lock-end.ts";
 import { isViewing } from "../../state/files/viewer.ts";
 import { filesLink, listLink, navigate, search } from "../../state/route.ts";
-import { downloads } from "../../state/transfers/downloads.ts";
 import { text } from "../../text/text.ts";
 import { ConfirmRemove } from "../actions/batch-dialogs.tsx";
 import { DownloadButton } from "../actions/download-button.tsx";
@@ -178,7 +177,6 @@ function FileActions({ record }: { readonly record: FileRecordJson }) {
   const [toDelete, setToDelete] = useState<FileRecordJson>();
   const [isSharing, setSharing] = useState(false);
   const { file: strings } = text.value;
-  const failed = downloads.value.get(name);
   return (
     <div class="details-actions">
       {may("get", name) && <DownloadButton name={name} isPrimary />}
@@ -194,7 +192,6 @@ function FileActions({ record }: { readonly record: FileRecordJson }) {
       )}
       {may("get", name) && <Button onClick={() => setSharing(true)}>{strings.share}</Button>}
       {may("delete", name) && <Button onClick={() => setToDelete(record)}>{strings.delete}</Button>}
-      {failed !== undefined && "error" in failed && <ErrorMessage error={failed.error} />}
       {isSharing && <ShareDialog name={name} onClose={() => setSharing(false)} />}
       {toDelete !== undefined && (
         <ConfirmRemove

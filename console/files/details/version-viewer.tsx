@@ -9,9 +9,10 @@ import { ErrorMessage } from "../../components/error-message.tsx";
 import { useModal } from "../../components/use-modal.ts";
 import { bytes, dateTime } from "../../format.ts";
 import { client } from "../../state/session.ts";
-import { download, downloadKey, downloads } from "../../state/transfers/downloads.ts";
+import { download, downloadKey } from "../../state/transfers/downloads.ts";
 import { text } from "../../text/text.ts";
 import { DownloadButton } from "../actions/download-button.tsx";
+import { FailedDownload } from "../actions/failed-downloads.tsx";
 import { Preview } from "./preview.tsx";
 
 type Content = Pick<FileVersion, "size" | "contentType">;
@@ -36,7 +37,6 @@ export function VersionViewer({ entry: { name, version, since }, content, onRest
     return found;
   });
   const { versions: strings, history, close } = text.value;
-  const state = downloads.value.get(key);
   return (
     <dialog ref={element} class="viewer" aria-labelledby={titleId}>
       <header>
@@ -55,7 +55,8 @@ export function VersionViewer({ entry: { name, version, since }, content, onRest
           <span aria-hidden="true">✕</span>
         </Button>
       </header>
-      <ErrorMessage error={state !== undefined && "error" in state ? state.error : error} />
+      <FailedDownload downloadKey={key} />
+      <ErrorMessage error={error} />
       {data !== undefined && (
         <Preview record={{ name, size: data.size, contentType: data.contentType }} version={version} isFullSize />
       )}

@@ -6,16 +6,15 @@ import { Button } from "../../components/button.tsx";
 import { ErrorMessage } from "../../components/error-message.tsx";
 import { useModal } from "../../components/use-modal.ts";
 import { isViewing, viewerPosition, viewNext } from "../../state/files/viewer.ts";
-import { downloads } from "../../state/transfers/downloads.ts";
 import { text } from "../../text/text.ts";
 import { DownloadButton } from "../actions/download-button.tsx";
+import { FailedDownload } from "../actions/failed-downloads.tsx";
 import { Preview } from "./preview.tsx";
 import { useRecord } from "./use-record.ts";
 
 export function Viewer({ name, onClose = closeViewer }: { readonly name: string; readonly onClose?: () => void }) {
   const element = useModal(onClose);
   const swipe = useSwipe();
-  const download = downloads.value.get(name);
   const { record, error } = useRecord(name);
   const { viewer: strings, close } = text.value;
   const { index, total } = viewerPosition.value;
@@ -46,7 +45,8 @@ export function Viewer({ name, onClose = closeViewer }: { readonly name: string;
           <span aria-hidden="true">✕</span>
         </Button>
       </header>
-      <ErrorMessage error={download !== undefined && "error" in download ? download.error : error} />
+      <FailedDownload downloadKey={name} />
+      <ErrorMessage error={error} />
       {record?.name === name && <Preview key={record.etag} record={record} isFullSize />}
     </dialog>
   );

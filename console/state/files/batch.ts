@@ -1,5 +1,5 @@
 /**
- * Runs one action on many files and folders: delete, restore, move, or change the replica count. It tracks the progress
+ * Runs one action on many files and folders: delete, restore, move, copy, or change the replica count. It tracks the progress
  * for the batch tray, and offers undo where possible.
  */
 
@@ -8,6 +8,7 @@ import { toFileResult } from "../../../client/batch/results.ts";
 import {
   type DepositoClient,
   DepositoProblem,
+  type FileRecordJson,
   type FolderMove,
   type MovedFile,
   type RulesMoved,
@@ -15,6 +16,7 @@ import {
 import type { FileReverted, ReturnedBucket } from "../../../client/wire/versions.ts";
 import { text } from "../../text/text.ts";
 import { baseUrl } from "../base-url.ts";
+import { ExplainedError } from "../explain-error.ts";
 import { owner, refreshAccount, signOutIfUnauthenticated, transferClient } from "../session.ts";
 import type { Entry, FolderEntry } from "./entries.ts";
 import { createFolder } from "./folders.ts";
@@ -33,6 +35,8 @@ export type BatchTask =
   /** Restores deleted files to the version that was deleted. */
   | { readonly type: "restore" }
   | { readonly type: "keep"; readonly replicas: number }
+  /** `names` has the name of the copy of each selected file and folder. `trash`: for new top-level folders. */
+  | { readonly type: "copy"; readonly names: ReadonlyMap<string, string>; readonly trash: TrashChoice }
   /**
    * `names` has the new name of each selected file and folder. `ruled`: for an undo, whose rules move back.
    * `trash`: for the subfolders that become top-level folders.
@@ -255,6 +259,10 @@ async function* resultsOf(
   run: BatchRun,
 ): AsyncGenerator<Result> {
   const { api, stopped, onPartial } = run;
+  // A new bucket needs its trash from the start, and an empty bucket has no marker that could be copied.
+  if (task.type === "copy")
+    for (const [from, to] of foldersOf(task.names))
+      if (isTopFolder(from) || isTopFolder(to)) await createFolder(to, task.trash);
   const byFile = task.type === "move" ? selection.filter((item) => !isFolder(item)) : selection;
   yield* executeTask(run, task, expandTargets(byFile, api, stopped, onPartial));
   if (task.type !== "move") return;
@@ -295,7 +303,7 @@ async function* followMove([from, to]: Rename, move: FolderMove, run: BatchRun):
       yield {
         name: from,
         target: { name: from, version: 0, etag: "" },
-        problem: new Error(text.peek().files.leftBehind(from)),
+        problem: new ExplainedError(text.peek().files.leftBehind(from)),
       };
     run.rules.push({ from, to, ...((move.rules.reason === "source-has-files" && end.rules) || move.rules) });
   }
@@ -343,15 +351,17 @@ async function* executeTask(
     }
   };
   const results =
-    task.type === "remove"
-      ? api.removeMany(changes())
-      : task.type === "restore"
-        ? mapInOrder(changes(), async (file) => {
-            const { buckets = [], ...record } = await restore(api, file);
-            returned.push(...buckets);
-            return record;
-          })
-        : api.editMany(changes());
+    task.type === "copy"
+      ? mapInOrder(changes(), ({ name, ifMatch }) => copy(api, name, movedName(task.names, name), ifMatch))
+      : task.type === "remove"
+        ? api.removeMany(changes())
+        : task.type === "restore"
+          ? mapInOrder(changes(), async (file) => {
+              const { buckets = [], ...record } = await restore(api, file);
+              returned.push(...buckets);
+              return record;
+            })
+          : api.editMany(changes());
   // Results arrive in request order.
   let count = 0;
   for await (const result of results) {
@@ -359,7 +369,8 @@ async function* executeTask(
     const problem = "error" in result ? result.error : undefined;
     const isGone = problem instanceof DepositoProblem && problem.slug === "file-not-found";
     const record = "etag" in result ? result : undefined;
-    if (isGone || (problem === undefined && record?.name !== target.name)) applyChange(target.name, undefined);
+    const hasLeft = task.type !== "copy" && problem === undefined && record?.name !== target.name;
+    if (isGone || hasLeft) applyChange(target.name, undefined);
     if (record !== undefined) applyChange(record.name, record);
     yield {
       name: target.name,
@@ -387,6 +398,16 @@ async function restore(
       if (item.version < version && `"${item.sha256}"` === ifMatch)
         return await api.versions.revert(name, item.version, options);
     throw error;
+  }
+}
+
+/** A folder's marker that exists already is not worth a report. */
+async function copy(api: DepositoClient, name: string, to: string, ifMatch: string): Promise<FileRecordJson> {
+  try {
+    return await api.copy(name, to, { ifMatch, overwrite: false });
+  } catch (error) {
+    if (!to.endsWith("/") || !isPerFileError(error as Error)) throw error;
+    return await api.stat(to);
   }
 }
 
@@ -427,5 +448,11 @@ function isPerFileError(problem: Error): boolean {
 
 /** A lock and a key without the right are both `forbidden`. A lock does not prevent a deletion, which keeps the version. */
 function isRefusedByLock({ type }: BatchTask, { lockEndMs: endMs = 0 }: Target, problem: Error): boolean {
-  return type !== "remove" && endMs > Date.now() && problem instanceof DepositoProblem && problem.slug === "forbidden";
+  return (
+    type !== "remove" &&
+    type !== "copy" &&
+    endMs > Date.now() &&
+    problem instanceof DepositoProblem &&
+    problem.slug === "forbidden"
+  );
 }

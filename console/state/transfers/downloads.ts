@@ -31,6 +31,11 @@ export function downloadKey(name: string, version?: number): string {
   return version === undefined ? name : `${name}\0${version}`;
 }
 
+export function parseDownloadKey(key: string): { readonly name: string; readonly version: number | undefined } {
+  const [name = "", version] = key.split("\0");
+  return { name, version: version === undefined ? undefined : Number(version) };
+}
+
 /** Fetches a file or one of its versions, and hands it to the browser to be saved. */
 export async function download(name: string, version?: number): Promise<void> {
   await fetchAs(downloadKey(name, version), async (api, signal, onBytes) => {
