@@ -166,9 +166,9 @@ export class RequestQueue {
         // The lane goes to the back, where this loop reaches it again.
         if (this.#lanes.delete(name)) this.#lanes.set(name, lane);
       } else if (!this.#slots.has(owner)) {
-        // The request does not fit yet, and smaller ones behind it must not starve it. Only a long transfer lets short
-        // requests pass, because it may wait for hours.
-        if (!isLong(owner)) break;
+        // The request does not fit yet, and smaller ones behind it must not starve it. But short requests pass one that
+        // waits for long transfers, because that may take hours.
+        if (!isLong(owner) && size <= this.#slots.leftByTransfers) break;
         holdsBackLong = true;
       }
     }

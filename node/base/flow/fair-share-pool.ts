@@ -37,6 +37,11 @@ export class FairSharePool {
     this.#longCapacity = Math.ceil(count * (1 - shortFraction));
   }
 
+  /** What short work can have without waiting for a long transfer, even after a `charge` beyond the transfers' part. */
+  get leftByTransfers(): number {
+    return this.#capacity - Math.min(this.#long.total, this.#longCapacity);
+  }
+
   /** Returns false if the owner would exceed its share, or if fewer than `count` units are free. */
   tryAcquire(owner: Owner, count = 1): boolean {
     if (!this.canAcquire(owner, count)) return false;
@@ -45,8 +50,7 @@ export class FairSharePool {
   }
 
   canAcquire(owner: Owner, count = 1): boolean {
-    // What `charge` has given to transfers beyond their part is not taken from the short work.
-    const free = this.#capacity - this.#short.total - Math.min(this.#long.total, this.#longCapacity);
+    const free = this.leftByTransfers - this.#short.total;
     if (!isLong(owner)) return this.#short.of(owner) + count <= free;
     // With twice the room, one transfer's owner still gets half of the pool, and the thresholds still fall to zero.
     const room = this.#longCapacity - this.#long.total;

@@ -191,6 +191,19 @@ describe("RequestQueue", () => {
   });
 });
 
+test("RequestQueue: a large request that waits for long transfers to end holds back only further transfers", async () => {
+  const queue = new RequestQueue({ concurrency: 20 });
+  const started: string[] = [];
+  const submit = (name: string, owner: Owner, size: number) =>
+    void queue.acquire(owner, bareResponse(), size).then(() => started.push(name));
+  submit("transfer", asLong(ann), 15);
+  submit("large", ben, 6);
+  submit("further transfer", asLong(eve), 1);
+  submit("listing", eve, 4);
+  await settled();
+  assert.deepEqual(started, ["transfer", "listing"]);
+});
+
 test("RequestQueue: a body is long if it exceeds 1 MiB, or if its length is unknown", () => {
   const chunked = { "transfer-encoding": "chunked" };
   const cases = [

@@ -14,7 +14,7 @@ import { asLong } from "../../../../base/flow/fair-share-pool.ts";
 import type { Grant } from "../../../../service/request/grant.ts";
 import { requireAnywhere } from "../../../../service/request/permissions.ts";
 import { abortAtExpiry } from "../../../admission/client-access.ts";
-import { hasLongBody } from "../../../admission/request-queue.ts";
+import { hasLongBody, largeResponseBytes } from "../../../admission/request-queue.ts";
 import type { Exchange } from "../../../exchange.ts";
 import { metadataFromHeaders, metadataHeaderSchemas } from "../../../headers/file-metadata.ts";
 import { idempotencyKeyOf } from "../../../headers/idempotency-key.ts";
@@ -54,13 +54,12 @@ async function receive(options: RouteOptions, exchange: Exchange, grant: Grant):
   };
   const context = batchContextOf(exchange, grant);
   const body = fileBody(options, exchange, []);
-  const archive = decodeArchive(exchange, body, digests, (extraBytes) =>
-    options.largeRequests.acquire(
-      hasLongBody(request) ? asLong(grant.share) : grant.share,
-      response,
-      receiverMemoryBytes + extraBytes,
-    ),
-  );
+  const archive = decodeArchive(exchange, body, digests, (extraBytes) => {
+    const sizeBytes = receiverMemoryBytes + extraBytes;
+    if (hasLongBody(request)) return options.largeRequests.acquire(asLong(grant.share), response, sizeBytes);
+    // A short, plain archive cannot fill all batches, and must fit into what long transfers leave.
+    return options.largeRequests.acquire(grant.share, response, extraBytes === 0 ? largeResponseBytes : sizeBytes);
+  });
   const receiver = new ArchiveReceiver(
     options,
     context,
