@@ -53,7 +53,6 @@ export function featureReport(sources: Sources): FeatureReport {
   const notifications = sources.notifications?.report();
   const providerFailure = failureOfRole(sources) ?? identity?.failure;
   const repairs = sources.repairs?.recent ?? [];
-  const turnedAway = sources.overload?.turnedAway;
   const failingJobs = jobs.failing();
   const { waitingForSpace, evictionCausedAt } = jobs.spaceReport();
   return {
@@ -63,7 +62,7 @@ export function featureReport(sources: Sources): FeatureReport {
     providerDigest: providerDigestOf(sources.openid),
     ...(providerFailure && { providerFailure }),
     ...(proxies.latest && { untrustedProxy: proxies.latest }),
-    ...(turnedAway ? { turnedAway } : {}),
+    ...overloadOf(sources),
     ...(erasureFile.erased && { erased: erasureFile.erased }),
     ...(failingJobs.length > 0 && { failingJobs }),
     ...(notifications && { notifications }),
@@ -73,6 +72,11 @@ export function featureReport(sources: Sources): FeatureReport {
     ...(evictionCausedAt > 0 && { evictionCausedAt }),
     ...(sources.stopAnnouncement?.isActive === true && { isWaitingToStop: true }),
   };
+}
+
+function overloadOf({ overload }: Sources): Pick<NodeStatus, "turnedAway"> {
+  const turnedAway = overload?.turnedAway ?? 0;
+  return turnedAway > 0 ? { turnedAway } : {};
 }
 
 function failureOfRole({ replication, openid, clock }: Sources): NodeStatus["providerFailure"] {
