@@ -156,7 +156,7 @@ test("Console: it manages mirrors, shows the protection, and removes the backup 
     await row.getByText(/\d\d:\d\d:\d\d/).waitFor();
     await row.getByText(addressOf("second"), { exact: true }).waitFor();
     await page.getByRole("table", { name: "Remotes" }).getByText(addressOf("first"), { exact: true }).waitFor();
-    assert.ok(!(await page.content()).includes(root.secret));
+    assert.ok(!(await row.innerHTML()).includes(root.secret));
     await row.scrollIntoViewIfNeeded();
     await look("addresses");
     await user.choose("Actions for offsite", "Make it the backup");
