@@ -104,6 +104,8 @@ export interface ResponseLocals {
   expiresAtMs?: number;
   /** Set if the request comes from a link to a folder. See `guest-answers.ts`. */
   isGuest?: true;
+  /** Set if the request comes from a link to a file. See `link-caching.ts`. */
+  isShareLink?: true;
   /** The request slots that it holds. */
   slots?: HeldSlot[];
   /** Whether it waits in a queue for a slot. */

@@ -10,6 +10,7 @@ import type { Clock } from "../base/clock.ts";
 import { freeBuffer } from "../base/transient-buffers.ts";
 import type { ApiResponse, Exchange } from "./exchange.ts";
 import { guestHeaders } from "./guest-answers.ts";
+import { withPrivateCaching } from "./headers/link-caching.ts";
 
 export interface Payload {
   readonly status: number;
@@ -25,8 +26,10 @@ export type HeaderList = readonly OutgoingHttpHeader[];
  * header set in advance costs `node:http` extra work.
  */
 export function startResponse(response: ApiResponse, status: number, given: OutgoingHttpHeaders | HeaderList): void {
-  const { requestId, vary, isGuest } = response.locals;
-  const headers = isGuest ? guestHeaders(isList(given) ? given : Object.entries(given).flat()) : given;
+  const { requestId, vary, isGuest, isShareLink } = response.locals;
+  let headers = given;
+  if (isGuest || isShareLink) headers = withPrivateCaching(isList(given) ? given : Object.entries(given).flat());
+  if (isGuest && isList(headers)) headers = guestHeaders(headers);
   if (isList(headers))
     response.writeHead(status, headers.concat(vary === undefined ? [] : ["Vary", vary], "X-Request-Id", requestId));
   else response.writeHead(status, { ...headers, ...(vary !== undefined && { Vary: vary }), "X-Request-Id": requestId });

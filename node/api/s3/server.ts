@@ -11,7 +11,7 @@ import { baseUrlOf, isLoopback, isWildcardAddress } from "../../base/addresses.t
 import { DepositoError } from "../../base/errors.ts";
 import { formatSpace, spaceHeader } from "../../base/space-header.ts";
 import { S3Error } from "../../s3-format/errors.ts";
-import { prefixOf } from "../../service/folders/object-names.ts";
+import { allFilesBucket, prefixOf } from "../../service/folders/object-names.ts";
 import type { Grant } from "../../service/request/grant.ts";
 import { AttemptLimit } from "../admission/attempt-limit.ts";
 import { ClientAccess } from "../admission/client-access.ts";
@@ -19,6 +19,7 @@ import type { Protocol } from "../admission/request-pipeline.ts";
 import { largeResponseBytes } from "../admission/request-queue.ts";
 import type { ApiResponse, Exchange } from "../exchange.ts";
 import { isPageRequest } from "../headers/browser-display.ts";
+import { privateCaching } from "../headers/link-caching.ts";
 import { FailedSignIns } from "../observability/failed-sign-ins.ts";
 import { type AdmissionControl, type ApiOptions, createAdmissionControl } from "../options.ts";
 import { sendPlainPage, standalonePage } from "../pages/plain-page.ts";
@@ -178,8 +179,7 @@ class S3Protocol implements Protocol {
       return redirectToConsole(this.#options, exchange);
     }
     if (bucket !== "") response.locals.files = () => [{ name: prefixOf(bucket) + key }];
-    // The same URL names a different bucket for each client, and yet another for anonymous readers.
-    if (isRead) varyBy(response, "Authorization");
+    if (isRead) limitCaching(exchange, bucket, isPublic);
     // The query of a public page may hold anything, so only the exact form of the two reads of uploads counts.
     if (isPublic && !/(?:^|&)(?:uploadId=|uploads=?(?:&|$))/.test(target.query))
       return await this.#publicHandler.serve(exchange, address);
@@ -282,6 +282,16 @@ class S3Protocol implements Protocol {
       return { secret, payload, signing: undefined };
     });
   }
+}
+
+/** Keeps shared caches from giving the answer to a read to someone who has no right to it. */
+function limitCaching({ request, response }: Exchange, bucket: string, isPublic: boolean): void {
+  // The same URL names a different bucket for each client, and yet another for anonymous readers.
+  varyBy(response, "Authorization");
+  if (isPublic || request.headers.authorization !== undefined) return;
+  if (bucket === allFilesBucket) response.locals.isShareLink = true;
+  // For another presigned URL, the object's header or `response-cache-control` replaces this one, as at Amazon.
+  else response.setHeader("Cache-Control", privateCaching);
 }
 
 // Sends a browser that opens the root of the S3 port to the console, as MinIO does.

@@ -19,6 +19,7 @@ import { displayTagOf, isBrowserDisplay, securityPolicyOf } from "../../../heade
 import { evaluateReadConditions, lastModifiedMs } from "../../../headers/conditions.ts";
 import { shownFileTag } from "../../../headers/entity-tags.ts";
 import { cacheHeadersOf, fileHeadersOf, isCacheable } from "../../../headers/file-headers.ts";
+import { privateCaching } from "../../../headers/link-caching.ts";
 import { type HeaderList, sendEmpty, varyBy } from "../../../response.ts";
 import { needsKey, type SelectedRange, selectRange, sendFile } from "../../../transfer/send-file.ts";
 import { type ClientCall, clientRoute } from "../../declare-route.ts";
@@ -153,7 +154,7 @@ function headersOf(keys: ClusterKeys, record: FileRecord, nowMs: number): FileHe
  * store the file.
  */
 function cachingHeadersOf(record: FileRecord): Readonly<Record<string, string>> {
-  return isCacheable(record) ? cacheHeadersOf(record) : { "Cache-Control": "private, no-cache" };
+  return isCacheable(record) ? cacheHeadersOf(record) : { "Cache-Control": privateCaching };
 }
 
 function inlineDisposition(record: FileRecord): string {
