@@ -22,6 +22,7 @@ import { BatchingClient } from "./batch/batching-client.ts";
 import type { Many } from "./batch/in-batches.ts";
 import type { FileToPut } from "./batch/upload-archive.ts";
 import { ClusterView } from "./cluster-view.ts";
+import { BodyTooLarge } from "./connection/body-limit.ts";
 import { type Abortable, Connection, type ConnectionOptions } from "./connection/connection.ts";
 import { markOf, type PartialListener, pagePath, pagesOf, queryOf } from "./connection/paging.ts";
 import * as checks from "./connection/response-checks.ts";
@@ -379,19 +380,26 @@ export class DepositoClient extends ClusterView {
    */
   async put(name: string, source: Source, options: PutOptions = {}): Promise<DepositAnswerJson> {
     const sent = new UploadSource(name, source, options);
-    const { resumable } = options;
+    const { resumable, paused } = options;
     const sizeBytes = sent.isRepeatable ? sent.sizeBytes : undefined;
-    if (!(resumable ?? (sizeBytes ?? 0) >= resumableThresholdBytes))
-      return await depositInOneRequest(this.connection, name, sent, options);
+    const maySplit = resumable === undefined && sizeBytes !== undefined;
+    let usedKey: string | undefined;
+    if (!(resumable ?? (maySplit && (sizeBytes >= resumableThresholdBytes || paused !== undefined))))
+      try {
+        return await depositInOneRequest(this.connection, name, sent, options, maySplit);
+      } catch (error) {
+        if (!(error instanceof BodyTooLarge)) throw error;
+        usedKey = error.usedKey;
+      }
     if (sizeBytes === undefined)
       throw new TypeError(
         "resumable: requires a source of known size that can be reopened; pass a Blob, or a function and size",
       );
     try {
-      return await new ResumableUpload(this.connection, name, sent, sizeBytes, options).run();
+      return await new ResumableUpload(this.connection, name, sent, sizeBytes, options).run(usedKey);
     } catch (error) {
       const isOutOfSpace = error instanceof DepositoProblem && error.slug === "not-enough-space";
-      if (!isOutOfSpace || resumable !== undefined || !supportsExpectContinue) throw error;
+      if (!isOutOfSpace || !maySplit || usedKey !== undefined || !supportsExpectContinue) throw error;
       // A resumable upload needs space for both the upload and the file. The node may still have space for the file
       // alone.
       return await depositInOneRequest(this.connection, name, sent, options);

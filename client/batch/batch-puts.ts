@@ -4,6 +4,7 @@
  */
 
 import { type FileMetadata, metadataHeaders, pickMetadata } from "../base/file-metadata.ts";
+import { BodyTooLarge } from "../connection/body-limit.ts";
 import type { Connection } from "../connection/connection.ts";
 import { DigestMismatch, unexpectedResponse } from "../errors.ts";
 import type { PutOptions } from "../upload/deposit.ts";
@@ -134,7 +135,27 @@ export class BatchPuts {
     });
   }
 
+  /** Sends the files in one archive, or in halves if a proxy does not let that size through. */
   async #send(files: readonly SmallFile[], key: string): Promise<BatchResponse<DepositAnswerJson>> {
+    try {
+      return await this.#sendArchive(files, key);
+    } catch (error) {
+      if (!(error instanceof BodyTooLarge)) throw error;
+    }
+    const half = Math.ceil(files.length / 2);
+    const first = await this.#send(files.slice(0, half), key);
+    if (first.results.length < half) return first; // the node has stopped early
+    const rest = files.slice(half);
+    try {
+      const { endpoint, results } = await this.#send(rest, key);
+      return { endpoint, results: [...first.results, ...results] };
+    } catch (error) {
+      this.#options.signal?.throwIfAborted();
+      return { ...first, results: [...first.results, ...rest.map(({ name }) => ({ name, error: error as Error }))] };
+    }
+  }
+
+  async #sendArchive(files: readonly SmallFile[], key: string): Promise<BatchResponse<DepositAnswerJson>> {
     const { signal, ifNoneMatch, contentType, sourceModifiedAt, sourceMode, ...metadata } = this.#options;
     const headers = {
       ...metadataHeaders(metadata),
@@ -144,7 +165,8 @@ export class BatchPuts {
     };
     const archive = buildArchive(files, { contentType, sourceModifiedAt, sourceMode });
     const request = { method: "POST", path: "/v1/archive", headers, body: async () => archive, signal };
-    return await this.#connection.request(request, async ({ response, endpoint }) => {
+    const splittableBytes = files.length > 1 ? archive.length : undefined;
+    return await this.#connection.request({ ...request, splittableBytes }, async ({ response, endpoint }) => {
       const lines = (await response.text()).split("\n").filter((line) => line !== "");
       const parsed = lines.map((line) => JSON.parse(line) as DepositedLine | ArchiveEnd);
       const end = parsed.pop();

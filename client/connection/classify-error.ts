@@ -69,5 +69,17 @@ export function isPermanent(error: Error): error is DepositoProblem {
 
 /** Whether a later retry on the same server may succeed. */
 export function isTransient({ retryAfterSeconds, status }: DepositoProblem): boolean {
-  return retryAfterSeconds !== undefined || [408, 500, 502, 503, 504].includes(status);
+  // Traefik ends a slow request with 499. Cloudflare has 520 to 530 for a server or a tunnel that fails.
+  const isOfProxy = status === 499 || (status >= 520 && status <= 530);
+  return retryAfterSeconds !== undefined || isOfProxy || [408, 500, 502, 503, 504].includes(status);
+}
+
+/** Whether a proxy has ended the request, or cannot reach its node for now. */
+export function isProxyFailure(error: unknown): boolean {
+  return error instanceof Error && isUnexpected(error) && isTransient(error);
+}
+
+/** Whether a proxy has refused the size of the request. */
+export function isSizeRefusal(error: Error): boolean {
+  return isUnexpected(error) && error.status === 413;
 }

@@ -24,7 +24,8 @@ import {
 } from "../transport/request.ts";
 import type { OnActivity } from "../upload/keep-alive-stream.ts";
 import type { Consequence } from "../wire/consequence.ts";
-import { isOutcomeUnknown, isPermanent, networkError } from "./classify-error.ts";
+import { BodyLimit, BodyTooLarge, minBytes, targetMs } from "./body-limit.ts";
+import { isOutcomeUnknown, isPermanent, isProxyFailure, isSizeRefusal, networkError } from "./classify-error.ts";
 import { Endpoints } from "./endpoints.ts";
 import { newIdempotencyKey } from "./idempotency-key.ts";
 import { IdleTimer } from "./idle-timer.ts";
@@ -43,6 +44,11 @@ export interface ConnectionOptions {
    * @internal
    */
   readonly transport?: Transport | undefined;
+  /**
+   * Lets several objects share what they learn about the same endpoints.
+   * @internal
+   */
+  readonly bodyLimit?: BodyLimit | undefined;
   readonly retry?: RetryOptions | undefined;
   /**
    * Decides on a call that would destroy, open or give up more than it names. `true` accepts what is listed, and the
@@ -72,6 +78,11 @@ export interface RequestOptions {
    * sent.
    */
   readonly body?: (onActivity: OnActivity) => Promise<OutgoingRequest["body"]>;
+  /**
+   * The size of the body, if the caller can send it in smaller requests instead. The request then throws `BodyTooLarge`
+   * if a proxy does not let that size through.
+   */
+  readonly splittableBytes?: number | undefined;
   /**
    * Whether the request changes state. If so, it gets an idempotency key, which makes a retry after a lost response
    * safe.
@@ -103,6 +114,7 @@ export class Connection {
   readonly #transport: Transport;
   readonly #retry: RetryOptions;
   readonly #confirm: ConnectionOptions["confirm"];
+  readonly #bodyLimit: BodyLimit;
   /** Probes in flight, by endpoint. */
   readonly #probes = new Map<string, Promise<boolean>>();
 
@@ -113,6 +125,7 @@ export class Connection {
       options.fetch === undefined ? (options.transport ?? platformTransport()) : fetchTransport(options.fetch);
     this.#retry = options.retry ?? {};
     this.#confirm = options.confirm;
+    this.#bodyLimit = options.bodyLimit ?? new BodyLimit();
   }
 
   /**
@@ -138,7 +151,15 @@ export class Connection {
     const retryPolicy = this.retryPolicy(request.limitMs);
     let mayHaveHappened = false;
     let key: string | undefined;
-    for (;;) {
+    const { splittableBytes = 0 } = request;
+    const maySplit = splittableBytes > minBytes;
+    if (maySplit && !this.#bodyLimit.allows(splittableBytes)) throw new BodyTooLarge(undefined);
+    const tooLarge = () => {
+      this.#bodyLimit.lowerBelow(splittableBytes);
+      return new BodyTooLarge(mayHaveHappened ? key : undefined);
+    };
+    for (let isRepeated = false; ; isRepeated = true) {
+      const startMs = performance.now();
       // Use a new key if no attempt can have taken effect, because the cluster may have stored a refusal under the old
       // key.
       if (request.isChange === true && !mayHaveHappened) key = newIdempotencyKey();
@@ -146,9 +167,24 @@ export class Connection {
       if ("value" in attempt) return attempt.value;
       const { error } = attempt;
       if (isPermanent(error)) throw error;
+      if (maySplit && isSizeRefusal(error)) throw tooLarge();
+      const wasSlow = performance.now() - startMs > targetMs;
       mayHaveHappened ||= isOutcomeUnknown(error);
       await this.failOver(attempt, retryPolicy, { ...request, mayRetry: request.mayRetry?.(mayHaveHappened) ?? true });
+      if (maySplit && (await this.#pointsToSize(attempt, { wasSlow, isRepeated }))) throw tooLarge();
     }
+  }
+
+  /**
+   * Whether a request that broke off would fare better in pieces: it has taken long, or it breaks off again although
+   * its node answers other requests.
+   */
+  async #pointsToSize(
+    { endpoint, error, isCutOff = false }: AttemptFailure,
+    { wasSlow, isRepeated }: { readonly wasSlow: boolean; readonly isRepeated: boolean },
+  ): Promise<boolean> {
+    if (wasSlow) return isProxyFailure(error) || !(error instanceof DepositoProblem);
+    return isRepeated && (isCutOff || isProxyFailure(error)) && (await this.#isLive(endpoint));
   }
 
   /**

@@ -27,9 +27,9 @@ export interface PutOptions extends FileMetadata {
    */
   readonly sha256?: string | undefined;
   /**
-   * Whether to use a resumable (tus) upload, which resends only the remainder after a broken connection. The node
-   * replicates the file once the upload is complete. Default: true from 64 MiB on, if the source can be reopened and
-   * its size is known.
+   * Whether to use a resumable (tus) upload, which goes in pieces that pass a proxy, and resends only the remainder
+   * after a broken connection. The node replicates the file once the upload is complete. Default: true from 64 MiB on,
+   * and for a smaller file that does not pass in one request, if the source can be reopened and its size is known.
    */
   readonly resumable?: boolean | undefined;
   /**
@@ -66,13 +66,14 @@ export interface PausedUpload {
 
 /**
  * Deposits a source in one request. A retry starts again from the first byte.
- * @throws {DigestMismatch} and the errors of `Connection.request`.
+ * @throws {BodyTooLarge} only with `maySplit`; {DigestMismatch} and the errors of `Connection.request`.
  */
 export async function depositInOneRequest(
   connection: Connection,
   name: string,
   source: UploadSource,
   options: PutOptions,
+  maySplit = false,
 ): Promise<DepositAnswerJson> {
   const { ifMatch, ifNoneMatch, waitSeconds } = options;
   const signal = source.signalWith(options.signal);
@@ -87,7 +88,8 @@ export async function depositInOneRequest(
       "if-none-match": ifNoneMatch,
       "repr-digest": sha256 && digestHeader(sha256),
     },
-    body: (onMoved) => source.body(0, onMoved),
+    body: (onMoved) => source.body({ start: 0 }, onMoved),
+    splittableBytes: maySplit ? source.sizeBytes : undefined,
     waitSeconds,
     signal,
     isChange: true,

@@ -1,8 +1,8 @@
 /**
- * Uploads a large file with the tus protocol 1.0 at `/v1/uploads`. After a broken connection, only the bytes that the
- * node does not have yet are sent again.
+ * Uploads a large file with the tus protocol 1.0 at `/v1/uploads`. Each request carries one piece, so that the
+ * upload passes a proxy's limits. After a broken connection, only the bytes that the node lacks are sent again.
  *
- *   create ──► send from the offset ──last byte──► deposited
+ *   create ──► send pieces from the offset ──last byte──► deposited
  *     ▲           │ broken     ▲
  *     │           ▼            │
  *     └──lost── query offset ──┘
@@ -10,7 +10,7 @@
 
 import { metadataFields, pickMetadata, tusMetadataKeys } from "../base/file-metadata.ts";
 import { base64 } from "../base/headers.ts";
-import { isPermanent } from "../connection/classify-error.ts";
+import { isPermanent, isProxyFailure, isSizeRefusal } from "../connection/classify-error.ts";
 import type { Connection, RequestOptions } from "../connection/connection.ts";
 import { newIdempotencyKey } from "../connection/idempotency-key.ts";
 import { readUploadPath, readUploadStatus, record, type UploadStatus } from "../connection/response-checks.ts";
@@ -18,6 +18,7 @@ import type { AttemptFailure } from "../connection/retry-policy.ts";
 import { DepositoProblem, isUnexpected, NodesUnreachable } from "../errors.ts";
 import type { DepositAnswerJson, FileRecordJson } from "../wire.ts";
 import { type PutOptions, recordPath } from "./deposit.ts";
+import { PieceSize } from "./piece-size.ts";
 import type { UploadSource } from "./upload-source.ts";
 
 /** After the last byte, the node replicates the file. The request times out if replication is slower than this. */
@@ -38,8 +39,9 @@ export class ResumableUpload {
   readonly #options: PutOptions;
   readonly #signal: AbortSignal;
   /** The deposit's idempotency key. It stays the same if the upload restarts on another node. */
-  readonly #key = newIdempotencyKey();
-  /** Whether an upload was lost, perhaps after its file was deposited. */
+  #key = newIdempotencyKey();
+  readonly #pieceSize = new PieceSize();
+  /** Whether an upload or a request was lost, perhaps after its file was deposited. */
   #wasRestarted = false;
   #declaredSha256: string | undefined;
 
@@ -52,8 +54,13 @@ export class ResumableUpload {
     this.#signal = source.signalWith(options.signal);
   }
 
-  /** @throws {DigestMismatch} and the errors of `Connection.request`. */
-  async run(): Promise<DepositAnswerJson> {
+  /**
+   * `usedKey` is the idempotency key of a request for the same deposit that may have taken effect.
+   * @throws {DigestMismatch} and the errors of `Connection.request`.
+   */
+  async run(usedKey?: string): Promise<DepositAnswerJson> {
+    this.#key = usedKey ?? this.#key;
+    this.#wasRestarted = usedKey !== undefined;
     this.#declaredSha256 = await this.#source.declareSha256(this.#signal);
     try {
       return await this.#deposit();
@@ -62,6 +69,8 @@ export class ResumableUpload {
       const settled = await this.#resolveLostUpload(error);
       if (settled === undefined) throw error;
       return settled;
+    } finally {
+      this.#source.close();
     }
   }
 
@@ -131,7 +140,7 @@ export class ResumableUpload {
         paused = undefined;
         void this.#terminate(path); // its node may be back
       } catch (error) {
-        if (this.#pause(path, error)) throw error;
+        if (this.#pause(path, error) || isProxyFailure(error)) throw error;
         // Delete the abandoned upload, which would otherwise use space until it expires. An aborted call does not wait
         // for the deletion.
         const forgotten = this.#terminate(path);
@@ -180,7 +189,7 @@ export class ResumableUpload {
   }
 
   #isInterruption(error: unknown): boolean {
-    return this.#options.signal?.aborted === true || error instanceof NodesUnreachable;
+    return this.#options.signal?.aborted === true || error instanceof NodesUnreachable || isProxyFailure(error);
   }
 
   /** The fields of the tus `Upload-Metadata` header that come from the caller. */
@@ -219,40 +228,53 @@ export class ResumableUpload {
     let status: UploadStatus | undefined = begun;
     while (status?.outcome === null) {
       const offset: number = status.offset;
-      const sent: AttemptFailure | { readonly value: UploadStatus } = await this.#connection.attempt(
-        this.#patchRequest(path, offset),
-        async (open) => {
-          const after = readUploadStatus(open);
-          if (after.outcome === null && after.offset <= offset)
-            throw new Error("the node stored none of the bytes that were sent");
-          return after;
-        },
-      );
+      const pieceBytes = Math.min(this.#pieceSize.bytes, this.#sizeBytes - offset);
+      const sent: AttemptFailure | { readonly value: UploadStatus } = await this.#sendPiece(path, offset, pieceBytes);
       if ("value" in sent) {
         status = sent.value;
         continue;
       }
       // An offset conflict means that a response was lost, so query the upload's status instead of failing.
       if (isPermanent(sent.error) && !lostSlugs.includes(sent.error.slug)) throw sent.error;
-      await this.#connection.failOver(sent, retryPolicy, { signal: this.#signal });
+      if (!isSizeRefusal(sent.error)) {
+        this.#pieceSize.failed(pieceBytes);
+        await this.#connection.failOver(sent, retryPolicy, { signal: this.#signal });
+      } else if (!this.#pieceSize.refused(pieceBytes)) throw sent.error;
       status = await this.#fetchStatus(path, Math.max(performance.now() - startMs, 1000));
       if (status !== undefined && status.offset > offset) retryPolicy = this.#connection.retryPolicy();
     }
     return status;
   }
 
-  #patchRequest(path: string, offset: number): RequestOptions {
+  /** Makes one attempt to send a piece, and measures the line if the piece passes. */
+  #sendPiece(
+    path: string,
+    offset: number,
+    pieceBytes: number,
+  ): Promise<AttemptFailure | { readonly value: UploadStatus }> {
     const workMs = this.#sizeBytes / minReplicationBytesPerMs;
-    return {
+    let startMs = 0;
+    const request: RequestOptions = {
       ...this.#request("PATCH", path),
       headers: {
         ...tus,
         "upload-offset": offset,
         "content-type": "application/offset+octet-stream",
-        "content-length": this.#sizeBytes - offset,
+        "content-length": pieceBytes,
       },
-      body: (onMoved) => this.#source.body(offset, onMoved, workMs),
+      body: async (onMoved) => {
+        const body = await this.#source.body({ start: offset, end: offset + pieceBytes }, onMoved, workMs);
+        startMs = performance.now(); // rereading the source says nothing about the line
+        return body;
+      },
     };
+    return this.#connection.attempt(request, async (open) => {
+      const after = readUploadStatus(open);
+      if (after.outcome === null && after.offset <= offset)
+        throw new Error("the node stored none of the bytes that were sent");
+      this.#pieceSize.passed(pieceBytes, performance.now() - startMs);
+      return after;
+    });
   }
 
   /**
@@ -267,12 +289,14 @@ export class ResumableUpload {
       );
     } catch (error) {
       this.#signal.throwIfAborted();
-      if (error instanceof DepositoProblem && isPermanent(error) && !lostSlugs.includes(error.slug)) throw error;
-      if (!(error instanceof NodesUnreachable || (error instanceof Error && isUnexpected(error)))) return undefined;
+      if (error instanceof DepositoProblem && [...lostSlugs, "upload-unreachable"].includes(error.slug))
+        return undefined;
+      if (error instanceof Error && isPermanent(error)) throw error;
       // If no node responds, restarting is pointless too. The uploaded bytes will still be there when the network is
-      // back.
-      if (limitMs === Number.POSITIVE_INFINITY) throw error;
-      return await this.#fetchStatus(path, Number.POSITIVE_INFINITY);
+      // back, or when a node that is stopping has started again.
+      if (limitMs !== Number.POSITIVE_INFINITY) return await this.#fetchStatus(path, Number.POSITIVE_INFINITY);
+      if (error instanceof NodesUnreachable || (error instanceof Error && isUnexpected(error))) throw error;
+      return undefined;
     }
   }
 

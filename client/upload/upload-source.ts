@@ -7,7 +7,8 @@ import { hexOf, newSha256, parseSha256, sha256Of } from "../base/sha256.ts";
 import { openSource, type Source } from "../base/source.ts";
 import { DigestMismatch } from "../errors.ts";
 import type { StreamedBody } from "../transport/request.ts";
-import { KeepAliveStream, type OnActivity } from "./keep-alive-stream.ts";
+import type { OnActivity } from "./keep-alive-stream.ts";
+import { PieceReader } from "./piece-reader.ts";
 
 /** The progress of a transfer. */
 export interface Progress {
@@ -33,6 +34,7 @@ export class UploadSource {
   /** The prefix that earlier attempts read, part of which a node has. A resumed attempt must read the same prefix. */
   #sentPrefix: HashedPrefix | undefined;
   #pass: ReadPass | undefined;
+  #reader: PieceReader | undefined;
   #wasOpened = false;
 
   constructor(
@@ -85,11 +87,13 @@ export class UploadSource {
 
   /** Stops hashing and returns the prefix that has been read so far. */
   stop(): HashedPrefix | undefined {
+    if (this.#declaredSha256 !== undefined) return { count: this.sizeBytes ?? 0, sha256: this.#declaredSha256 };
     return this.#pass?.isSame === true ? this.#pass.prefix : this.#sentPrefix;
   }
 
   /** Checks whether the source starts with `sentPrefix`. If so, the upload can resume at the node's offset. */
   async resumeAfter(sentPrefix: HashedPrefix, signal: AbortSignal): Promise<boolean> {
+    if (sentPrefix.sha256 === this.#declaredSha256) return true;
     const hash = newSha256();
     let remaining = sentPrefix.count;
     for await (const chunk of this.#source.open()) {
@@ -111,24 +115,44 @@ export class UploadSource {
   }
 
   /**
-   * Returns the body for one attempt, from offset `start`. Resolves only when the bytes are ready, so that no node
-   * waits while the source starts up or is reread up to `start`. `onActivity` is called for every chunk. After the last
-   * chunk, the response may take `workMs` longer.
+   * Returns the body for one attempt, from offset `start` up to `end`. Resolves only when the bytes are ready, so that
+   * no node waits while the source starts up or is reread up to `start`. `onActivity` is called for every chunk. After
+   * the source's last chunk, the response may take `workMs` longer. A caller that passes `end` must call `close`.
    */
-  async body(start: number, onActivity: OnActivity, workMs = 0): Promise<Uint8Array<ArrayBuffer> | StreamedBody> {
+  async body(
+    { start, end }: { readonly start: number; readonly end?: number },
+    onActivity: OnActivity,
+    workMs = 0,
+  ): Promise<Uint8Array<ArrayBuffer> | StreamedBody> {
     const { bytes, blob, isRepeatable } = this.#source;
     const total = this.sizeBytes;
     const onSent = (sent: number) => {
       onActivity(start + sent === total ? workMs : 0);
       this.#onProgress?.({ bytes: start + sent, total });
     };
-    if (bytes !== undefined && bytes.byteLength <= smallBytes) return bytes.subarray(start);
-    const chunks = new KeepAliveStream(this.#chunks(start), onActivity);
-    const close = () => chunks.close();
-    // Do not read a single-use stream until a node accepts the request, so that the caller can still use it after a
-    // refusal.
-    if (isRepeatable) await chunks.prefill();
-    return { chunks, blob: start === 0 ? blob : blob?.slice(start), onSent, close };
+    if (bytes !== undefined && bytes.byteLength <= smallBytes) return bytes.subarray(start, end);
+    let reader = this.#reader;
+    if (reader?.isAt(start) !== true) {
+      this.close();
+      reader = new PieceReader(this.#chunks(start), start);
+      this.#reader = reader;
+      // Do not read a single-use stream until a node accepts the request, so that the caller can still use it after a
+      // refusal.
+      if (isRepeatable) await reader.prefill();
+    }
+    return {
+      ...reader.piece(end, onActivity),
+      onSent,
+      // Only a browser's transport needs the slice.
+      get blob() {
+        return end === undefined ? blob : blob?.slice(start, end);
+      },
+    };
+  }
+
+  /** Releases the source, which stays open between pieces. */
+  close(): void {
+    this.#reader?.close();
   }
 
   /** Compares the digest that the node computed with the source's digest. @throws {DigestMismatch} if they differ. */
@@ -141,10 +165,13 @@ export class UploadSource {
       });
   }
 
-  /** Yields the bytes from `start` on. Earlier bytes are read too, to compute the digest. */
+  /** Yields the bytes from `start` on. Earlier bytes are read too, because a source can only be read from its start. */
   async *#chunks(start: number): AsyncGenerator<Uint8Array> {
-    // An in-memory source does not change and has already been hashed.
-    const pass = this.#source.bytes ? undefined : new ReadPass(start === 0 ? undefined : this.#sentPrefix);
+    // The node checks a declared digest, so the bytes need not be hashed again.
+    const needsHash = this.#declaredSha256 === undefined;
+    if (needsHash) this.#sentPrefix = this.stop();
+    const pass = needsHash ? new ReadPass(start === 0 ? undefined : this.#sentPrefix) : undefined;
+    const ownsChunks = this.#source.bytes !== undefined || this.#source.blob !== undefined;
     this.#pass = pass;
     let count = 0;
     this.#wasOpened = true;
@@ -156,7 +183,7 @@ export class UploadSource {
         if (count <= start || chunk.byteLength === 0) continue;
         const rest = chunk.subarray(Math.max(0, chunk.byteLength - (count - start)));
         // Copy the chunk, because many sources reuse their buffer while these bytes are still waiting to be sent.
-        yield pass === undefined ? rest : new Uint8Array(rest);
+        yield ownsChunks ? rest : new Uint8Array(rest);
       }
       if (count < (this.sizeBytes ?? count)) throw sizeMismatchError(this.sizeBytes, `only ${count}`);
       if (pass?.isSame === false)
@@ -164,8 +191,6 @@ export class UploadSource {
     } catch (error) {
       this.#failure.abort(error);
       throw error;
-    } finally {
-      if (pass?.isSame === true) this.#sentPrefix = pass.prefix;
     }
     this.#sha256 ??= pass?.sha256;
   }

@@ -6,6 +6,7 @@
  */
 
 import { batch, computed, signal } from "@preact/signals";
+import { BodyLimit } from "../../client/connection/body-limit.ts";
 import {
   type ClientAccount,
   DepositoClient,
@@ -85,6 +86,9 @@ export const client = computed(() => {
     : new DepositoClient({ endpoints: endpoints.value, ...credentials, retry, confirm });
 });
 
+/** Shared, so that only the first upload has to find out what a proxy lets through. */
+const bodyLimit = new BodyLimit();
+
 /** Like `client`, but with the library's longer default retry limit, for file transfers. */
 export const transferClient = computed(() => newTransferClient({}));
 
@@ -93,7 +97,7 @@ export function newTransferClient(retryOptions: RetryOptions): DepositoClient | 
   const credentials = session.value.client;
   return credentials === undefined
     ? undefined
-    : new DepositoClient({ endpoints: endpoints.value, ...credentials, retry: retryOptions, confirm });
+    : new DepositoClient({ endpoints: endpoints.value, ...credentials, retry: retryOptions, confirm, bodyLimit });
 }
 
 export const operator = computed(() => {

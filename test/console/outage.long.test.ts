@@ -40,9 +40,9 @@ test("Console: deposits survive an outage", async (t) => {
     async () => {
       deposits.value = [];
       const film = "film".repeat(3 * 1024 * 1024);
-      const sent: number[] = [];
+      let uploads = 0;
       page.before = (method, path) => {
-        if (method === "PATCH" && path.startsWith("/v1/uploads/")) sent.push(1);
+        if (method === "POST" && path === "/v1/uploads") uploads++;
       };
       page.offlineAtBytes = film.length / 2;
       depositFiles([{ path: "film", file: new File([film], "film") }]);
@@ -59,7 +59,7 @@ test("Console: deposits survive an outage", async (t) => {
       page.isOffline = false;
       await until(() => stage()?.type === "done");
       assert.equal(page.files.get("ann film")?.bytes, film);
-      assert.deepEqual(sent, [1, 1], "only the remaining bytes were sent again");
+      assert.equal(uploads, 1, "only the remaining bytes were sent again");
     },
   );
 

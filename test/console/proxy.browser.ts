@@ -19,8 +19,9 @@ test("Console: behind nginx with TLS", { skip: lacksNginx }, async (t) => {
     { upstreamPort: server.ports.api, path: "/store" },
     { upstreamPort: server.ports.s3 },
     { upstreamPort: server.ports.api, edit: (block) => block.replace("client_max_body_size 0;", "") },
+    { upstreamPort: server.ports.api, edit: (block) => block.replace("body_size 0;", "body_size 10k;") },
   ]);
-  const [base = "", s3 = "", limited = ""] = urls;
+  const [base = "", s3 = "", limited = "", tiny = ""] = urls;
   const user = await ConsoleUser.open(browser, new URL(base).origin, options, "/store/");
   const { page } = user;
   const client = server.client();
@@ -112,10 +113,20 @@ test("Console: behind nginx with TLS", { skip: lacksNginx }, async (t) => {
     assert.deepEqual({ errors: user.errors, outside }, { errors: [], outside: [] });
   });
 
-  await t.test("an upload over the proxy's limit says so", async () => {
+  const big = { name: "big.bin", type: "application/octet-stream", bytes: Buffer.alloc(3 << 20) };
+
+  await t.test("an upload over the proxy's limit goes in pieces", async () => {
     const other = await ConsoleUser.open(browser, limited, options, "/console#/files/docs/");
     await other.signInAsClient(credentials);
-    await other.drop([{ name: "big.bin", type: "application/octet-stream", bytes: Buffer.alloc(3 << 20) }]);
+    await other.drop([big]);
+    await other.page.getByText("1 file uploaded").waitFor();
+    assert.equal((await client.stat("docs/big.bin")).size, big.bytes.length);
+  });
+
+  await t.test("an upload says so if even its smallest piece is over the proxy's limit", async () => {
+    const other = await ConsoleUser.open(browser, tiny, options, "/console#/files/pictures/");
+    await other.signInAsClient(credentials);
+    await other.drop([big]);
     await other.page
       .getByText(/proxy.*client_max_body_size/)
       .first()

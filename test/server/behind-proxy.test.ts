@@ -64,8 +64,9 @@ test("Proxies: a server behind nginx", { skip: lacksNginx }, async (t) => {
     assert.deepEqual(await Promise.all([underPath, apiWithoutHost, server.apiUrl].map(isGuessed)), [true, true, false]);
   });
 
-  await t.test("a refused size is blamed on the proxy", async () => {
-    const put = server.client(root, limited).put("docs/big", new Blob([new Uint8Array(2 << 20)]));
+  await t.test("a refused size is blamed on the proxy, if the upload may not go in pieces", async () => {
+    const file = new Blob([new Uint8Array(2 << 20)]);
+    const put = server.client(root, limited).put("docs/big", file, { resumable: false });
     await assert.rejects(put, /proxy.*client_max_body_size/);
   });
 

@@ -6,6 +6,7 @@
 import { computed, effect, signal, untracked } from "@preact/signals";
 import { hexOf, newSha256 } from "../../../client/base/sha256.ts";
 import { iterateChunks } from "../../../client/base/source.ts";
+import { isProxyFailure } from "../../../client/connection/classify-error.ts";
 import {
   type DepositoClient,
   DepositoProblem,
@@ -274,8 +275,9 @@ async function send(deposit: Deposit, api: DepositoClient): Promise<void> {
     // A slice has no content type. The browser guesses a file's type from its name alone; the node also inspects the
     // bytes.
     const response = await sender.put(name, file.slice(), {
-      resumable,
-      paused: resumable ? recall<PausedUpload>(pausedName) : undefined,
+      // The library also sends a smaller file in pieces, if one request does not pass.
+      resumable: resumable || undefined,
+      paused: recall<PausedUpload>(pausedName),
       onStarted: (upload) => remember(pausedName, upload),
       contentType: name.endsWith("/") ? markerType : undefined,
       replicas,
@@ -290,12 +292,12 @@ async function send(deposit: Deposit, api: DepositoClient): Promise<void> {
         setStage(id, bytes === file.size ? { type: "settling" } : { type: "sending", sentBytes, bytesPerSecond });
       },
     });
-    if (resumable) forget(pausedName);
+    forget(pausedName);
     rememberDigest(name, response.sha256);
     setStage(id, stageOf(response, response));
     applyChange(name, response);
   } catch (error) {
-    if (resumable && !isOutage(error) && !isUnauthenticated(error)) forget(pausedName);
+    if (!isOutage(error) && !isUnauthenticated(error)) forget(pausedName);
     const next = await afterFailure(error, deposit, api);
     if (!isStopped()) update(id, next);
   }
@@ -351,7 +353,7 @@ function isConflict(error: unknown): boolean {
 
 /** Whether the error would affect every deposit, not only this one. */
 function isOutage(error: unknown): boolean {
-  return error instanceof NodesUnreachable || hasSlug(error, "no-quorum");
+  return error instanceof NodesUnreachable || isProxyFailure(error) || hasSlug(error, "no-quorum");
 }
 
 /**

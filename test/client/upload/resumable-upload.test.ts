@@ -141,11 +141,11 @@ describe("Library: resumable uploads", async () => {
 
   test("a source that returns different bytes when it is reread is not deposited", async () => {
     const size = 4 * sizeBytes; // more than the sockets buffer, so that a break interrupts the reading
-    let connections = 0;
+    let breaks = 0;
     const breaking = await startFaultyProxy(direct, {
       toNode: () => {
-        let left = ++connections > 3 ? Number.POSITIVE_INFINITY : size / 3;
-        return (bytes) => ((left -= bytes.length) < 0 ? undefined : bytes);
+        let left = breaks < 2 ? size / 4 : Number.POSITIVE_INFINITY;
+        return (bytes) => ((left -= bytes.length) < 0 ? void breaks++ : bytes);
       },
     });
     let readings = 0;
