@@ -28,7 +28,9 @@ export async function reserveArchiveMemory(
 ): Promise<void> {
   await continueAsLong(response);
   const share = asLong(grant.share);
-  if (largeRequests.hasRoom(share, 2 * memoryBudgets().maxReservationBytes)) readsFarAhead.add(response);
+  // A program fetches a few batches at once and wants speed. A link may have a crowd of guests, who all want to start.
+  const wantedRoomBytes = (grant.isGuest ? 2 : 1) * memoryBudgets().maxReservationBytes;
+  if (largeRequests.hasRoom(share, wantedRoomBytes)) readsFarAhead.add(response);
   const bodyBytes = Math.min(maxBodyBytes, Number(headers["content-length"] ?? maxBodyBytes));
   await largeRequests.acquire(share, response, readAheadOf({ response }) * readAheadBytes + 2 * bodyBytes);
 }
