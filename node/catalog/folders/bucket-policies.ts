@@ -2,13 +2,27 @@
  * Indexes the buckets that have a `Folder.policy`. A request for one bucket reads that bucket's row. But a key's
  * folders, and a listing across buckets, depend on other buckets' policies, and must not take a scan.
  *
- * A client's first 100 such buckets are *listed* in one row. From level 10, further ones are only counted there, and
- * enter these rows, whose sizes the service limits:
+ * A client's first 100 such buckets are *listed* in one row, and a question across buckets reads their policies. From
+ * level 10, further ones are only counted there, and enter these rows:
  *
  *   subject         entries                                                     the number with each
  *   a user          the buckets whose policy names that user                    the policy's length
  *   public writes   the buckets whose policy lets everyone write                1
- *   denials         the statements that deny to everyone, without resources     how many buckets have it
+ *   denials         the statements that deny to everyone, without resources     how many statements it stands for
+ *
+ * For example, `shop` is the 101st bucket with a policy. The policy has 300 characters, allows the user ana to read, and
+ * denies `s3:*` to everyone over plain HTTP. The bucket enters:
+ *
+ *   user ana        shop/                                                       300
+ *   denials         Deny s3:* on any name, if aws:SecureTransport is false      1
+ *
+ * Ana's requests find `shop` in her row. A listing of all buckets tests the one denial: over HTTPS the listing is whole,
+ * and over HTTP it checks each name against the policy of that name's bucket. A second bucket with the same `Deny` only
+ * raises the 1 to 2.
+ *
+ * The service limits the first two rows. From level 11, `denials` limits itself and refuses no policy: a statement that
+ * does not fit is counted under a wider one (`formsOf`). An entry only says what *may* be denied somewhere, so a wider
+ * one can mark a listing as partial, but never allows or hides a name.
  */
 
 import type { ClientId, LogIndex } from "../../base/ids.ts";
@@ -23,6 +37,11 @@ import { bucketPoliciesKey, policySubjectKey } from "../tables/keys.ts";
 import type { Folder } from "./folder.ts";
 
 export const maxListedPolicies = 100;
+/** The limits of a subject's row. A request may compile all its entries at once. The log applies them to `denials`. */
+export const maxSubjectEntries = 500;
+export const maxSubjectLength = 100_000;
+/** The `Sid` of a wider form whose statement has tested a person's claims. */
+export const onClaimsSid = "OnClaims";
 
 /** It is a new object whenever one of the client's bucket policies has changed. */
 export interface PolicyBuckets {
@@ -112,10 +131,43 @@ function allowsWrites(folder: Pick<Folder, "publication"> | undefined): boolean 
 function enter(draft: Draft, clientId: ClientId, folder: Folder, change: 1 | -1): void {
   for (const [subject, own] of entriesOf(folder.prefix, folder.policy, allowsWrites(folder))) {
     const entries = new Map(readSubject(draft, clientId, subject));
-    for (const [text, number] of own) entries.set(text, (entries.get(text) ?? 0) + change * number);
+    const mayWiden = subject === "denials" && hasFeature(draft.cluster.level, "widenedDenials");
+    for (const [written, number] of own) {
+      const text = mayWiden ? formIn(entries, written, change) : written;
+      entries.set(text, (entries.get(text) ?? 0) + change * number);
+    }
     const left = [...entries].filter(([, count]) => count > 0);
     draft.write(policySubjectKey(clientId, subject), left.length === 0 ? undefined : encodeFields(left));
   }
+}
+
+/**
+ * The entry that counts a denial: the narrowest form that the row has or, for a new denial, has room for.
+ *
+ * A denial may be entered under a wide form, and leave under the narrow one that another bucket has entered since. The
+ * wide form then stays, and stands for that other bucket. So each denial is always covered, and the last takes the last
+ * count with it.
+ */
+function formIn(entries: SubjectEntries, denial: string, change: 1 | -1): string {
+  const { withoutConditions, everything } = formsOf(denial);
+  const fits = (text: string, share: number) =>
+    change === 1 &&
+    entries.size < share * maxSubjectEntries &&
+    entries.keys().reduce((sum, { length }) => sum + length, text.length) <= share * maxSubjectLength;
+  if ((entries.get(denial) ?? 0) > 0 || fits(denial, 1)) return denial;
+  // The second form has room of its own, because a row that is full of the first has none left.
+  return (entries.get(withoutConditions) ?? 0) > 0 || fits(withoutConditions, 1.25) ? withoutConditions : everything;
+}
+
+/** The wider forms of an entry of `denials`. The log stores them, so they must never change. */
+function formsOf(denial: string): { readonly withoutConditions: string; readonly everything: string } {
+  const { Effect, Principal, Action, NotAction }: WrittenStatement = JSON.parse(denial);
+  const start = { Sid: /jwt:/i.test(denial) ? onClaimsSid : undefined, Effect, Principal };
+  const Resource = ["arn:aws:s3:::*"];
+  return {
+    withoutConditions: JSON.stringify({ ...start, Action, NotAction, Resource }),
+    everything: JSON.stringify({ ...start, Action: "*", Resource }),
+  };
 }
 
 /** A statement that `parsePolicy` has accepted. */

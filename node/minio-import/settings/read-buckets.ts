@@ -8,6 +8,7 @@ import {
   type PolicySubject,
   type SubjectEntries,
 } from "../../catalog/folders/bucket-policies.ts";
+import { currentLevel } from "../../catalog/model/level.ts";
 import type { ServerSealKind } from "../../catalog/model/types.ts";
 import type { DefaultRetention, S3Versions } from "../../catalog/tables/rules.ts";
 import { quotaDocument } from "../../s3-format/admin/quota.ts";
@@ -164,7 +165,7 @@ function withinLimits(buckets: readonly Bucket[], report: ReportProblem): readon
   return buckets.map((bucket) => {
     const { name, publication: change } = bucket;
     if (!change?.bucketPolicy || ++policies <= maxListedPolicies) return bucket;
-    const reason = indexRefusal(`${name}/`, change, (subject) => index.get(subject) ?? new Map());
+    const reason = indexRefusal(currentLevel, `${name}/`, change, (subject) => index.get(subject) ?? new Map());
     if (reason === undefined) {
       for (const [subject, own] of entriesOf(`${name}/`, change.bucketPolicy, change.byPolicy === "writes"))
         index.set(subject, new Map([...(index.get(subject) ?? []), ...own]));

@@ -5,16 +5,19 @@ import type { ClientId } from "../../base/ids.ts";
 import {
   entriesOf,
   maxListedPolicies,
+  maxSubjectEntries,
+  maxSubjectLength,
   type PolicySubject,
   readPolicyBuckets,
   readSubject,
   type SubjectEntries,
 } from "../../catalog/folders/bucket-policies.ts";
 import type { Folder } from "../../catalog/folders/folder.ts";
+import { hasFeature } from "../../catalog/model/level.ts";
 import type { CatalogView } from "../../catalog/model/types.ts";
 import { readKeyByPublicId } from "../../catalog/tables/access-keys.ts";
 import type { PublicationChange } from "../../catalog/tables/publications.ts";
-import { readClient } from "../../catalog/tables/read-rows.ts";
+import { readClient, readLevel } from "../../catalog/tables/read-rows.ts";
 import { type BucketPolicy, isPublic, publicPartOf, readBucketPolicy, usersNamedIn } from "../policy/bucket-policy.ts";
 
 /** `bucketPolicy` is the bucket's `Folder.policy`. */
@@ -50,24 +53,23 @@ export function checkPolicyLimit(view: CatalogView, clientId: ClientId, folder: 
   const client = readClient(view, clientId);
   const others = (client && readPolicyBuckets(view, client))?.listed.filter((each) => each !== folder) ?? [];
   if (others.length < maxListedPolicies) return;
-  const refusal = indexRefusal(folder, change, (subject) => readSubject(view, clientId, subject));
+  const refusal = indexRefusal(readLevel(view), folder, change, (subject) => readSubject(view, clientId, subject));
   if (refusal !== undefined) throw new DepositoError("limit-reached", refusal);
 }
 
-/** A request may compile all entries of one subject at once. */
-const maxSubjectEntries = 500;
-const maxSubjectLength = 100_000;
 /** For the policies that name one user, which that user's principal holds. */
 const maxNamingLength = 500_000;
 
 /** Why the index of unlisted policies has no room for this one; undefined if it has. */
 export function indexRefusal(
+  level: number,
   folder: string,
   { bucketPolicy, byPolicy }: PolicyChange,
   entriesIn: (subject: PolicySubject) => SubjectEntries,
 ): string | undefined {
   const sumOf = (entries: SubjectEntries) => entries.values().reduce((sum, number) => sum + number, 0);
   for (const [subject, own] of entriesOf(folder, bucketPolicy ?? undefined, byPolicy === "writes")) {
+    if (subject === "denials" && hasFeature(level, "widenedDenials")) continue;
     const before = entriesIn(subject);
     const after = new Map([...before, ...own]);
     if (subject.startsWith("user ") && sumOf(after) > Math.max(maxNamingLength, sumOf(before)))
@@ -75,7 +77,7 @@ export function indexRefusal(
     const fits = after.size <= maxSubjectEntries && [...after.keys()].join("").length <= maxSubjectLength;
     if (fits || after.size === before.size) continue;
     if (subject === "denials")
-      return `bucket policies can have ${maxSubjectEntries} denials for everyone that differ in their actions or conditions, with ${maxSubjectLength} characters together: use one that another bucket has, or attach policies to users instead`;
+      return `below cluster level 11, bucket policies can have ${maxSubjectEntries} denials for everyone that differ in their actions or conditions, with ${maxSubjectLength} characters together: upgrade every node, and then run deposito node raise-level`;
     const what = subject === "public writes" ? "let everyone write" : `name the ${subject}`;
     return `${before.size} bucket policies ${what}, the limit: attach policies to users instead`;
   }

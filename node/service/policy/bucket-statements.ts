@@ -7,6 +7,7 @@ import { BoundedCache } from "../../base/bounded-cache.ts";
 import type { ClientId } from "../../base/ids.ts";
 import { memoryBudgets } from "../../base/memory-budgets.ts";
 import {
+  onClaimsSid,
   type PolicyBuckets,
   readPolicyBuckets,
   readSubject,
@@ -30,6 +31,10 @@ export interface CompiledBucketPolicy extends BucketPolicy {
   /** The statements that deny something to everyone. */
   readonly denials: (variables: Variables) => readonly Statement[];
   readonly anonymous: () => readonly Statement[];
+  /** What `about` gives this user, as data that can be compared. */
+  readonly writtenAbout: (userName: string) => readonly PolicyStatement[];
+  /** What `denials` gives, likewise. */
+  readonly writtenDenials: readonly PolicyStatement[];
 }
 
 /** By the bucket's folder. */
@@ -50,7 +55,11 @@ function compile(folder: string, document: string, key = folder): CompiledBucket
   const denials = statements.filter(deniesAll).map(binderOf);
   const named = statements
     .filter((each) => !deniesAll(each))
-    .map((each) => ({ users: each.principals.filter((name) => name !== "*").map(userNamedBy), bind: binderOf(each) }));
+    .map((each) => ({
+      users: each.principals.filter((name) => name !== "*").map(userNamedBy),
+      bind: binderOf(each),
+      written: contentOf(each),
+    }));
   let anonymous: readonly Statement[] | undefined;
   // A request asks many questions, with two sets of variables if it is a person's session.
   let recent: readonly { readonly variables: Variables; readonly bound: readonly Statement[] }[] = [];
@@ -70,8 +79,15 @@ function compile(folder: string, document: string, key = folder): CompiledBucket
       return bound;
     },
     anonymous: () => (anonymous ??= anonymousStatements(policy)),
+    writtenAbout: (userName) => named.filter(({ users }) => users.includes(userName)).map(({ written }) => written),
+    writtenDenials: statements.filter(deniesAll).map(contentOf),
   };
   return compiled.set(key, policy, compiledBytes(document));
+}
+
+/** A statement says the same to a user wherever it stands in its policy, and whomever else it names. */
+function contentOf(statement: PolicyStatement): PolicyStatement {
+  return { ...statement, label: "", principals: [] };
 }
 
 /** The policy of the bucket that contains the name. Undefined if there is none, or if a publication fully expresses it. */
@@ -151,16 +167,18 @@ export class ClientPolicies {
    */
   denialsAt(name: string, variables: Variables): readonly Statement[] {
     const folder = bucketOf(name);
-    if (folder !== "") {
-      const policy = this.#isLookedUp(folder)
-        ? readPolicyOver(this.view, this.#client.clientId, folder)
-        : this.#listed.get(folder);
-      return policy?.denials(variables) ?? none;
-    }
+    if (folder !== "") return this.policyOf(folder)?.denials(variables) ?? none;
     return [
       ...[...this.#listed].flatMap(([each, policy]) => (each.startsWith(name) ? policy.denials(variables) : none)),
       ...this.#unlistedDenials.flatMap((text) => inSomeBucket(text, variables)),
     ];
+  }
+
+  /** Takes a bucket's folder. */
+  policyOf(folder: string): CompiledBucketPolicy | undefined {
+    return this.#isLookedUp(folder)
+      ? readPolicyOver(this.view, this.#client.clientId, folder)
+      : this.#listed.get(folder);
   }
 
   /** Whether the policy over the name, or one under a prefix of buckets' names, could be newer than this object. */
@@ -184,5 +202,14 @@ function inSomeBucket(text: string, variables: Variables): readonly Statement[] 
     bucket: "",
     applies: (question) => statement.applies({ ...question, name: "" }),
     prefixes: () => [""],
+    // The entry no longer says which claims count, so it must not mean the same for two tokens that differ in any.
+    ...(text.startsWith(`{"Sid":"${onClaimsSid}"`) && {
+      meaning: () =>
+        JSON.stringify([
+          text,
+          variables.claims?.map(({ name, values }) => [name, values]),
+          variables.unknownClaims ?? [],
+        ]),
+    }),
   }));
 }

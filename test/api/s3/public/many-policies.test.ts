@@ -3,9 +3,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { allFilesBucket } from "../../../../client/base/bucket-names.ts";
+import { readSubject } from "../../../../node/catalog/folders/bucket-policies.ts";
 import { tablesRange } from "../../../../node/catalog/salvage/remains.ts";
 import { table } from "../../../../node/catalog/tables/key-space.ts";
 import { indexRefusal } from "../../../../node/service/folders/bucket-policies.ts";
+import { readClientPolicies } from "../../../../node/service/policy/bucket-statements.ts";
 import { Grant, readSecretRow } from "../../../../node/service/request/grant.ts";
 import { allow, deny, documentOf } from "../../../service/policy/statements.ts";
 import { openWithUser } from "../support/users.ts";
@@ -108,6 +110,63 @@ test("Unlisted policy: public writes are a problem until the bucket is unpublish
   assert.deepEqual([(await s3.send("PUT", "/inbox/b")).status, await isReported(), await indexRows()], [403, false, 0]);
 });
 
+test("Unlisted policies: a full index refuses no Deny, each Deny holds, and the index ends with the policies", async () => {
+  await giveRights({ "": ["list", "get"] });
+  const list = async () => {
+    const { records, isPartial = false } = JSON.parse((await user("GET /v1/records?prefix=neighbour")).text);
+    return [records.length, isPartial, await statusOf("GET /neighbour/a")];
+  };
+  const fill = (at: number, actionsOf: (count: number) => object) =>
+    create(
+      `greedy-${at}`,
+      ...Array.from({ length: 100 }, (_, count) => ({
+        ...toAll(deny("GetObject", `greedy-${at}/*`, from(`10.${at}.0.${count}`))),
+        ...actionsOf(count),
+      })),
+    );
+  for (let at = 0; at < 6; at++) await fill(at, () => ({}));
+
+  await create("neighbour", toAll(deny("GetObject", "neighbour/*", from("127.0.0.0/8"))));
+  assert.deepEqual(await list(), [1, false, 403]);
+  const denyListing = () => setPolicy("neighbour", toAll(deny("ListBucket", "neighbour", from("127.0.0.0/8"))));
+  await denyListing();
+  assert.deepEqual(await list(), [0, true, 200]);
+
+  // A bucket with the same Deny gets an exact entry, and the first bucket takes that one with it.
+  await owner("DELETE /greedy-0?policy");
+  await create("twin", toAll(deny("ListBucket", "twin", from("127.0.0.0/8"))));
+  await owner("DELETE /neighbour?policy");
+  assert.deepEqual(JSON.parse((await user("GET /v1/records?prefix=twi")).text).records, []);
+  await owner("DELETE /twin?policy");
+  assert.deepEqual(await list(), [1, false, 200]);
+
+  // A session may make a key only if the person's newest token escapes none of its denials.
+  const meaningsFor = (group: string) =>
+    readClientPolicies(replication.catalog, rowOfAlice().client)
+      ?.denialsAt("", { userName: "pat", claims: [{ name: "groups", values: [group] }] })
+      .map(({ meaning }) => meaning?.());
+  await fill(0, () => ({}));
+  assert.deepEqual(meaningsFor("interns"), meaningsFor("staff"));
+  await setPolicy(
+    "twin",
+    toAll(deny("GetObject", "twin/*", { "ForAnyValue:StringEquals": { "jwt:groups": "interns" } })),
+  );
+  assert.notDeepEqual(meaningsFor("interns"), meaningsFor("staff"));
+  await owner("DELETE /twin?policy");
+
+  // Each spelling of an action is another entry, so these fill the room for denials without conditions too.
+  const spelling = (count: number) =>
+    "etObject".replaceAll(/./g, (letter, bit: number) => (count & (1 << bit) ? "?" : letter));
+  for (const at of [6, 7]) await fill(at, (count) => ({ Action: `s3:G${spelling((at - 6) * 100 + count)}` }));
+  await denyListing();
+  assert.deepEqual(await list(), [0, true, 200]);
+  assert.ok(readSubject(replication.catalog, cluster.client, "denials").size <= 627);
+
+  for (let at = 0; at < 8; at++) await owner(`DELETE /greedy-${at}?policy`);
+  await owner("DELETE /neighbour?policy");
+  assert.equal(await indexRows(), 0);
+});
+
 test("Another bucket's policy makes a key compile nothing again, and read no other unlisted policy", async (t) => {
   await giveRights({ "own/": ["get"] });
   await create("own", toAll(deny("PutObject", "own/*")));
@@ -186,7 +245,7 @@ test("Unlisted policies: those that name one user have 500,000 characters togeth
   assert.equal(await statusOf("GET /lent-24/a"), 200);
 });
 
-test("Unlisted policies: the index refuses a 501st kind of denial, but not a known one", () => {
+test("Unlisted policies: at level 10, the index refuses a 501st kind of denial, but not a known one", () => {
   const change = (subnet: string) => ({ bucketPolicy: textOf(toAll(deny("*", "b/*", from(subnet)))) });
   const known = JSON.stringify({
     Effect: "Deny",
@@ -197,6 +256,6 @@ test("Unlisted policies: the index refuses a 501st kind of denial, but not a kno
   });
   const entries = () =>
     new Map([known, ...Array.from({ length: 499 }, (_, count) => String(count))].map((text) => [text, 1]));
-  assert.equal(indexRefusal("b/", change("10.0.0.0/8"), entries), undefined);
-  assert.match(indexRefusal("b/", change("10.0.0.0/9"), entries) ?? "", /500 denials/);
+  assert.equal(indexRefusal(10, "b/", change("10.0.0.0/8"), entries), undefined);
+  assert.match(indexRefusal(10, "b/", change("10.0.0.0/9"), entries) ?? "", /500 denials/);
 });
