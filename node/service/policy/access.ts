@@ -10,8 +10,9 @@
  * - `follow` repeats the remembered checks when the rights have changed.
  *
  * A batch may check any number of names, so only the first `maxChecks` checks are remembered as they are. Later checks
- * are summarized as `Permit`s, by folder where possible. If the permits overflow too, or repeating the checks would
- * stall the node, any change of rights ends the request.
+ * are summarized as `Permit`s, by folder where possible. If the permits overflow too, or repeating a check would stall
+ * the node, the check holds only while its *grounds* stay the same: the caller's own rights, and what the policy of the
+ * bucket in question says to the caller. So a policy of `shop` never ends an upload into `photos`.
  */
 
 import { isDeepStrictEqual } from "node:util";
@@ -53,7 +54,7 @@ const rightOfException: Readonly<Partial<Record<RightName, Action>>> = {
 const folderRights: ReadonlySet<RightName> = new Set(["list", "bucket", "configure", "change-unused-blocks", "any"]);
 const noDetails: Details = {};
 const noAction = [undefined] as const;
-/** The limit on remembered checks, and also on permits. `follow` repeats them all in one turn of the event loop. */
+/** The limit on remembered checks, permits and grounds. `follow` goes through them all in one turn of the event loop. */
 const maxChecks = 256;
 /** Only a policy near its size limit, with hundreds of long names, takes `follow` this many steps of `PatternSet`. */
 const maxFollowSteps = 16_000_000;
@@ -66,14 +67,32 @@ interface Permit {
   readonly answer: "all" | "some" | "not-denied";
 }
 
+/** Where a check's grounds lie: in the bucket with this folder, or `anywhere`. */
+type Place = string;
+const anywhere: Place = "";
+/** The place of the files outside buckets. No bucket has this folder. */
+const topLevel: Place = "/";
+
+interface Check {
+  readonly passes: () => boolean;
+  readonly places: readonly Place[];
+}
+
+interface Grounds {
+  /** The `Principal.id` that has last answered there. */
+  readonly askedOf: symbol;
+  /** See `PrincipalParts.madeOf`. Undefined if it is unknown, or has not been the same for all answers. */
+  readonly madeOf: readonly unknown[] | undefined;
+}
+
 export class Access {
-  readonly #checks: (() => boolean)[] = [];
-  /**
-   * Summarizes the checks after the first `maxChecks`. A size above `maxChecks` means that permits may have been
-   * dropped.
-   */
-  #permits: Map<string, Permit> | undefined;
-  /** Set while `relyOn` runs a check that will be remembered as permits. */
+  readonly #checks: Check[] = [];
+  /** Summarizes the checks after the first `maxChecks`. */
+  #permits: Map<string, Check> | undefined;
+  /** The places of the permits for which there was no room. */
+  #dropped: Set<Place> | undefined;
+  readonly #grounds = new Map<Place, Grounds>();
+  /** Set while `relyOn` runs a check. */
   #permitsOfRunningCheck: Permit[] | undefined;
   #isPeeking = false;
   #principal: Principal;
@@ -110,14 +129,35 @@ export class Access {
   /** Runs a check of rights. A check that passes is remembered, and the request ends if new rights fail that check. */
   relyOn(check: () => boolean): boolean {
     if (this.#isPeeking) return check();
-    const permits: Permit[] | undefined = this.#checks.length < maxChecks ? undefined : [];
+    const permits: Permit[] = [];
     this.#permitsOfRunningCheck = permits;
     const passes = this.peek(check);
     this.#permitsOfRunningCheck = undefined;
     if (!passes) return false;
-    if (permits === undefined) this.#checks.push(check);
-    else for (const permit of permits) this.#rememberPermit(permit);
+    if (this.#checks.length >= maxChecks) for (const permit of permits) this.#rememberPermit(permit);
+    else {
+      // A check that has asked about no name may depend on any policy.
+      const places =
+        permits.length === 0 ? [this.#noteGrounds(anywhere)] : permits.map((each) => this.#notePlace(each));
+      this.#checks.push({ passes: check, places });
+    }
     return true;
+  }
+
+  /** Notes the grounds of a permit that has just been given, and returns their place. */
+  #notePlace({ right, name, details }: Permit): Place {
+    const place = bucketOf(name) || (asksAboutPrefix(right, name, details) ? anywhere : topLevel);
+    return this.#noteGrounds(this.#grounds.size < maxChecks || this.#grounds.has(place) ? place : anywhere);
+  }
+
+  #noteGrounds(place: Place): Place {
+    const { id, parts } = this.#principalAt(place);
+    const known = this.#grounds.get(place);
+    if (known?.askedOf === id) return place;
+    const madeOf = parts.madeOf?.(place);
+    const isSame = known === undefined || isDeepStrictEqual(madeOf, known.madeOf);
+    this.#grounds.set(place, { askedOf: id, madeOf: isSame ? madeOf : undefined });
+    return place;
   }
 
   /**
@@ -127,21 +167,30 @@ export class Access {
   #rememberPermit(permit: Permit): void {
     this.#permits ??= new Map();
     const kept = this.#permits;
-    if (kept.size > maxChecks) return;
+    const place = this.#notePlace(permit);
+    // A question across buckets has room of its own. If it were dropped, any bucket's policy would end the request.
+    if (kept.size >= (place === anywhere ? 2 : 1) * maxChecks) return void (this.#dropped ??= new Set()).add(place);
+    const checkOf = (each: Permit): Check => ({
+      passes: () => this.#isPermitted(each),
+      places: [this.#notePlace(each)],
+    });
     const { right, name, details, answer } = permit;
     const ofFolder = { action: details.action, isVersion: details.isVersion, isPrefix: true };
     const keyOf = (folder: string) => `${answer} ${right} ${details.action} ${details.isVersion} ${folder}`;
     if (answer !== "some") {
       if (kept.has(keyOf(bucketOf(name)))) return;
       const allowed = this.prefixes(right, details).filter((prefix) => name.startsWith(prefix));
-      const folders = [bucketOf(name), ...allowed, name.slice(0, name.lastIndexOf("/") + 1)];
+      // A wider permit than for the bucket would make the request rely on buckets that it never uses.
+      const folders = [bucketOf(name), ...allowed, name.slice(0, name.lastIndexOf("/") + 1)].filter((folder) =>
+        folder.startsWith(bucketOf(name)),
+      );
       if (folders.some((folder) => kept.has(keyOf(folder)))) return;
       const whole = folders
         .map((folder) => ({ ...permit, name: folder, details: ofFolder }))
         .find((each) => this.#isPermitted(each));
-      if (whole !== undefined) return void kept.set(keyOf(whole.name), whole);
+      if (whole !== undefined) return void kept.set(keyOf(whole.name), checkOf(whole));
     }
-    kept.set(JSON.stringify(permit), permit);
+    kept.set(JSON.stringify(permit), checkOf(permit));
   }
 
   #isPermitted({ right, name, details, answer }: Permit): boolean {
@@ -169,23 +218,27 @@ export class Access {
    */
   follow(principal: Principal, nowMs: number): boolean {
     if (principal === this.#principal) return true;
-    const permits = [...(this.#permits?.values() ?? [])];
-    const { madeOf } = principal.parts;
     const before = [this.#principal, this.#sources] as const;
-    // What cannot be checked again holds only if the rights are unchanged.
-    const isUnchanged = () => madeOf !== undefined && isDeepStrictEqual(madeOf, before[0].parts.madeOf);
-    if (permits.length > maxChecks && !isUnchanged()) return false;
+    const grounds = new Map(this.#grounds.keys().map((place) => [place, principal.parts.madeOf?.(place)]));
+    const isSame = (place: Place, madeOf: Grounds["madeOf"]) =>
+      madeOf !== undefined && isDeepStrictEqual(madeOf, grounds.get(place));
+    const changed = new Set(
+      this.#grounds.entries().flatMap(([place, { madeOf }]) => (isSame(place, madeOf) ? [] : [place])),
+    );
+    if (this.#dropped?.isDisjointFrom(changed) === false) return false;
+    const isAffected = ({ places }: Check) => places.some((place) => changed.has(place));
+    // The affected checks come first, because only they need the steps.
+    const checks = [...this.#checks, ...(this.#permits?.values() ?? [])].sort(
+      (one, other) => Number(isAffected(other)) - Number(isAffected(one)),
+    );
     this.#principal = principal;
     this.describe({ nowMs });
     const lastStep = PatternSet.steps + maxFollowSteps;
-    const passes = this.peek(() => {
-      for (const check of [...this.#checks, ...permits.map((each) => () => this.#isPermitted(each))]) {
-        if (PatternSet.steps > lastStep) return isUnchanged();
-        if (!check()) return false;
-      }
-      return true;
-    });
-    if (!passes) [this.#principal, this.#sources] = before;
+    const passes = this.peek(() =>
+      checks.every((check) => (PatternSet.steps > lastStep ? !isAffected(check) : check.passes())),
+    );
+    if (passes) for (const [place, madeOf] of grounds) this.#grounds.set(place, { askedOf: principal.id, madeOf });
+    else [this.#principal, this.#sources] = before;
     return passes;
   }
 
@@ -200,7 +253,9 @@ export class Access {
       if (decision.allows === "none") return decision;
       if (weakest === undefined || weakest.allows === "all") weakest = decision;
     }
-    this.#permitsOfRunningCheck?.push({ right, name, details, answer: weakest?.allows === "all" ? "all" : "some" });
+    // With `isSomeEnough`, the answer `all` ignores the buckets' denials, and the request does not rely on it.
+    const answer = weakest?.allows === "all" && details.isSomeEnough !== true ? "all" : "some";
+    this.#permitsOfRunningCheck?.push({ right, name, details, answer });
     return weakest as Decision;
   }
 
@@ -285,11 +340,15 @@ export class Access {
       action,
       right,
       name,
-      isPrefix: details.isPrefix ?? (name === "" || (name.endsWith("/") && folderRights.has(right))),
+      isPrefix: asksAboutPrefix(right, name, details),
       isCurrent: details.isCurrent,
       isSomeEnough: details.isSomeEnough,
       factOf: (key) => factOf(key, this.#sources, question, details.attributes),
     };
     return question;
   }
+}
+
+function asksAboutPrefix(right: RightName, name: string, { isPrefix }: Details): boolean {
+  return isPrefix ?? (name === "" || (name.endsWith("/") && folderRights.has(right)));
 }

@@ -40,10 +40,10 @@ export interface PrincipalParts {
   /** Whether a policy's document is among its sources. Without one, it is no more than rights on folders. */
   readonly hasDocuments?: boolean;
   /**
-   * The data that the statements were built from. `Access.follow` compares it to recognize a rebuilt but equal
-   * principal.
+   * The data that decides the questions about the bucket with this folder, or with `""` about anything. `Access.follow`
+   * compares it to recognize that the answers cannot have changed.
    */
-  readonly madeOf?: readonly unknown[];
+  readonly madeOf?: (folder: string) => readonly unknown[];
 }
 
 export interface PersonParts {

@@ -249,6 +249,7 @@ function partsOf(
     denialsFor,
   };
   const documents = [...sources.map(({ written }) => written.document ?? ""), ...policies.map((each) => each.document)];
+  const ownData = [holder?.rights, isOwner, isOfAdministrator, sets, variables, role];
   return {
     sets: [own, ...narrowing],
     bucketDenials: denials && [
@@ -261,9 +262,15 @@ function partsOf(
     isAdministrator,
     limit: canChange || key === undefined ? undefined : limits[key.can],
     hasDocuments: hasExact || ofBuckets.length > 0 || denials !== undefined || role !== undefined,
-    madeOf: [holder?.rights, isOwner, isOfAdministrator, sets, variables, role, buckets?.changedBy],
+    madeOf: (folder) => [ownData, folder === "" ? buckets?.changedBy : dataOfBucket(folder, userName, naming, buckets)],
     sizeBytes: documents.reduce((sum, document) => sum + ownBytes(document), principalBytes),
   };
+}
+
+/** The statements of one bucket's policy that a principal asks. Without `hasDenials` it looks none up, however new. */
+function dataOfBucket(folder: string, userName: string, naming: BucketPolicies, buckets: ClientPolicies | undefined) {
+  const denials = buckets?.hasDenials ? buckets.policyOf(folder)?.writtenDenials : undefined;
+  return [naming.get(folder)?.writtenAbout(userName) ?? [], denials ?? []];
 }
 
 const principalBytes = 3000;
@@ -347,6 +354,6 @@ export function readAnonymous(view: CatalogView, client: ClientRecord, stored: P
     sets: [statements],
     limit: "only read",
     hasDocuments: policy !== undefined,
-    madeOf: [access, policy?.document],
+    madeOf: () => [access, policy?.document],
   });
 }

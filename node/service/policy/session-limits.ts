@@ -75,7 +75,7 @@ export function narrowPrincipal(
     bucketDenials: signInDenials ? [...(parts.bucketDenials ?? []), signInDenials] : parts.bucketDenials,
     isOutdated,
     hasDocuments: true,
-    madeOf: [parts.madeOf, named],
+    madeOf: (folder) => [parts.madeOf?.(folder), named],
     canChange: true,
     limit: undefined,
   });

@@ -1,6 +1,21 @@
 /**
- * Sums up a principal's rights for people and programs, by asking the statements that decide requests. For each prefix
- * it asks only the statements that overlap it, so the work grows with the policies, and not with their square.
+ * Sums up a principal's rights for people and programs, as prefixes with actions. A summary only describes: requests
+ * are decided by the statements, and the summary is made by asking those same statements about whole prefixes.
+ *
+ * For example, a user's policy has three statements:
+ *
+ *   Allow  s3:GetObject  docs/*
+ *   Deny   s3:GetObject  docs/hr/*
+ *   Allow  s3:PutObject  docs/inbox/*.pdf
+ *
+ * 1. The candidates for a right are the literal starts of what its `Allow` statements name: `docs/` for `get`, and
+ *    `docs/inbox/` for `add` and `put`.
+ * 2. A candidate stays in `rights` unless the answer for all names under it is `none`. Both answers here are `some`.
+ * 3. The exceptions say why an answer is not `all`. `get` is `denied` on `docs/hr/`, because a `Deny` covers all of
+ *    that prefix. `add` and `put` are `limited` on `docs/inbox/`, because no prefix can express `*.pdf`.
+ *
+ * Each prefix is put only to the statements that overlap it, so the work grows with the policies, and not with their
+ * square.
  */
 
 import { BoundedCache } from "../../base/bounded-cache.ts";

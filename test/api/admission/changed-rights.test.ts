@@ -157,6 +157,31 @@ test("Admission: a request with more checks than it can keep ends when its right
   assert.equal(service.isValid(grant), false);
 });
 
+test("Admission: a request with more checks than it can keep outlasts the policies that say nothing new to it", async (t) => {
+  t.after(() => Promise.all(["docs", "other"].map((bucket) => s3.request("DELETE", `/${bucket}?policy`))));
+  await s3.request("PUT", "/other");
+  const grant = await service.authenticate(await newUser("tenant"));
+  await newUser("neighbour");
+  const denyTo = (name: string, resource: string) => ({ ...deny("GetObject", resource), Principal: { AWS: name } });
+  const set = async (bucket: string, ...statements: object[]) => {
+    const body = JSON.stringify(documentOf(...statements));
+    assert.equal((await s3.request("PUT", `/${bucket}?policy`, { body })).status, 204);
+    return service.isValid(grant);
+  };
+  const own = denyTo("tenant", "docs/*.key");
+  await set("docs", own);
+  assert.ok(many.every((name) => grant.may("get", name)) && grant.mayAnywhere("add"));
+
+  const outcomes = [
+    await set("other", { ...deny("*", "other/*"), Principal: "*" }),
+    await set("other", denyTo("tenant", "other/*")),
+    await set("docs", denyTo("neighbour", "docs/*"), own),
+    await set("docs", own, denyTo("tenant", "docs/1000/a")),
+  ];
+
+  assert.deepEqual(outcomes, [true, true, true, false]);
+});
+
 test("Admission: a listing stays partial if its key gains the rest after the scan", async () => {
   const as = await newUser("lister");
   await users.set(cluster.grant, as.clientId, { rights: [{ prefix: "docs/", actions: ["list"] }] });
