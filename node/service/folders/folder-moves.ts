@@ -18,6 +18,7 @@ import { hasFeature } from "../../catalog/model/level.ts";
 import { type FileName, parseFileName } from "../../catalog/model/names.ts";
 import { recordTag } from "../../catalog/model/preconditions.ts";
 import type { FileRecord } from "../../catalog/model/types.ts";
+import { type KeyId, readAccessKey } from "../../catalog/tables/access-keys.ts";
 import { readFile, readLevel } from "../../catalog/tables/read-rows.ts";
 import type { FolderLinkOperations } from "../access/folder-links.ts";
 import type { BatchContext, BatchOperations, FileChange } from "../batch/types.ts";
@@ -50,6 +51,8 @@ export interface MoveStep {
 
 const filesPerStep = 1000;
 const maxMovesPerClient = 100;
+/** Without full access. A user's own keys count as the user, so that nobody can take all of the client's moves. */
+const maxMovesPerUser = 20;
 const maxWatchedMoves = 10_000;
 /** These say nothing about the file, so the step is taken again. */
 const passingCodes: readonly ErrorCode[] = ["no-quorum", "not-enough-nodes", "node-busy", "upload-aborted"];
@@ -102,13 +105,23 @@ export class FolderMoves {
         "node-mismatch",
         "moving a folder needs cluster level 11: upgrade every node, and then run deposito node raise-level",
       );
-    if ((await readFolderMoves(catalog, maxMovesPerClient, clientId)).length === maxMovesPerClient)
-      throw new DepositoError("limit-reached", `${maxMovesPerClient} folders are being moved: wait for one to end`);
+    await this.#requireRoom(grant);
     const copied = await rules.move(grant, { ...request, isDryRun: false });
     const sessionLimits = grant.sessionLimits && JSON.stringify(grant.sessionLimits);
     await this.#note({ type: "start-move", clientId, from, to, keyId, secret, sessionLimits, mayReplace, checkedAt });
     this.#ownMove(grant, request);
     return copied;
+  }
+
+  /** @throws {DepositoError} `limit-reached` */
+  async #requireRoom({ clientId, keyId, hasFullAccess }: Grant): Promise<void> {
+    const { catalog } = this.#options.replication;
+    const moves = await readFolderMoves(catalog, maxMovesPerClient, clientId);
+    const userOf = (id: KeyId) => readAccessKey(catalog, id)?.parent ?? id;
+    if (!hasFullAccess && moves.filter((move) => userOf(move.keyId) === userOf(keyId)).length >= maxMovesPerUser)
+      throw new DepositoError("limit-reached", `you are moving ${maxMovesPerUser} folders: wait for one to end`);
+    if (moves.length === maxMovesPerClient)
+      throw new DepositoError("limit-reached", `${maxMovesPerClient} folders are being moved: wait for one to end`);
   }
 
   /** Moves the next files of a move that this key has started. */

@@ -158,3 +158,17 @@ test("Folder moves: a move keeps the rights of its key, belongs to it, and ends 
   assert.deepEqual(await names(), ["other/f", "team/b/f", "team/c/f"]);
   await client.folders.move("team/b/", "team/e/");
 });
+
+test("Folder moves: one user cannot take all of the client's moves", async () => {
+  const { client, endpoints } = await setUp();
+  const signIn = async (name: string) => {
+    const secret = "a long password";
+    await client.addUser({ name, password: secret, policies: ["readwrite"] });
+    return new DepositoClient({ endpoints, clientId: name, secret });
+  };
+  const [ana, bob] = [await signIn("ana"), await signIn("bob")];
+  for (let count = 0; count < 20; count++) await ana.folders.move(`ana/${count}/`, `ana/new-${count}/`);
+
+  await assert.rejects(ana.folders.move("ana/20/", "ana/new-20/"), { slug: "limit-reached" });
+  await bob.folders.move("bob/old/", "bob/new/");
+});
