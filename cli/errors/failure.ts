@@ -98,8 +98,9 @@ function exitReasonOf({ slug, status, detail }: DepositoProblem): ExitReason {
     case 408:
     case 429:
     case 503:
-    case 507:
       return "unavailable";
+    case 507:
+      return "full";
     default:
       return "failed";
   }

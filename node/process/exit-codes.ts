@@ -20,6 +20,10 @@ export const exitCodes = {
     code: 9,
     meaning: "`serve`: the node was removed from its cluster; do not restart it",
   },
+  full: {
+    code: 10,
+    meaning: "a quota or the disks have too little space left; a retry fails until somebody makes space",
+  },
   interrupted: { code: 130, meaning: "interrupted by Ctrl-C" },
 } as const;
 

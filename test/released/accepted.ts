@@ -277,6 +277,16 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
     ],
   },
   {
+    reason: "The exit code said that a retry might succeed, so scripts repeated the command for ever.",
+    changelog: "full quota or full disks exits with 10",
+    matches: [],
+  },
+  {
+    reason: "An empty bucket was called full.",
+    changelog: "is the problem `quota-too-small`",
+    matches: [],
+  },
+  {
     reason: "A wide kind accepted losses that the operator had not seen.",
     changelog: "no longer takes `unsupported`",
     matches: [],

@@ -31,6 +31,8 @@ const en = {
     "disk-damages-files": ({ node, count, last }: Tally & { readonly node: string }) =>
       `The disk of ${node} has damaged or lost ${count === 1 ? "1 replica" : `${count} replicas`}, most recently on ${last.slice(0, 10)}. It may be failing.`,
     "quota-full": (quota: Quota) => `${quotaUse(quota)}, so uploads are refused.`,
+    "quota-too-small": (quota: Quota & { readonly sizeBytes: number }) =>
+      `An upload of ${sizeText(quota.sizeBytes, "en")} was too large, and was refused. ${quotaUse(quota)}, so smaller files still fit.`,
     "quota-filling": (quota: Quota) => `${quotaUse(quota)}.`,
     "key-expiring": ({ key, ends }: Key) => `The access key ${key} is in use, and expires on ${ends.slice(0, 10)}.`,
     "key-expired": ({ key, ends }: Key) =>
@@ -64,6 +66,8 @@ const pt: typeof en = {
     "disk-damages-files": ({ node, count, last }) =>
       `O disco de ${node} danificou ou perdeu ${count === 1 ? "1 réplica" : `${count} réplicas`}, pela última vez em ${last.slice(0, 10)}. Ele pode estar falhando.`,
     "quota-full": (quota) => `${quotaUsePt(quota)}, então os envios são recusados.`,
+    "quota-too-small": (quota) =>
+      `Um envio de ${sizeText(quota.sizeBytes, "pt")} era grande demais, e foi recusado. ${quotaUsePt(quota)}, então arquivos menores ainda cabem.`,
     "quota-filling": (quota) => `${quotaUsePt(quota)}.`,
     "key-expiring": ({ key, ends }) => `A chave de acesso ${key} está em uso, e expira em ${ends.slice(0, 10)}.`,
     "key-expired": ({ key, ends }) =>

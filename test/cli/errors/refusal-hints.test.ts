@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { toFailure } from "../../../cli/errors/failure.ts";
 import { english } from "../../../cli/texts/english.ts";
 import { DepositoProblem, NodesUnreachable, UploadCutOff } from "../../../client/errors.ts";
+import { DepositoClient } from "../../../client/index.ts";
 import { problems } from "../../../node/api/http/problems/problems.ts";
 import type { ClientId } from "../../../node/base/ids.ts";
 import { adminToken } from "../../api/support/running-api.ts";
@@ -20,11 +21,20 @@ test("Command line: a refusal by an object lock does not suggest other credentia
   }
 });
 
-test("Command line: a refusal by the quota suggests rm --forever or a higher quota", async () => {
+test("Command line: a refusal by the quota suggests rm --forever or a higher quota, and no retry", async () => {
   const { api, client, run } = await startCliUser();
   await client.put("a", "x".repeat(1024));
   await api.service.editClient(api.client.clientId as ClientId, { quotaBytes: 1024 });
-  assert.match((await run(["cp", "a", "b"])).stderr, /hint: .*rm --forever.*--quota/);
+  const { code, stderr } = await run(["cp", "a", "b"]);
+  assert.match(stderr, /hint: .*rm --forever.*--quota/);
+  assert.equal(code, 10);
+
+  const retries: unknown[] = [];
+  const retry = { onRetry: (each: unknown) => retries.push(each), timeoutMs: 2000 };
+  const library = new DepositoClient({ ...api.client, endpoints: [`http://127.0.0.1:${api.port}`], retry });
+  for (const resumable of [false, true])
+    await assert.rejects(library.put("b", "y".repeat(1024), { resumable }), { status: 507 });
+  assert.deepEqual(retries, []);
 });
 
 test("Command line: a size that a proxy refuses suggests raising its limit, not checking the address", () => {

@@ -132,11 +132,26 @@ for (const kind of ["bucket", "client"])
     // One byte too many. The client also has the notes and their trash.
     const sizeBytes = kind === "bucket" ? 1001 : 801;
     await assert.rejects(put(sizeBytes), noSpace);
+    assert.equal(await listed(/quota|refused/), "notified quota-too-small");
+    await put(sizeBytes - 1);
     assert.equal(await listed(/quota|refused/), "notified quota-full");
     await setQuota(Number((await problems(/quota/))[0]?.steps[0]?.values["quotaBytes"]));
     assert.equal(await listed(/quota/), "");
     await put(sizeBytes);
   });
+
+test("Quotas: a file that is larger than the whole quota does not make an empty bucket full", async () => {
+  const { cluster, service, listed, problems, put } = await start();
+  await service.buckets.set(cluster.grant, "in/", { quotaBytes: 1000 });
+  await assert.rejects(put(2000), noSpace);
+  assert.equal(await listed(/quota/), "notified quota-too-small");
+  assert.deepEqual(
+    (await problems(/quota/))[0]?.steps.map(({ code }) => code),
+    ["raise-quota"],
+  );
+  await put(1000);
+  assert.equal(await listed(/quota/), "notified quota-full");
+});
 
 test("Keys: the end of a lasting key in use is notified, until the key is removed", async () => {
   const { cluster, service, addKey, listed } = await start();

@@ -13,7 +13,7 @@ const maxListed = 20;
 const notice = { severity: "info", isNotified: true, forClients: false } as const;
 
 export const allowanceProblems = problemSource(
-  ["quota-full", "quota-filling", "key-expired", "key-expiring"],
+  ["quota-full", "quota-too-small", "quota-filling", "key-expired", "key-expiring"],
   (facts) => {
     const quotas = facts.allowances.quotas.flatMap((quota) => quotaProblem(facts, quota) ?? []);
     const keys = facts.allowances.endingKeys.flatMap((key) => keyProblem(facts, key) ?? []);
@@ -23,10 +23,22 @@ export const allowanceProblems = problemSource(
   },
 );
 
-function quotaProblem(
-  { refusals, listed }: Facts,
-  quota: QuotaUse,
-): Finding<"quota-full" | "quota-filling"> | undefined {
+type QuotaCode = "quota-full" | "quota-too-small" | "quota-filling";
+
+/** `refusedBytes` is the largest recent refusal, or 0. `before` is the code that is listed now, which ends with a margin. */
+function quotaCodeOf(
+  { usedBytes, quotaBytes }: QuotaUse,
+  refusedBytes: number,
+  before: string | undefined,
+): QuotaCode | undefined {
+  const nearlyAll = 0.98 * quotaBytes;
+  const wasRefusing = before === "quota-full" || before === "quota-too-small";
+  if (usedBytes + Math.max(1, refusedBytes) > (wasRefusing ? nearlyAll : quotaBytes))
+    return usedBytes + 1 > nearlyAll ? "quota-full" : "quota-too-small";
+  return usedBytes < quotaBytes * (before === undefined ? 0.9 : 0.85) ? undefined : "quota-filling";
+}
+
+function quotaProblem({ refusals, listed }: Facts, quota: QuotaUse): Finding<QuotaCode> | undefined {
   const { clientId: owner, bucket, quotaBytes, usedBytes } = quota;
   const subject = bucket === undefined ? owner : `${bucket}/`;
   const refused = refusals
@@ -36,20 +48,30 @@ function quotaProblem(
   const before = listed.find(
     (each) => each.subject === subject && each.owner === owner && each.code.startsWith("quota-"),
   );
-  const isFull = usedBytes + Math.max(1, ...refused) > quotaBytes * (before?.code === "quota-full" ? 0.98 : 1);
-  if (!isFull && usedBytes < quotaBytes * (before === undefined ? 0.9 : 0.85)) return undefined;
+  const sizeBytes = Math.max(0, ...refused);
+  const code = quotaCodeOf(quota, sizeBytes, before?.code);
+  if (code === undefined) return undefined;
   const target = bucket ?? owner;
-  const neededMiB = Math.ceil((1.25 * (usedBytes + Math.max(1, ...refused))) / 2 ** 20);
+  const neededMiB = Math.ceil((1.25 * (usedBytes + Math.max(1, sizeBytes))) / 2 ** 20);
   const raise = `deposito ${bucket === undefined ? "client" : "bucket"} set ${target} --quota ${neededMiB}MiB`;
   return {
     ...notice,
-    code: isFull ? "quota-full" : "quota-filling",
+    code,
     subject,
     owner,
-    values: { client: owner, ...(bucket !== undefined && { bucket }), quotaBytes, usedBytes },
+    values: {
+      client: owner,
+      ...(bucket !== undefined && { bucket }),
+      quotaBytes,
+      usedBytes,
+      ...(code === "quota-too-small" && { sizeBytes }),
+    },
     steps: [
       { code: "raise-quota", values: { quotaBytes: neededMiB * 2 ** 20 }, ...ifPlain(target, raise), reversible: true },
-      { code: "delete-files", values: {}, reversible: false },
+      // No deletion makes room for a file that is larger than the whole quota.
+      ...(code === "quota-too-small" && sizeBytes > quotaBytes
+        ? []
+        : [{ code: "delete-files", values: {}, reversible: false } as const]),
     ],
   };
 }
