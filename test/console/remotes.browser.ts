@@ -221,4 +221,5 @@ test("Console: the Cluster page names a failing webhook, and shows its backlog a
   const row = page.getByRole("table", { name: "Webhooks" }).getByRole("row", { name: "index" });
   assert.match(await row.innerText(), /failing\s+1,200\s+1:30 min\s+7\s[^]*with <b>503<\/b>/);
   await user.assertAccessible();
+  await page.unrouteAll({ behavior: "ignoreErrors" });
 });

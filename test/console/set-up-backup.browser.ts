@@ -196,7 +196,7 @@ test("Console: it manages mirrors, shows the protection, and removes the backup 
   await t.test("a protected backup is removed only with the admin token", async () => {
     await user.choose("Actions for far", "Remove backup");
     await button("Remove backup").click();
-    await dialog.getByText("needs the admin token").waitFor();
+    await dialog.getByText("this needs the admin token").waitFor();
     await button("Cancel").click();
     assert.match(user.errors.splice(0).join(), /^Failed to load resource: [^,]* 403 \(Forbidden\)$/);
     await page.evaluate(() => [localStorage.clear(), sessionStorage.clear()]);
