@@ -136,6 +136,22 @@ test("Links: a guest streams a video and reads a PDF through the console's own p
   assert.ok((await page.locator("video").getAttribute("src"))?.startsWith(`${api}/`));
 });
 
+test("Links: a link opens with a sentence's punctuation at its end, and with an escaped #", async (t) => {
+  const { api, client, share } = await start(t);
+  await client.put("photos/beach.txt", "photo");
+  const link = await share({ folder: "photos/", kind: "view" });
+  const { page } = await link.open();
+  const url = `${api}/console${link.hash}`;
+  const referers: string[] = [];
+  page.on("request", (request) => referers.push(request.headers()["referer"] ?? ""));
+  for (const mailed of [`${url}.`, `${url}),`, `${url}>`, `${url}_`, `${url.replace("#", "%23")}.`]) {
+    await page.goto("about:blank");
+    await page.goto(mailed);
+    await page.getByRole("link", { name: "beach.txt" }).waitFor();
+  }
+  assert.doesNotMatch(referers.join(), /link-/);
+});
+
 test("Links: an open page says when its link expires, and a link that is cut short says so", async (t) => {
   const { share } = await start(t);
   const guest = await (await share({ folder: "photos/", kind: "view" })).open(phone);

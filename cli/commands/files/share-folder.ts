@@ -86,7 +86,7 @@ export async function listLinks(session: Session, folder: string): Promise<void>
 export async function endLink(session: Session, idOrUrl: string): Promise<void> {
   const { output, signal } = session;
   const { folderLinks: texts } = output.texts;
-  const [, id] = /^(?:[^#]*#\/link\/)?([\w-]+)(?:\.[\w-]+(?:[/?].*)?)?$/.exec(idOrUrl.trim()) ?? [];
+  const [, id] = /^(?:[^#]*(?:#|%23)\/link\/)?([\w-]+)(?:\.[\w-].*)?$/.exec(idOrUrl.trim()) ?? [];
   if (id === undefined) throw new CommandError("usage", texts.notFolderLink, texts.notFolderLinkHint);
   session.useHints({ "key-not-found": texts.notFolderLinkHint });
   await session.client().folderLinks.end(id, { signal });

@@ -17,8 +17,10 @@ export const guestLink = linkIn(location.hash);
 function linkIn(hash: string): GuestLink | undefined {
   const [base] = /^#\/link(?:\/[^/]*|$)/.exec(hash) ?? [];
   if (base === undefined) return undefined;
-  const [, clientId, secret] = /^#\/link\/([\w-]+)\.([\w-]+)$/.exec(base) ?? [];
-  return { base, credentials: clientId === undefined || secret === undefined ? undefined : { clientId, secret } };
+  // Mail programs add a sentence's punctuation. A secret of 0.10 may itself end in `-` or `_`, so its length decides.
+  const [whole, clientId, secret] = /^#\/link\/([\w-]+)\.([\w-]{22})(?![a-z\d])/i.exec(base) ?? [];
+  if (whole === undefined || clientId === undefined || secret === undefined) return { base, credentials: undefined };
+  return { base: whole, credentials: { clientId, secret } };
 }
 
 /** Whether the fragment needs a new load of the page. */

@@ -3,6 +3,7 @@
 import type { Express, Request } from "express";
 import { DepositoError } from "../../base/errors.ts";
 import type { Protocol } from "../admission/request-pipeline.ts";
+import { redirectEscapedLink } from "../escaped-links.ts";
 import type { ApiConfig } from "../options.ts";
 import { type Authenticator, claimedIdOf } from "./authenticator.ts";
 import type { ClusterEndpoints } from "./cluster-origins.ts";
@@ -42,9 +43,12 @@ export function httpProtocol(options: HttpProtocolOptions): Protocol {
     isHealthCheck: ({ target }) => healthPath.test(target.path),
     skipQueue: ({ request, response }) =>
       isBearer(request) ? authenticator.authenticate(request, response, "operator") : undefined,
-    // The final callback runs for requests that match no route, and for paths that Express cannot parse.
-    serve: ({ request, response }) =>
-      app(request, response, (error?: unknown) => problems.respond(error ?? noRoute(), request, response)),
+    serve: (exchange) => {
+      if (redirectEscapedLink(exchange)) return;
+      const { request, response } = exchange;
+      // The final callback runs for requests that match no route, and for paths that Express cannot parse.
+      app(request, response, (error?: unknown) => problems.respond(error ?? noRoute(), request, response));
+    },
     refuse: (error, exchange) =>
       error instanceof WrongPortError
         ? sendWrongPort(exchange, error)

@@ -7,6 +7,7 @@ import { unescape as decodeLeniently } from "node:querystring";
 import { hasCode } from "../../base/errors.ts";
 import type { S3Code } from "../../s3-format/errors.ts";
 import { WrongCredentials } from "../../service/access/authentication.ts";
+import { withoutLinkSecret } from "../escaped-links.ts";
 import type { Exchange, Failure } from "../exchange.ts";
 import { hasBody } from "../transfer/unused-body.ts";
 
@@ -111,7 +112,7 @@ const linkCredentials = /((?:Signature|Credential|Security-Token|AWSAccessKeyId)
 
 /** Cuts off a link's credentials. Shortens in the middle, because a reason ends with its cause. */
 export function recordText(text: string, maxLength: number): string {
-  const safe = text.replace(linkCredentials, "$1…");
+  const safe = withoutLinkSecret(text).replace(linkCredentials, "$1…");
   const half = Math.floor((maxLength - 1) / 2);
   const short = safe.length <= maxLength ? safe : `${safe.slice(0, half)}…${safe.slice(-half)}`;
   // A copy, because a slice keeps its whole source in memory. This also mends a split surrogate pair.

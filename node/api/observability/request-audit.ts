@@ -5,6 +5,7 @@
 
 import { maxNameBytes } from "../../catalog/model/names.ts";
 import type { AuditChange, ChangeListener } from "../../service/request/audit-changes.ts";
+import { withoutLinkSecret } from "../escaped-links.ts";
 import {
   type ApiResponse,
   type Audit,
@@ -73,7 +74,8 @@ export class RequestAudit implements Audit {
     const { request, response, target } = this.#exchange;
     const { requestId, route, requester } = response.locals;
     const { method } = request;
-    this.#log.append({ requestId, address: this.#address, ...requester, method, route, path: target.path, ...fields });
+    const path = withoutLinkSecret(target.path);
+    this.#log.append({ requestId, address: this.#address, ...requester, method, route, path, ...fields });
   }
 }
 

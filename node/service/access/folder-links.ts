@@ -63,7 +63,7 @@ type CreateContext = RegisterClientContext & { readonly consent?: Consent };
 type Options = ServiceOptions & KeySecretOptions & ListingOptions;
 
 const actionsOf: Readonly<Record<LinkKind, readonly Action[]>> = { view: ["list", "get"], upload: ["add"] };
-/** 22 characters of base64url have more than 128 bits. */
+/** 22 characters of base64url have more than 128 bits. The console finds the end of a secret by its length. */
 const secretLength = 22;
 
 /** A user manages its own links, and a key with full access manages all of the client's. */
@@ -131,7 +131,8 @@ async function createLink(
   const missing = actions.find((action) => grant.access.reach(action, folder, { isPrefix: true }) === "none");
   if (missing !== undefined) throw lackOf(grant, missing, folder, { isPrefix: true });
   const keyId = parseClientId(credentials?.clientId ?? "") ?? newClientId(random);
-  const secret = (credentials?.secret ?? newSecret(random)).slice(0, secretLength);
+  // Mail programs leave a final `-` or `_` out of a link.
+  const secret = (credentials?.secret ?? newSecret(random)).slice(0, secretLength).replace(/[-_]$/, "A");
   const link = { kind, folder, limitBytes };
   const fields = {
     ...usesRightsOnly,

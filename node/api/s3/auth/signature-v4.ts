@@ -146,7 +146,8 @@ function parsePresigned(
     ...parseCredential(credential, refuse, service),
     signedAt,
     signedHeaders: signedHeaders.toLowerCase().split(";"),
-    signature,
+    // A link ends in its signature, and mail programs add a sentence's punctuation.
+    signature: /^([\da-f]{64})[^a-zA-Z\d]+$/.exec(signature)?.[1] ?? signature,
     payload: query.get("X-Amz-Content-Sha256") ?? headerValue(headers["x-amz-content-sha256"]) ?? unsignedPayload,
   };
   checkValidity(parsed, nowMs, refuse, { lifetimeMs: seconds * 1000, isPresigned: true });

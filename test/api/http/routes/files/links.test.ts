@@ -42,7 +42,8 @@ test("Links: a session shares files behind a port mapping, after a restart, for 
   const link = await server.client({ id: key.keyId, secret: token }, mapped).share(name, { seconds: weekSeconds });
 
   assert.ok(link.startsWith(`${mapped}/`), link);
-  assert.equal(await (await fetch(link)).text(), "shared");
+  for (const added of ["", ".", ").", ">", "”"]) assert.equal(await (await fetch(link + added)).text(), "shared");
+  assert.equal((await fetch(`${link}0`)).status, 403);
   assert.equal(linkExpiryMs(link), endsAtMs, "the link outlasts the session, but not the key");
   const outside = await fetch(`${mapped}/v1/links/private`, {
     method: "POST",
