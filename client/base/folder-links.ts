@@ -7,9 +7,6 @@ export const defaultLinkSeconds = 7 * 86_400;
 export const maxLinkSeconds = 365 * 86_400;
 export const defaultLinkLimitBytes = 10 * 1024 ** 3;
 
-/** What a smaller file counts towards a link's limit, so that the limit also bounds the number of files. */
-export const minCountedBytes = 4096;
-
 const maxGuestNameLength = 60;
 const alphabet = "abcdefghijklmnopqrstuvwxyz0123456789";
 

@@ -32,6 +32,10 @@ export const ownLink = z
     expiresAt: z.iso.datetime(),
     limitBytes: z.int().optional().meta({ description: "Set for `upload`" }),
     receivedBytes: z.int().optional().meta({ description: "Set for `upload`. Each file counts at least 4 KiB" }),
+    leftBytes: z
+      .int()
+      .optional()
+      .meta({ description: "Set for `upload`. The largest file that the link still takes, or 0 if it takes none" }),
   })
   .meta({ id: "OwnLink" });
 export type OwnLinkJson = z.infer<typeof ownLink>;

@@ -12,7 +12,7 @@ import { isSending } from "../state/transfers/deposits.ts";
 import { text } from "../text/text.ts";
 
 export function RequestedFiles({ link }: { readonly link: OwnLinkJson }) {
-  const { folder, expiresAt, limitBytes = 0, receivedBytes = 0 } = link;
+  const { folder, expiresAt, limitBytes = 0, leftBytes } = link;
   const { guest: strings } = text.value;
   useEffect(() => {
     if (!isSending.value && visit.peek() !== undefined) void refreshLink();
@@ -20,7 +20,7 @@ export function RequestedFiles({ link }: { readonly link: OwnLinkJson }) {
   return (
     <DropZone folder={folder} shownFrom={visit.value?.folder}>
       <p class="link-facts dim">
-        <span>{strings.left(Math.max(limitBytes - receivedBytes, 0), limitBytes)}</span>
+        {leftBytes !== undefined && <span>{strings.left(leftBytes, limitBytes)}</span>}
         <span>{strings.until(dayAndMinute(expiresAt))}</span>
       </p>
       {/* The name is part of the subfolder's name, which the first file fixes. */}

@@ -5,7 +5,7 @@
 
 import type { BlobId, WriteSequence } from "../base/ids.ts";
 import type { LocalHolder } from "../storage/local-holder.ts";
-import type { CollectResult } from "../storage/types.ts";
+import type { CollectResult, SpaceTerms } from "../storage/types.ts";
 import type { Assembly, AssemblyPlan } from "./disk/assembly.ts";
 import type { Reservation } from "./disk/space-budget.ts";
 
@@ -24,5 +24,5 @@ export interface LocalDisk extends LocalHolder {
   /** See `SpaceBudget.freeBytes`. */
   freeBytes(): number;
   /** Reserves space for bytes that are not a blob yet. @throws {DepositoError} `not-enough-space` */
-  reserve(bytes: number): Reservation;
+  reserve(bytes: number, terms?: SpaceTerms): Reservation;
 }

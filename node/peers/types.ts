@@ -12,7 +12,7 @@ import type { Address, BlobInfo } from "../catalog/model/types.ts";
 import type { RaftMessage } from "../raft/types.ts";
 import type { BlobSink, LinkedParts, LinkRequest } from "../storage/local-holder.ts";
 import type { BlobTally } from "../storage/set-aside.ts";
-import type { SmallBlob, WriteHints } from "../storage/types.ts";
+import type { SmallBlob, SpaceTerms, WriteHints } from "../storage/types.ts";
 import type { UploadHolder } from "../storage/uploads/upload-holder.ts";
 import type { Hello } from "./calls/hello.ts";
 import type { NodeStatus } from "./streams/node-status.ts";
@@ -81,7 +81,7 @@ export interface PeerClient {
     blobId: BlobId,
     expectedBytes?: number,
     hasChecksum?: boolean,
-    hints?: WriteHints,
+    hints?: WriteHints & SpaceTerms,
   ): Promise<BlobSink>;
   /**
    * Reads the verified bytes `[start, end)` of a blob on the peer. A chunk is valid only until the iterator is advanced.

@@ -9,7 +9,6 @@ import type { FileName } from "../catalog/model/names.ts";
 import { readAccessKey } from "../catalog/tables/access-keys.ts";
 import { readFile, readVersionByBlob } from "../catalog/tables/read-rows.ts";
 import { clusterClock } from "../consensus/cluster-clock.ts";
-import { usableBytesOf } from "../maintenance/disk/capacity.ts";
 import { currentKeys } from "../maintenance/health/key-state.ts";
 import { currentRemotes } from "../maintenance/health/remote-state.ts";
 import { RiskCounter } from "../maintenance/health/risk-counter.ts";
@@ -44,7 +43,7 @@ import { clusterOperations } from "./cluster/operations.ts";
 import { registerStatusMetrics } from "./cluster/status-metrics.ts";
 import { deposit, precheckDeposit } from "./deposit/deposit.ts";
 import { DepositBatcher } from "./deposit/deposit-batcher.ts";
-import { LinkBodies } from "./deposit/link-bodies.ts";
+import { LinkRoom } from "./deposit/link-room.ts";
 import { storedDeposit } from "./deposit/replay-deposit.ts";
 import { hasReadableReplica } from "./deposit/replica-probe.ts";
 import { EncryptionJob } from "./encryption/encryption-job.ts";
@@ -74,7 +73,7 @@ import type { ServiceOptions } from "./options.ts";
 import { precheckQuota } from "./placement/quota.ts";
 import { noteRefusal } from "./placement/refused-deposits.ts";
 import { SpaceLedger } from "./placement/space-ledger.ts";
-import { reserveFor, reserveRefusal } from "./placement/undo-reserve.ts";
+import { reserveFor } from "./placement/undo-reserve.ts";
 import { BlobCache, withBlobCache } from "./read/blob-cache.ts";
 import { list } from "./read/list.ts";
 import { retrieve, withTrafficTracking } from "./read/retrieve.ts";
@@ -146,14 +145,14 @@ export function createService(node: NotifierOptions): RunningService {
   const events = new ClusterEvents({ ...options, status });
   const listening = { ...options, barrier, ticks: new TickLimiter(clock) };
   const depositOptions = { ...coordinator, batcher: new DepositBatcher(coordinator) };
-  const linkBodies = new LinkBodies();
+  const linkRoom = new LinkRoom(node);
   const runDeposit = (request: DepositRequest) =>
     clients.track(() =>
       depositAsAllowed(options, request, (allowed) =>
-        withMaskedTags(options, allowed, (masked) => linkBodies.run(masked, () => deposit(depositOptions, masked))),
+        withMaskedTags(options, allowed, (masked) => linkRoom.run(masked, () => deposit(depositOptions, masked))),
       ),
     );
-  const localUploads = createLocalUploads(node, runDeposit);
+  const localUploads = createLocalUploads(node, linkRoom, runDeposit);
   const uploads = new UploadRouter({
     ...options,
     local: localUploads,
@@ -274,13 +273,18 @@ export function createService(node: NotifierOptions): RunningService {
 }
 
 /** An upload may complete long after its first request, so `grantOf` passes the read barrier again. */
-function createLocalUploads(options: ServiceOptions, deposit: LocalUploadsOptions["deposit"]): LocalUploads {
+function createLocalUploads(
+  options: ServiceOptions,
+  linkRoom: LinkRoom,
+  deposit: LocalUploadsOptions["deposit"],
+): LocalUploads {
   const { replication, holder, limits } = options;
   return new LocalUploads({
     ...options,
     files: options.uploadFiles,
     expiryMs: limits.uploadExpiryMs,
-    reserve: (bytes) => holder.reserve(bytes),
+    linkRoom,
+    reserve: (bytes, terms) => holder.reserve(bytes, terms),
     checkQuota: (info, otherUploadBytes) => {
       const grant = Grant.forwarded(replication.catalog, info.clientId, undefined, options.clock.wallMs());
       const refusal =
@@ -290,12 +294,9 @@ function createLocalUploads(options: ServiceOptions, deposit: LocalUploadsOption
       const others = `unfinished uploads use another ${otherUploadBytes} bytes: finish or delete some`;
       throw new DepositoError("not-enough-space", `${refusal.detail}; ${others}`);
     },
-    checkUndoReserve: (info, bytes) => {
+    sparesUndo: (info) => {
       const grant = Grant.forwarded(replication.catalog, info.clientId, undefined, options.clock.wallMs());
-      const reserveBytes = grant && reserveFor(options, grant)?.(options.self);
-      // Unlike the last measurement, the holder allows for the parts that are arriving.
-      if (reserveBytes !== undefined && usableBytesOf(holder.freeBytes(), limits) - reserveBytes < bytes)
-        throw reserveRefusal();
+      return grant !== undefined && reserveFor(options, grant) !== undefined;
     },
     deposit,
     grantOf: async ({ clientId }, provenBy, sessionLimits) => {

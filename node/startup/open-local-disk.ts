@@ -90,6 +90,10 @@ export async function openLocalDisk(
     peers,
     freeBytes,
     minFreeBytes,
+    replicaBytes: () => ({
+      usedBytes: usedBytes(),
+      missingBytes: late.replicated?.totals().nodes.get(nodeConfig.id)?.missingBytes ?? 0,
+    }),
     collectionFence: () =>
       late.replicated?.members().find(({ id }) => id === nodeConfig.id)?.collectionFence ?? writeSequence(0),
     clock,

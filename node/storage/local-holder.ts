@@ -11,7 +11,7 @@ import { hasCode } from "../base/errors.ts";
 import type { BlobId, NodeId, Sha256, WriteSequence } from "../base/ids.ts";
 import type { BlobInfo } from "../catalog/model/types.ts";
 import { type CallerChecksum } from "./blobs/blob-format.ts";
-import type { BlobRange, FileExtent, SmallBlob, StoreResult, WriteHints } from "./types.ts";
+import type { BlobRange, FileExtent, SmallBlob, SpaceTerms, StoreResult, WriteHints } from "./types.ts";
 
 /** Writes one blob to the disk of this node or of a peer. The caller awaits each call before the next. */
 export interface BlobSink {
@@ -28,7 +28,7 @@ export interface BlobSink {
   abort(): Promise<void>;
 }
 
-export interface SinkHints extends WriteHints {
+export interface SinkHints extends WriteHints, SpaceTerms {
   /**
    * A local file that holds the first bytes. If the caller has already hashed them, the file is hard-linked instead of
    * rewritten where possible.

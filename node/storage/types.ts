@@ -218,8 +218,14 @@ export interface CatalogInstaller extends Pick<CatalogReader, "range"> {
   cancel(): Promise<void>;
 }
 
+/** What a holder must check before it accepts a write. */
+export interface SpaceTerms {
+  /** Refuse the write if it could fill the disk so far that undo history is evicted. Nodes of 0.10 ignore this. */
+  readonly sparesUndo?: boolean | undefined;
+}
+
 /** A blob with its bytes in memory. */
-export interface SmallBlob {
+export interface SmallBlob extends SpaceTerms {
   readonly info: BlobInfo;
   readonly bytes: Uint8Array;
   /**

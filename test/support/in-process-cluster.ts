@@ -382,6 +382,10 @@ export class InProcessCluster implements TestNetwork {
       peers,
       freeBytes,
       minFreeBytes,
+      replicaBytes: () => ({
+        usedBytes: this.statusOverrides.get(id)?.bytes ?? blobs.usage().bytes,
+        missingBytes: replication.totals().nodes.get(id)?.missingBytes ?? 0,
+      }),
       collectionFence: () => readMember(replication.catalog, id)?.collectionFence ?? writeSequence(0),
       clock,
       logger,

@@ -240,7 +240,7 @@ export function watchedHolder(self: NodeId, holder: LocalDisk, network: TestNetw
     },
     lowestUncommitted: (isNamed) => holder.lowestUncommitted(isNamed),
     collect: (blobIds, upTo) => holder.collect(blobIds, upTo),
-    reserve: (bytes) => holder.reserve(bytes),
+    reserve: (bytes, terms) => holder.reserve(bytes, terms),
   };
 }
 

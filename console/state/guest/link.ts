@@ -1,7 +1,6 @@
 /** What a guest's link is for, and whether it still works. */
 
 import { computed, effect, signal } from "@preact/signals";
-import { minCountedBytes } from "../../../client/base/folder-links.ts";
 import type { OwnLinkJson } from "../../../client/wire/folder-links.ts";
 import { client, signOutIfUnauthenticated } from "../session.ts";
 
@@ -18,8 +17,8 @@ export const linkFolder = computed(() => ownLink.value?.folder ?? "");
 
 /** Whether the link has no room left for a file of this size. False for anyone but the guest of an upload link. */
 export function exceedsLimit(sizeBytes: number): boolean {
-  const { limitBytes = Number.POSITIVE_INFINITY, receivedBytes = 0 } = ownLink.value ?? {};
-  return receivedBytes + Math.max(sizeBytes, minCountedBytes) > limitBytes;
+  const { leftBytes = Number.POSITIVE_INFINITY } = ownLink.value ?? {};
+  return leftBytes === 0 || sizeBytes > leftBytes;
 }
 
 export async function refreshLink(): Promise<void> {

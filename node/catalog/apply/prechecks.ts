@@ -9,7 +9,7 @@
 export { refuseRootClient } from "./access/decide-client.ts";
 export { hasLapsed } from "./access/decide-people.ts";
 export { refusePolicyRemoval } from "./access/decide-users.ts";
-export { refuseOverLinkLimit } from "./access/folder-links.ts";
+export { countedBytesOf, leftBytesOf, refuseOverLinkLimit } from "./access/folder-links.ts";
 export { changesAdministrator, hasOperators, isOperatorKey, operatorsOnly } from "./access/operators.ts";
 export { readReplacedRootKeys } from "./access/replaced-root-keys.ts";
 export { actorFor, onlyAdding } from "./access/resolve-actor.ts";

@@ -25,21 +25,19 @@ import type {
   CollectResult,
   FileExtent,
   SmallBlob,
+  SpaceTerms,
   StoreResult,
 } from "../../storage/types.ts";
 import type { LocalDisk } from "../local-disk.ts";
 import { type Assembled, Assembly, type AssemblyPlan } from "./assembly.ts";
 import { PullBatcher } from "./pull-batcher.ts";
-import { type Reservation, SpaceBudget } from "./space-budget.ts";
+import { type Reservation, SpaceBudget, type SpaceBudgetOptions } from "./space-budget.ts";
 import { UncommittedCopies } from "./uncommitted-copies.ts";
 
-export interface BlobHolderOptions {
+export interface BlobHolderOptions extends SpaceBudgetOptions {
   readonly self: NodeId;
   readonly blobs: BlobStore;
   readonly peers: PeerClient;
-  /** Free bytes of this node's disk, as last measured. */
-  readonly freeBytes: () => number;
-  readonly minFreeBytes: number;
   /**
    * This node's applied GC fence. No command can reference a blob staged at or below it, even if the blob is on disk.
    */
@@ -50,6 +48,8 @@ export interface BlobHolderOptions {
 
 /** Pulled blobs up to this size are buffered in memory and batched, because one call for each blob costs more. */
 const maxBufferedBytes = 2 * 1024 * 1024;
+/** What a file is assumed to add to the log, the catalog and their spares, until the next measurement. */
+const metadataBytes = 4096;
 /** Long enough for a peer to restart. */
 const maxReconnectWaitMs = 60_000;
 const retryMs = 500;
@@ -80,9 +80,9 @@ export class BlobHolder implements LocalDisk {
     blobId: BlobId,
     expectedBytes: number | undefined,
     hasChecksum: CallerChecksum = false,
-    { spool, ...hints }: SinkHints = {},
+    { spool, sparesUndo, ...hints }: SinkHints = {},
   ): Promise<BlobSink> {
-    const reservation = this.#budget.reserve(expectedBytes);
+    const reservation = this.#budget.reserve(expectedBytes, { sparesUndo });
     try {
       const linkedWriter =
         spool && schemeToVerify(hasChecksum) === undefined ? await this.#stageFromSpool(blobId, spool) : undefined;
@@ -133,13 +133,14 @@ export class BlobHolder implements LocalDisk {
         "too-many-requests",
         `${this.#waitingBytes} bytes are already queued for this node's disk; retry the request`,
       );
-    const reservation = this.#budget.reserve(bytes);
+    const sparesUndo = blobs[0]?.sparesUndo === true;
+    const reservation = this.#budget.reserve(bytes + (sparesUndo ? blobs.length * metadataBytes : 0), { sparesUndo });
     this.#waitingBytes += bytes;
     try {
-      reservation.take(bytes);
       return await this.#options.blobs.store(blobs);
     } finally {
-      reservation.release();
+      // Only now, because a measurement while the blobs were queued has not seen them.
+      reservation.spend();
       this.#waitingBytes -= bytes;
     }
   }
@@ -204,8 +205,8 @@ export class BlobHolder implements LocalDisk {
     return this.#budget.freeBytes();
   }
 
-  reserve(bytes: number): Reservation {
-    return this.#budget.reserve(bytes);
+  reserve(bytes: number, terms?: SpaceTerms): Reservation {
+    return this.#budget.reserve(bytes, terms);
   }
 
   discard(blobIds: readonly BlobId[]): Promise<void> {

@@ -3,6 +3,7 @@
  * when a disk counts as nearly full.
  */
 
+import { DepositoError } from "../../base/errors.ts";
 import type { Limits } from "../../base/settings.ts";
 
 /** The free space that replicas may use. The last `minFreeBytes` (the low-water mark) are reserved for LevelDB. */
@@ -35,6 +36,14 @@ export function spaceDeficit({ freeBytes, usedBytes }: DiskSpace, limits: Pick<L
 /** 6 % of the node's space: slightly above the 5 % threshold, because disk statistics lag behind in-flight deposits. */
 export function headroomBytes({ freeBytes, usedBytes }: DiskSpace): number {
   return Math.ceil((usedBytes + freeBytes) * 0.06);
+}
+
+/** For a write of a restricted key that would leave less than `headroomBytes`. */
+export function reserveRefusal(): DepositoError {
+  return new DepositoError(
+    "not-enough-space",
+    "a disk is nearly full, and this key may not evict files from the trash: free some space, or ask an administrator",
+  );
 }
 
 /**

@@ -5,12 +5,15 @@
 
 import { approximateBytes } from "../../base/approximate-bytes.ts";
 import { DepositoError } from "../../base/errors.ts";
-import { fitsInto, reserveNote, usableBytesOf } from "./capacity.ts";
+import type { SpaceTerms } from "../../storage/types.ts";
+import { fitsInto, headroomBytes, reserveNote, reserveRefusal, usableBytesOf } from "./capacity.ts";
 
 export interface SpaceBudgetOptions {
   /** As last measured, so it may be about a second old. */
   readonly freeBytes: () => number;
   readonly minFreeBytes: number;
+  /** The size of the replicas that this node has, and of those that it must still create. */
+  readonly replicaBytes: () => { readonly usedBytes: number; readonly missingBytes: number };
 }
 
 /** Disk space reserved for one blob. */
@@ -20,6 +23,8 @@ export interface Reservation {
    * @throws {DepositoError} `not-enough-space` at the low-water mark.
    */
   take(bytes: number): void;
+  /** Accounts for the rest of the reservation as written. */
+  spend(): void;
   /** Releases the unused part of the reservation. Idempotent. */
   release(): void;
 }
@@ -33,6 +38,8 @@ export class SpaceBudget {
   #reservedBytes = 0;
   #measuredBytes: number;
   #takenSinceMeasured = 0;
+  /** What unfinished writes have written. It is neither free nor part of a replica yet. */
+  #stagedBytes = 0;
 
   constructor(options: SpaceBudgetOptions) {
     this.#options = options;
@@ -40,7 +47,7 @@ export class SpaceBudget {
   }
 
   /** @throws {DepositoError} `not-enough-space` */
-  reserve(expectedBytes: number | undefined): Reservation {
+  reserve(expectedBytes: number | undefined, { sparesUndo }: SpaceTerms = {}): Reservation {
     const wantedBytes = expectedBytes ?? 0;
     const usableBytes = this.#usableBytes() - this.#reservedBytes;
     if (!fitsInto(usableBytes, wantedBytes))
@@ -48,8 +55,10 @@ export class SpaceBudget {
         "not-enough-space",
         `${wantedBytes} bytes needed, but only ${approximateBytes(Math.max(0, usableBytes))} available; ${reserveNote(this.#options)}`,
       );
+    if (sparesUndo === true && !fitsInto(usableBytes - this.#undoReserveBytes(), wantedBytes)) throw reserveRefusal();
     this.#reservedBytes += wantedBytes;
     let remainingBytes = wantedBytes;
+    let takenBytes = 0;
     const unreserve = (bytes: number) => {
       const released = Math.min(bytes, remainingBytes);
       remainingBytes -= released;
@@ -62,9 +71,20 @@ export class SpaceBudget {
         if (this.#usableBytes() - reservedByOthers < bytes)
           throw new DepositoError("not-enough-space", `the file does not fit; ${reserveNote(this.#options)}`);
         this.#takenSinceMeasured += bytes;
+        this.#stagedBytes += bytes;
+        takenBytes += bytes;
         unreserve(bytes);
       },
-      release: () => unreserve(remainingBytes),
+      spend: () => {
+        this.#noteMeasurement();
+        this.#takenSinceMeasured += remainingBytes;
+        unreserve(remainingBytes);
+      },
+      release: () => {
+        unreserve(remainingBytes);
+        this.#stagedBytes -= takenBytes;
+        takenBytes = 0;
+      },
     };
   }
 
@@ -73,12 +93,20 @@ export class SpaceBudget {
     return this.#usableBytes() + this.#options.minFreeBytes - this.#reservedBytes;
   }
 
+  #undoReserveBytes(): number {
+    const { usedBytes, missingBytes } = this.#options.replicaBytes();
+    return missingBytes + headroomBytes({ freeBytes: this.#measuredBytes, usedBytes: usedBytes + this.#stagedBytes });
+  }
+
   #usableBytes(): number {
+    this.#noteMeasurement();
+    return usableBytesOf(this.#measuredBytes, this.#options) - this.#takenSinceMeasured;
+  }
+
+  #noteMeasurement(): void {
     const freeBytes = this.#options.freeBytes();
-    if (freeBytes !== this.#measuredBytes) {
-      this.#measuredBytes = freeBytes;
-      this.#takenSinceMeasured = 0;
-    }
-    return usableBytesOf(freeBytes, this.#options) - this.#takenSinceMeasured;
+    if (freeBytes === this.#measuredBytes) return;
+    this.#measuredBytes = freeBytes;
+    this.#takenSinceMeasured = 0;
   }
 }

@@ -9,7 +9,7 @@ import { invariant } from "../../base/invariant.ts";
 import { freeBuffer } from "../../base/transient-buffers.ts";
 import type { BlobInfo } from "../../catalog/model/types.ts";
 import type { BlobSink } from "../../storage/local-holder.ts";
-import type { WriteHints } from "../../storage/types.ts";
+import type { SpaceTerms, WriteHints } from "../../storage/types.ts";
 import type { ConnectionPool } from "../rpc/connection-pool.ts";
 import type { Exchange } from "../rpc/exchange.ts";
 import { type CallHandler, malformedCall } from "../rpc/serve-calls.ts";
@@ -109,26 +109,27 @@ export async function awaitCommit(
  *
  *   8 bytes   the expected size, if known, so that the peer can reserve space
  *   1 byte    present if the last message will carry a checksum, so that the peer need not hash the blob.
- *             Its lowest bit is `isReadSoon`.
+ *             Its lowest bit is `isReadSoon`, and the next `sparesUndo`.
  */
-interface SinkHeader extends WriteHints {
+interface SinkHeader extends WriteHints, SpaceTerms {
   readonly expectedBytes: number | undefined;
   readonly hasChecksum: boolean;
 }
 
-function encodeSinkHeader({ expectedBytes, hasChecksum, isReadSoon }: SinkHeader): readonly Buffer[] {
+function encodeSinkHeader({ expectedBytes, hasChecksum, isReadSoon, sparesUndo }: SinkHeader): readonly Buffer[] {
   const size = Buffer.alloc(expectedBytes === undefined ? 0 : sizeLength);
   if (expectedBytes !== undefined) size.writeBigUInt64BE(BigInt(expectedBytes));
-  return [size, Buffer.alloc(hasChecksum ? 1 : 0, isReadSoon === true ? 1 : 0)];
+  return [size, Buffer.alloc(hasChecksum ? 1 : 0, (isReadSoon === true ? 1 : 0) | (sparesUndo === true ? 2 : 0))];
 }
 
 function decodeSinkHeader(bytes: Buffer): SinkHeader {
   const hasChecksum = bytes.length % sizeLength === 1;
-  const isReadSoon = hasChecksum && (bytes.readUInt8(bytes.length - 1) & 1) === 1;
-  if (bytes.length < sizeLength) return { expectedBytes: undefined, hasChecksum, isReadSoon };
+  const bits = hasChecksum ? bytes.readUInt8(bytes.length - 1) : 0;
+  const flags = { hasChecksum, isReadSoon: (bits & 1) !== 0, sparesUndo: (bits & 2) !== 0 };
+  if (bytes.length < sizeLength) return { expectedBytes: undefined, ...flags };
   const expectedBytes = Number(bytes.readBigUInt64BE());
   if (!isNonNegativeInteger(expectedBytes)) throw malformedCall("a valid blob size");
-  return { expectedBytes, hasChecksum, isReadSoon };
+  return { expectedBytes, ...flags };
 }
 
 function encodeChecksum(checksum: number): Buffer {

@@ -23,15 +23,16 @@ import {
 
 /**
  * Stores a batch of small blobs on the peer. The call carries the info of each blob, their checksums (null if there is
- * none), and their concatenated bytes. Returns one result per blob, in order; undefined means that the blob arrived
- * damaged.
+ * none), and their concatenated bytes. `true` after the checksums means `sparesUndo`, for all blobs. Returns one result
+ * per blob, in order; undefined means that the blob arrived damaged.
  */
 export async function store(
   pool: ConnectionPool,
   blobs: readonly SmallBlob[],
 ): Promise<readonly (WriteSequence | undefined)[]> {
   const rows = blobs.map(({ info }) => encodeBlobInfo(info));
-  const extra = blobs.map(({ checksum }) => checksum ?? null);
+  const checksums = blobs.map(({ checksum }) => checksum ?? null);
+  const extra = blobs[0]?.sparesUndo === true ? [...checksums, true] : checksums;
   const { args } = await pool.call("shared", "store", rows, { extra, bytes: blobs.map(({ bytes }) => bytes) });
   if (!Array.isArray(args) || args.length !== blobs.length) throw malformedResponse(pool.peer, "response to a batch");
   return args.map((number: unknown) => (isNonNegativeInteger(number) ? writeSequence(number) : undefined));
@@ -40,11 +41,12 @@ export async function store(
 export const serveStore: CallHandler = async ({ args, extra, bytes, services }) => {
   const infos = decodeList(args, decodeBlobInfo);
   const checksums: readonly unknown[] = Array.isArray(extra) ? extra : [];
+  const sparesUndo = checksums[infos.length] === true;
   let offset = 0;
   const blobs = infos.map((info, index) => {
     const checksum = checksums[index];
     const blobBytes = bytes.subarray(offset, (offset += info.sizeBytes));
-    return { info, bytes: blobBytes, checksum: isNonNegativeInteger(checksum) ? checksum : undefined };
+    return { info, bytes: blobBytes, checksum: isNonNegativeInteger(checksum) ? checksum : undefined, sparesUndo };
   });
   if (offset !== bytes.length) throw malformedCall("as many bytes as its blob sizes add up to");
   const results = await services.holder.storeSmall(blobs);

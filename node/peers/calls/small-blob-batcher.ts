@@ -62,7 +62,10 @@ export class SmallBlobBatcher {
 
   #takeNext(): readonly PendingBatch[] {
     let [taken, count, sizeBytes] = [0, 0, 0];
+    const sparesUndo = this.#pending[0]?.blobs[0]?.sparesUndo === true;
     for (const { blobs } of this.#pending) {
+      // The peer refuses a call as a whole, and other blobs must not share the refusal of a guest's.
+      if ((blobs[0]?.sparesUndo === true) !== sparesUndo) break;
       count += blobs.length;
       for (const { bytes } of blobs) sizeBytes += bytes.length;
       if (taken > 0 && (sizeBytes > this.#options.maxBytes || count > maxBlobs)) break;

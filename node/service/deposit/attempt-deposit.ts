@@ -16,10 +16,10 @@ import { type BlobId, newBlobId, type Sha256 } from "../../base/ids.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import type { FileRecord } from "../../catalog/model/types.ts";
 import { PartSealer } from "../../encryption/sealed-file.ts";
+import { reserveRefusal } from "../../maintenance/disk/capacity.ts";
 import { sealedSize } from "../../remote/format/sealed-blob.ts";
 import type { ServiceOptions } from "../options.ts";
 import type { SpaceLedger } from "../placement/space-ledger.ts";
-import { reserveRefusal } from "../placement/undo-reserve.ts";
 import type { DepositRequest } from "../request/file-requests.ts";
 import type { ReadConsistency } from "../request/run-change.ts";
 import { refuseUndecryptableSource } from "../request/undecryptable-source.ts";
@@ -146,11 +146,9 @@ async function streamLarge({ options, request, body, pending }: Attempt, plan: C
   const scheme = crcScheme(plan.blobId);
   if (hasUnseenDigest(request)) body.digestBy(scheme);
   const sealer = pending.encryption && new PartSealer(pending.encryption, options.random);
-  const release = reserveForGuest(options, plan, request);
   const durable = await (sealer === undefined
     ? streamCopies(options, plan, body, declaredBytes)
-    : streamCopies(options, plan, body.sealedBy(sealer, scheme), declaredBytes && sealedSize(declaredBytes))
-  ).finally(release);
+    : streamCopies(options, plan, body.sealedBy(sealer, scheme), declaredBytes && sealedSize(declaredBytes)));
   pending.setBody(body.info, sealer);
   pending.detectType(body.isText);
   return await commitDeposit(options, { deposit: pending, plan, durable });
@@ -169,18 +167,4 @@ async function batchSmall(attempt: Attempt, blobId: BlobId, bytes: Uint8Array): 
   pending.setBody(body.info, sealer);
   const blob = { blobId, sizeBytes: sealed.length, sha256: hash("sha256", sealed) as Sha256 };
   return await options.batcher.add(pending, blob, sealed);
-}
-
-/**
- * The plan compares one body with the measured free space, so bodies that arrive together could use the undo reserve.
- * The ledger makes them count together. It errs towards refusing, so it does not hold up the owner's own keys.
- * @throws {DepositoError} `not-enough-space`
- */
-function reserveForGuest(
-  { ledger }: DepositOptions,
-  { candidates, count, maxBytes }: CopyPlan,
-  { grant, declaredBytes: sizeBytes = 0 }: DepositRequest,
-): (() => void) | undefined {
-  if (!grant.isGuest || maxBytes === undefined) return undefined;
-  return ledger.reserve({ nodes: candidates.slice(0, count), sizeBytes, grant });
 }

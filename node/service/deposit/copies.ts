@@ -12,13 +12,14 @@ import type { BlobInfo, FileRecord } from "../../catalog/model/types.ts";
 import { memberInEpoch } from "../../catalog/placement/members.ts";
 import { rankAdditional } from "../../catalog/placement/rank-nodes.ts";
 import { readBlob } from "../../catalog/tables/read-rows.ts";
-import type { FileExtent, SmallBlob } from "../../storage/types.ts";
+import { reserveRefusal } from "../../maintenance/disk/capacity.ts";
+import type { FileExtent, SmallBlob, SpaceTerms } from "../../storage/types.ts";
 import type { ServiceOptions } from "../options.ts";
 import type { RequestContext } from "../types.ts";
 import { type NodeChoice, repeatIfLate, spareFor } from "./late-copies.ts";
 
 /** Where the bytes of a deposit go. */
-export interface CopyPlan extends NodeChoice, Pick<RequestContext, "onAbort" | "hasUnreadBytes"> {
+export interface CopyPlan extends NodeChoice, SpaceTerms, Pick<RequestContext, "onAbort" | "hasUnreadBytes"> {
   /** See `Grant.party`. */
   readonly share: string;
   readonly blobId: BlobId;
@@ -220,7 +221,7 @@ export async function topUpCopies(
   const failed = [...durable.failed];
   const tried = new Set([...copies, ...failed].map(({ node }) => node));
   const missingCount = () => Math.max(plan.minCopies, wantedCount) - countUsable(options, copies);
-  while (missingCount() > 0) {
+  while (missingCount() > 0 && !wouldEvict(plan, copies.length, failed)) {
     const untried = plan.candidates.filter((node) => !tried.has(node));
     const holding = copies.map(({ node }) => node);
     const spares = rankAdditional(options.replication.members(), untried, holding).slice(0, missingCount());
@@ -234,14 +235,22 @@ export async function topUpCopies(
     logFailures(options, more);
     failed.push(...more);
   }
-  if (countUsable(options, copies) >= plan.minCopies) return { blob: durable.blob, copies, failed };
-  await discardCopies(options, { blob: durable.blob, copies, failed });
+  const result = { blob: durable.blob, copies, failed };
+  if (hasEnoughCopies(options, plan, result)) return result;
+  await discardCopies(options, result);
   throw tooFewCopies(plan, copies.length, failed);
 }
 
 /** Whether the deposit may be proposed with these copies. */
-export function hasEnoughCopies(options: ServiceOptions, plan: CopyPlan, durable: DurableCopies): boolean {
-  return countUsable(options, durable.copies) >= plan.minCopies;
+export function hasEnoughCopies(options: ServiceOptions, plan: CopyPlan, { copies, failed }: DurableCopies): boolean {
+  return countUsable(options, copies) >= plan.minCopies && !wouldEvict(plan, copies.length, failed);
+}
+
+/** A copy that a holder has refused would be made up for by a pull or a repair, and neither spares the undo history. */
+export function wouldEvict(plan: CopyPlan, copyCount: number, failed: readonly FailedCopy[]): boolean {
+  return (
+    plan.sparesUndo === true && copyCount < plan.count && failed.some(({ error }) => error.code === "not-enough-space")
+  );
 }
 
 function countUsable({ replication }: ServiceOptions, copies: readonly Copy[]): number {
@@ -296,6 +305,7 @@ export function logFailures({ logger }: ServiceOptions, failed: readonly FailedC
 
 /** The error for a missed write quorum. It is `not-enough-space` if the full nodes would have completed the quorum. */
 export function tooFewCopies(plan: CopyPlan, copyCount: number, failed: readonly FailedCopy[]): DepositoError {
+  if (wouldEvict(plan, copyCount, failed)) return reserveRefusal();
   const full = failed.filter(({ error }) => error.code === "not-enough-space");
   const code = full.length > 0 && copyCount + full.length >= plan.minCopies ? "not-enough-space" : "not-enough-nodes";
   const reasons = failed.map(({ node, error }) => `${node}: ${error.code}`).join("; ");

@@ -75,9 +75,9 @@ export class CopyFanOut {
     }
   }
 
-  /** Whether every sink has failed or been closed. */
-  get hasNoSinks(): boolean {
-    return this.#targets.length === 0;
+  /** How many sinks have neither failed nor been closed. */
+  get sinkCount(): number {
+    return this.#targets.length;
   }
 
   /** Whether a write is still waiting for a sink. */

@@ -151,7 +151,8 @@ function placeBatch(options: ServiceOptions, batch: readonly Write[]): readonly 
   const placed: PlacedWrite[] = [];
   for (const { deposit, blob, respond } of batch) {
     try {
-      placed.push({ deposit, blob, respond, plan: deposit.plan(blob.info.blobId, blob.info.sizeBytes, shared) });
+      const plan = deposit.plan(blob.info.blobId, blob.info.sizeBytes, shared);
+      placed.push({ deposit, blob: plan.sparesUndo === true ? { ...blob, sparesUndo: true } : blob, respond, plan });
     } catch (error) {
       respond(Promise.reject(error));
     }

@@ -153,6 +153,7 @@ export class PendingDeposit {
       count,
       minCopies,
       maxBytes,
+      sparesUndo: grant.isGuest && maxBytes !== undefined,
     };
     return planForUpload(this.#options, plan, this.request);
   }

@@ -15,7 +15,16 @@ import { BlockTable } from "../../storage/blobs/blob-format.ts";
 import type { ServiceOptions } from "../options.ts";
 import { BodyPermit } from "./body-permit.ts";
 import { type BodyReader, pieceBytes } from "./body-reader.ts";
-import { type CopyPlan, copyOf, type DurableCopies, logFailures, pullTo, tooFewCopies, topUpCopies } from "./copies.ts";
+import {
+  type CopyPlan,
+  copyOf,
+  type DurableCopies,
+  logFailures,
+  pullTo,
+  tooFewCopies,
+  topUpCopies,
+  wouldEvict,
+} from "./copies.ts";
 import { CopyFanOut } from "./copy-fan-out.ts";
 
 /**
@@ -47,14 +56,15 @@ export async function streamCopies(
     await permit.acquire();
     // Other holders verify a CRC (`hasChecksum`), and only this node computes the digest.
     const openSink = (node: NodeId) => {
-      const isReadSoon = plan.readers?.includes(node);
+      const hints = { isReadSoon: plan.readers?.includes(node), sparesUndo: plan.sparesUndo };
       return node === options.self
-        ? options.holder.openSink(blobId, expectedBytes, checksums, { spool: plan.spool, isReadSoon })
-        : options.peers.openSink(node, blobId, expectedBytes, true, { isReadSoon });
+        ? options.holder.openSink(blobId, expectedBytes, checksums, { ...hints, spool: plan.spool })
+        : options.peers.openSink(node, blobId, expectedBytes, true, hints);
     };
     await fanOut.open(openSink);
     const requireSinks = () => {
-      if (fanOut.hasNoSinks) throw tooFewCopies(plan, 0, fanOut.failed);
+      const { sinkCount, failed } = fanOut;
+      if (sinkCount === 0 || wouldEvict(plan, sinkCount, failed)) throw tooFewCopies(plan, sinkCount, failed);
     };
     requireSinks();
     permit.releaseIfIdle();

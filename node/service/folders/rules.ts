@@ -39,8 +39,9 @@ import {
   storedChange,
 } from "../../catalog/tables/rules.ts";
 import { readStoreSettings } from "../../catalog/tables/store-settings.ts";
+import { reserveRefusal } from "../../maintenance/disk/capacity.ts";
 import { parseCount } from "../placement/replica-count.ts";
-import { reserveRefusal, roomFor } from "../placement/undo-reserve.ts";
+import { roomFor } from "../placement/undo-reserve.ts";
 import type { Grant } from "../request/grant.ts";
 import { checkNewBucket, checkTrashPeriod } from "../request/implied-actions.ts";
 import { missingRight } from "../request/missing-right.ts";

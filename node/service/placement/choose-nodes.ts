@@ -9,9 +9,9 @@ import type { MemberRecord } from "../../catalog/model/types.ts";
 import { storingMembers } from "../../catalog/placement/members.ts";
 import { type Candidate, rankNodes } from "../../catalog/placement/rank-nodes.ts";
 import { type Domains, domainsOf } from "../../catalog/placement/spread.ts";
-import { fitsInto, reserveNote, usableBytesOf } from "../../maintenance/disk/capacity.ts";
+import { fitsInto, reserveNote, reserveRefusal, usableBytesOf } from "../../maintenance/disk/capacity.ts";
 import type { ServiceOptions } from "../options.ts";
-import { reserveFor, reserveRefusal, type Writer } from "./undo-reserve.ts";
+import { reserveFor, type Writer } from "./undo-reserve.ts";
 
 export type NodeChoiceOptions = Pick<
   ServiceOptions,

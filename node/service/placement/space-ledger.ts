@@ -11,10 +11,10 @@ import type { TaskRow } from "../../catalog/model/types.ts";
 import { hasReplica } from "../../catalog/placement/remote-replica.ts";
 import { taskRange } from "../../catalog/tables/keys.ts";
 import { readFileByBlob, taskOfRow } from "../../catalog/tables/read-rows.ts";
-import { reserveNote, usableBytesOf } from "../../maintenance/disk/capacity.ts";
+import { reserveNote, reserveRefusal, usableBytesOf } from "../../maintenance/disk/capacity.ts";
 import type { ServiceOptions } from "../options.ts";
 import type { Grant } from "../request/grant.ts";
-import { reserveFor, reserveRefusal } from "./undo-reserve.ts";
+import { reserveFor } from "./undo-reserve.ts";
 
 const taskSampleSize = 1024;
 

@@ -2,9 +2,11 @@
  * The reserve of free space that a restricted key may not use. When a disk is nearly full, the leader evicts the
  * undo history (noncurrent versions) of any folder and any client (`maintenance/leader/eviction.ts`). A restricted key
  * must not be able to trigger that, so for such a key a disk counts as full slightly earlier.
+ *
+ * A coordinator knows only each disk's last measurement. So the holder, which sees every write to its disk, also checks
+ * the files of a link's guests and the parts of resumable uploads (`maintenance/disk/space-budget.ts`).
  */
 
-import { DepositoError } from "../../base/errors.ts";
 import type { NodeId } from "../../base/ids.ts";
 import { storingMembers } from "../../catalog/placement/members.ts";
 import { readClient } from "../../catalog/tables/read-rows.ts";
@@ -38,13 +40,6 @@ export function roomFor(options: ReserveOptions & Pick<ServiceOptions, "limits">
       return usableBytesOf(diskOf(options, id).freeBytes, limits) - missingBytes - reserveOf(id);
     });
   return Math.max(0, Math.min(...rooms));
-}
-
-export function reserveRefusal(): DepositoError {
-  return new DepositoError(
-    "not-enough-space",
-    "a disk is nearly full, and this key may not evict files from the trash: free some space, or ask an administrator",
-  );
 }
 
 export function diskOf({ self, replication, gossip, freeBytes }: ReserveOptions, node: NodeId): DiskSpace {

@@ -7,6 +7,9 @@
  *
  * The last byte is never stored with the upload, so the offset reaches the full size only when the file is deposited. A
  * client that missed the response sends that byte again to get it.
+ *
+ * A link's upload that gets no requests first loses its turn (`deposit/link-room.ts`), and later counts as abandoned. It
+ * can still be resumed, until another upload of that link needs its room.
  */
 
 import { DepositoError, hasCode } from "../../base/errors.ts";
@@ -14,24 +17,25 @@ import { steadyBackoff } from "../../base/flow/backoff.ts";
 import type { Job } from "../../base/flow/job.ts";
 import { newUploadId, type UploadId } from "../../base/ids.ts";
 import { meterOf } from "../../base/telemetry/metrics.ts";
-import { refuseOverLinkLimit } from "../../catalog/apply/prechecks.ts";
-import { refusalError } from "../../catalog/commands/refusal-error.ts";
+import { leftBytesOf } from "../../catalog/apply/prechecks.ts";
 import { defaultEncryption } from "../../catalog/folders/encryption.ts";
 import { rulesOf } from "../../catalog/folders/read-folders.ts";
 import type { SecretFingerprint } from "../../catalog/model/secret-fingerprint.ts";
 import type { ServerSealKind } from "../../catalog/model/types.ts";
 import { readAccessKey } from "../../catalog/tables/access-keys.ts";
 import type { Reservation } from "../../maintenance/disk/space-budget.ts";
+import type { SpaceTerms } from "../../storage/types.ts";
 import type { OpenUpload } from "../../storage/uploads/upload-file.ts";
 import type { UploadHolder, UploadKey, UploadPart, UploadState } from "../../storage/uploads/upload-holder.ts";
 import { ownerOf, type UploadInfo, type UploadRecord } from "../../storage/uploads/upload-record.ts";
 import { maxInfoBytes } from "../../storage/uploads/upload-slot.ts";
 import type { UploadStore } from "../../storage/uploads/upload-store.ts";
+import { type LinkRoom, linkIsBusy } from "../deposit/link-room.ts";
 import type { ServiceOptions } from "../options.ts";
 import { type DepositUploadOptions, depositUpload, isRetryable } from "./deposit-upload.ts";
 import { type Activity, receivePart } from "./receive-part.ts";
 import { SealedUpload, sealRecord } from "./sealed-upload.ts";
-import { UploadIndex } from "./upload-index.ts";
+import { type StoredUpload, UploadIndex } from "./upload-index.ts";
 import { type IsAborted, type UploadLease, UploadLocks } from "./upload-locks.ts";
 
 export interface LocalUploadsOptions
@@ -43,12 +47,16 @@ export interface LocalUploadsOptions
    */
   readonly expiryMs: number;
   /** Reserves space on this node's disk. @throws {DepositoError} `not-enough-space` */
-  readonly reserve: (bytes: number) => Reservation;
+  readonly reserve: (bytes: number, terms?: SpaceTerms) => Reservation;
+  readonly linkRoom: LinkRoom;
   /** @throws {DepositoError} `not-enough-space`: the file plus `otherUploadBytes` exceeds the client's quota. */
   readonly checkQuota: (facts: UploadInfo, otherUploadBytes: number) => void;
-  /** @throws {DepositoError} `not-enough-space`: `bytes` more could cause an eviction, which the upload's key may not. */
-  readonly checkUndoReserve: (facts: UploadInfo, bytes: number) => void;
+  /** Whether the upload's key must not cause an eviction. */
+  readonly sparesUndo: (facts: UploadInfo) => boolean;
 }
+
+/** A proxy may collect a whole part before it passes it on, so a live upload can be silent for as long as a part takes. */
+const abandonedAfterMs = 120_000;
 
 /** A lease with what authenticated its request. */
 type AuthenticatedLease = UploadLease & Pick<UploadPart, "provenBy" | "sessionLimits">;
@@ -92,13 +100,14 @@ export class LocalUploads implements UploadHolder {
     sessionLimits?: string,
   ): Promise<UploadState> {
     await this.#loaded;
-    const { self, random, replication, files, reserve } = this.#options;
+    const { self, random, replication, files, reserve, linkRoom } = this.#options;
     // This node may not be the coordinator, and must know of a rule that encrypts the file.
     await replication.barrier();
     const record = this.#toStored({ facts, ...emptyProgress, ...this.#activity() }, this.#encryptionOf(facts));
     reserve(facts.sizeBytes).release();
-    for (const key of this.#index.toEvict(facts)) await this.#delete(key);
     const uploadId = newUploadId(self, random);
+    linkRoom.require(facts.clientId, uploadId, facts.sizeBytes);
+    for (const key of this.#index.toEvict(facts, () => this.#abandonedOfLink(facts))) await this.#deleteIfUnused(key);
     // A client that restarts a file has abandoned its earlier uploads of that file. They are deleted if its quota is
     // full.
     await this.#freeQuota(uploadId, facts, this.#index.ofFile(facts));
@@ -144,12 +153,15 @@ export class LocalUploads implements UploadHolder {
           throw new DepositoError("upload-conflict", `the upload is at offset ${offset}, not at ${part.offset}`);
         // An earlier attempt may have stored the file, which would count twice here. The deposit checks for itself.
         const isRetry = file.record.blobIds.length > 0 && offset === sizeBytes - 1;
+        const { facts } = file.record;
+        using _claim = this.#claim(uploadId, facts);
         if (!isRetry) {
-          await this.#freeQuota(uploadId, file.record.facts, []);
-          this.#checkQuota(uploadId, file.record.facts); // in the same tick in which the upload is marked as receiving
-          this.#options.checkUndoReserve(file.record.facts, sizeBytes - offset);
+          await this.#freeLink(uploadId, facts);
+          await this.#freeQuota(uploadId, facts, []);
+          this.#checkQuota(uploadId, facts); // in the same tick in which the upload is marked as receiving
         }
-        const reservation = this.#options.reserve(sizeBytes - offset);
+        const sparesUndo = !isRetry && this.#options.sparesUndo(facts);
+        const reservation = this.#options.reserve(sizeBytes - offset, { sparesUndo });
         this.#receiving.add(uploadId);
         const activity = () => this.#activity();
         // Reset the recorded idle time, so that it does not carry over if the node is killed during this part.
@@ -218,6 +230,7 @@ export class LocalUploads implements UploadHolder {
   async #replace(uploadId: UploadId, record: UploadRecord, kind = record.seal?.kind): Promise<void> {
     await this.#options.files.put(uploadId, this.#toStored(record, kind));
     this.#track(uploadId, record);
+    if (record.end !== undefined) this.#options.linkRoom.release(record.facts.clientId, uploadId);
   }
 
   /** @throws {DepositoError} `invalid-header` if the record is too long; the errors of `ClusterKeys.current` */
@@ -235,17 +248,55 @@ export class LocalUploads implements UploadHolder {
     return defaultEncryption(catalog, rulesOf(catalog, { clientId: ownerOf(facts), name }), name);
   }
 
+  /** Keeps a link's upload live during a request, and for a while after it. */
+  #claim(uploadId: UploadId, { clientId, sizeBytes }: UploadInfo): Disposable {
+    const { linkRoom } = this.#options;
+    linkRoom.hold(clientId, uploadId, sizeBytes);
+    return { [Symbol.dispose]: () => linkRoom.pause(clientId, uploadId) };
+  }
+
   /**
-   * If the client's quota is full, deletes the `abandoned` uploads and those started by keys that have been removed.
+   * Deletes a link's abandoned uploads until the others fit into its limit beside this one. Uploads that have only
+   * paused may still be live, so their parts stay, and may take up the limit a second time.
+   * @throws {DepositoError} `not-enough-space`, `too-many-requests`
+   */
+  async #freeLink(uploadId: UploadId, facts: UploadInfo): Promise<void> {
+    const { replication, linkRoom } = this.#options;
+    const leftBytes = leftBytesOf(readAccessKey(replication.catalog, facts.clientId));
+    const spareBytes = linkRoom.require(facts.clientId, uploadId, facts.sizeBytes);
+    let excessBytes = this.#pausedOfLink(facts).reduce((sum, { keptBytes }) => sum + keptBytes, 0) - spareBytes;
+    for (const upload of this.#abandonedOfLink(facts)) {
+      if (excessBytes <= 0) break;
+      if (upload.keptBytes > 0 && (await this.#deleteIfUnused(upload))) excessBytes -= upload.keptBytes;
+    }
+    if (excessBytes > leftBytes) throw linkIsBusy();
+  }
+
+  /** The link's unfinished uploads without a claim, longest idle first. Empty for other keys. */
+  #pausedOfLink(facts: UploadInfo): readonly StoredUpload[] {
+    const { replication, linkRoom } = this.#options;
+    if (readAccessKey(replication.catalog, facts.clientId)?.link === undefined) return [];
+    return this.#index.unfinishedOfKey(facts).filter(({ clientId, uploadId }) => !linkRoom.isLive(clientId, uploadId));
+  }
+
+  #abandonedOfLink(facts: UploadInfo): readonly StoredUpload[] {
+    const sinceMs = this.#options.clock.monotonicMs() - abandonedAfterMs;
+    return this.#pausedOfLink(facts).filter(({ touchedMs }) => touchedMs <= sinceMs);
+  }
+
+  /**
+   * If the client's quota is full, deletes the `abandoned` uploads, those that the same link's guests have abandoned, and
+   * those started by keys that have been removed.
    */
   async #freeQuota(uploadId: UploadId, facts: UploadInfo, abandoned: readonly UploadKey[]): Promise<void> {
     try {
       return this.#checkQuota(uploadId, facts);
     } catch (error) {
-      const all = [...abandoned, ...(await this.#ofRemovedKeys(this.#index.ofOtherKeys(facts)))];
-      const evictable = all.filter((key) => !this.#locks.isLocked(key.uploadId));
+      const ofRemovedKeys = await this.#ofRemovedKeys(this.#index.ofOtherKeys(facts));
+      const ofLink = this.#abandonedOfLink(facts).filter(({ keptBytes }) => keptBytes > 0);
+      const evictable = [...abandoned, ...ofLink, ...ofRemovedKeys].filter((key) => this.#isUnused(key));
       if (evictable.length === 0) throw error;
-      for (const key of evictable) await this.#delete(key);
+      for (const key of evictable) await this.#deleteIfUnused(key);
     }
     this.#checkQuota(uploadId, facts);
   }
@@ -269,12 +320,7 @@ export class LocalUploads implements UploadHolder {
   }
 
   #checkQuota(uploadId: UploadId, facts: UploadInfo): void {
-    const otherBytes = (keyId?: UploadKey["clientId"]) =>
-      this.#index.otherUploadBytes(uploadId, ownerOf(facts), this.#receiving, keyId);
-    const key = readAccessKey(this.#options.replication.catalog, facts.clientId);
-    const refusal = key?.link && refuseOverLinkLimit(key, facts.sizeBytes, otherBytes(key.keyId));
-    if (refusal?.type === "refused") throw refusalError(refusal);
-    this.#options.checkQuota(facts, otherBytes());
+    this.#options.checkQuota(facts, this.#index.otherUploadBytes(uploadId, ownerOf(facts), this.#receiving));
   }
 
   /** Hides uploads of other clients. @throws {DepositoError} `upload-not-found` */
@@ -339,6 +385,21 @@ export class LocalUploads implements UploadHolder {
   async #delete(key: UploadKey): Promise<void> {
     await this.#options.files.remove(key.uploadId);
     this.#index.remove(key);
+    this.#options.linkRoom.release(key.clientId, key.uploadId);
+  }
+
+  /** A request may have resumed the upload since it was chosen. */
+  async #deleteIfUnused(key: UploadKey): Promise<boolean> {
+    if (!this.#isUnused(key)) return false;
+    await this.#locks.withLock(key.uploadId, () => this.#delete(key));
+    return true;
+  }
+
+  #isUnused(key: UploadKey): boolean {
+    const { clientId, uploadId } = key;
+    return (
+      this.#index.has(key) && !this.#locks.isLocked(uploadId) && !this.#options.linkRoom.isLive(clientId, uploadId)
+    );
   }
 
   /** Deletes uploads that have been idle for `expiryMs`, and those of removed keys and clients. */

@@ -9,14 +9,17 @@ import type { FileName } from "../../catalog/model/names.ts";
 import type { UploadKey } from "../../storage/uploads/upload-holder.ts";
 import { ownerOf, type UploadInfo, type UploadRecord } from "../../storage/uploads/upload-record.ts";
 
-interface IndexEntry extends UploadKey {
-  readonly owner: ClientId;
+export interface StoredUpload extends UploadKey {
+  readonly keptBytes: number;
   /** When the upload last received bytes, on the monotonic clock. */
   readonly touchedMs: number;
+}
+
+interface IndexEntry extends StoredUpload {
+  readonly owner: ClientId;
   /** The idle time stored in the upload's record. */
   readonly recordedIdleMs: number;
   readonly isFinished: boolean;
-  readonly keptBytes: number;
   readonly name: FileName;
   readonly sizeBytes: number;
 }
@@ -61,11 +64,9 @@ export class UploadIndex {
     return { uploads: open.length, bytes: open.reduce((sum, { keptBytes }) => sum + keptBytes, 0) };
   }
 
-  /** The bytes used by the client's other uploads, or by one key's. Those in `growing` count with their full size. */
-  otherUploadBytes(uploadId: UploadId, owner: ClientId, growing: ReadonlySet<UploadId>, keyId?: ClientId): number {
-    const others = this.#ofOwner(owner).filter(
-      (entry) => entry.uploadId !== uploadId && (keyId === undefined || entry.clientId === keyId),
-    );
+  /** The bytes used by the client's other uploads. Those in `growing` count with their full size. */
+  otherUploadBytes(uploadId: UploadId, owner: ClientId, growing: ReadonlySet<UploadId>): number {
+    const others = this.#ofOwner(owner).filter((entry) => entry.uploadId !== uploadId);
     return others.reduce((sum, entry) => sum + (growing.has(entry.uploadId) ? entry.sizeBytes : entry.keptBytes), 0);
   }
 
@@ -74,6 +75,13 @@ export class UploadIndex {
     const matches = ({ clientId, name, isFinished }: IndexEntry) =>
       clientId === facts.clientId && name === facts.name && !isFinished;
     return this.#ofOwner(ownerOf(facts)).filter(matches).map(keyOf);
+  }
+
+  /** Longest idle first. */
+  unfinishedOfKey(facts: Pick<UploadInfo, "clientId" | "owner">): readonly StoredUpload[] {
+    return this.#ofOwner(ownerOf(facts))
+      .filter(({ clientId, isFinished }) => clientId === facts.clientId && !isFinished)
+      .toSorted((one, other) => one.touchedMs - other.touchedMs);
   }
 
   /** The uploads started by other keys of the same client. */
@@ -92,13 +100,17 @@ export class UploadIndex {
   }
 
   /**
-   * The uploads to delete before the key starts another. At the limit, this is its oldest finished upload.
-   * @throws {DepositoError} `too-many-requests` if the key is at the limit and none of its uploads has finished.
+   * The uploads to delete before the key starts another. At the limit, this is its oldest finished upload, or else
+   * the first that is `abandoned`.
+   * @throws {DepositoError} `too-many-requests` if the key is at the limit and has neither.
    */
-  toEvict(facts: Pick<UploadInfo, "clientId" | "owner">): readonly UploadKey[] {
+  toEvict(
+    facts: Pick<UploadInfo, "clientId" | "owner">,
+    abandoned: () => readonly UploadKey[] = () => [],
+  ): readonly UploadKey[] {
     const owned = this.#ofOwner(ownerOf(facts)).filter(({ clientId }) => clientId === facts.clientId);
     if (owned.length < maxPerKey) return [];
-    const [oldest] = owned
+    const [oldest = abandoned()[0]] = owned
       .filter(({ isFinished }) => isFinished)
       .toSorted((one, other) => one.touchedMs - other.touchedMs);
     if (oldest !== undefined) return [keyOf(oldest)];

@@ -52,6 +52,7 @@ const noPeers = peersThatServe(() => Promise.reject(new DepositoError("peer-unre
 
 function holder(options: Partial<BlobHolderOptions> = {}): BlobHolder {
   return new BlobHolder({
+    replicaBytes: () => ({ usedBytes: 0, missingBytes: 0 }),
     self,
     blobs: harness.store,
     peers: noPeers,

@@ -43,7 +43,11 @@ interface Case {
 function verdicts({ sizeBytes, freeBytes, missingBytes = 0 }: Case): readonly boolean[] {
   const gossipOf = () => ({ status: nodeStatus(n2, { freeBytes }), lastSeenWallMs: 0, alive: true });
   const totals = { nodes: new Map([[n2, { ...noNodeTotals, missingBytes }]]) };
-  const budget = new SpaceBudget({ freeBytes: () => freeBytes - missingBytes, ...limits });
+  const budget = new SpaceBudget({
+    replicaBytes: () => ({ usedBytes: 0, missingBytes: 0 }),
+    freeBytes: () => freeBytes - missingBytes,
+    ...limits,
+  });
   const takes = () => {
     try {
       budget.reserve(sizeBytes).release();

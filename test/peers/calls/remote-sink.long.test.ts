@@ -43,7 +43,7 @@ test("openSink: the peer gets the blob's size, checksum and hints if they are kn
     ): Promise<BlobSink> {
       const sink = await open(blobId);
       const commit: BlobSink["commit"] = (blobInfo, checksum) => {
-        received.push([expectedBytes, hasChecksum, checksum, hints.isReadSoon]);
+        received.push([expectedBytes, hasChecksum, checksum, hints.isReadSoon, hints.sparesUndo]);
         return sink.commit(blobInfo);
       };
       return { ...sink, commit };
@@ -51,17 +51,17 @@ test("openSink: the peer gets the blob's size, checksum and hints if they are kn
   });
   const bytes = bytesOf("known");
   const known = [
-    [undefined, false, undefined, false],
-    [5, false, undefined, false],
-    [undefined, true, 0, true],
-    [5, true, 0xffffffff, false],
-    [5, true, 1, true],
+    [undefined, false, undefined, false, false],
+    [5, false, undefined, false, false],
+    [undefined, true, 0, true, false],
+    [5, true, 0xffffffff, false, true],
+    [5, true, 1, true, true],
   ] as const;
-  for (const [expectedBytes, hasChecksum, checksum, isReadSoon] of known) {
+  for (const [expectedBytes, hasChecksum, checksum, isReadSoon, sparesUndo] of known) {
     const blobInfo = blobInfoOf(bytes);
     const sink = await coordinator
       .client()
-      .openSink(holder.id, blobInfo.blobId, expectedBytes, hasChecksum, { isReadSoon });
+      .openSink(holder.id, blobInfo.blobId, expectedBytes, hasChecksum, { isReadSoon, sparesUndo });
     await sink.write([bytes]);
     await sink.commit(blobInfo, checksum);
   }
@@ -77,7 +77,11 @@ test("openSink: a node without free space refuses before the first byte", async 
 test("openSink: if two blobs do not both fit, the second is refused before its first byte, unless its size is unknown", async () => {
   const { coordinator, holder } = await pair();
   const client = coordinator.client();
-  const budget = new SpaceBudget({ freeBytes: () => 1000e9, minFreeBytes: 0 });
+  const budget = new SpaceBudget({
+    replicaBytes: () => ({ usedBytes: 0, missingBytes: 0 }),
+    freeBytes: () => 1000e9,
+    minFreeBytes: 0,
+  });
   const open = holder.holder.openSink.bind(holder.holder);
   Object.assign(holder.holder, {
     async openSink(blobId: BlobId, expectedBytes: number | undefined) {

@@ -52,6 +52,19 @@ test("storeSmall: one batch is in flight at a time, and waiting blobs form the n
   assert.deepEqual(more, []);
 });
 
+test("storeSmall: blobs that must spare the undo history say so, and share no call with others", async (t) => {
+  const { coordinator, holder } = await pair();
+  const { mock } = t.mock.method(holder.holder, "storeSmall");
+  const client = coordinator.client();
+  const store = (sparesUndo: boolean, at: number) => {
+    const bytes = bytesOf(`blob ${at}`);
+    return client.storeSmall(holder.id, [{ info: blobInfoOf(bytes), bytes, sparesUndo }]);
+  };
+  await Promise.all([false, true, true, false].map(store));
+  const calls = mock.calls.map(({ arguments: [blobs] }) => blobs.map(({ sparesUndo }) => sparesUndo));
+  assert.deepEqual(calls, [[false], [true, true], [false]]);
+});
+
 test("storeSmall: aborting calls to the peer fails in-flight and queued blobs, and the queued ones are not sent", async () => {
   const { coordinator, holder } = await pair();
   const gate = Promise.withResolvers<void>();

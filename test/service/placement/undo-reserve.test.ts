@@ -93,6 +93,25 @@ test("Undo reserve: the bodies that a link's guests send at the same time count 
   assert.equal((await send()).outcome, "created");
 });
 
+for (const [sizeBytes, fitting] of [
+  [1, 24],
+  [30_000, 2],
+  [70_000, 1],
+] as const)
+  test(`Undo reserve: a guest's files of ${sizeBytes} bytes count before the disk is measured, through any node`, async () => {
+    const { cluster, service, addUndo } = await start([1]);
+    await addUndo();
+    await service.rules.set(cluster.grant, "in/", { replicas: parseReplicaCount(3) });
+    const wanted = { kind: "upload", folder: "in/", expiresInSeconds: 86_400, limitBytes: 1e9 } as const;
+    const { link } = await service.folderLinks.create(cluster.grant, wanted);
+    const grant = grantOf(cluster.node(0).replication.catalog, link.keyId);
+    const send = (at: number) =>
+      cluster.deposit(at % 3, `${visitFolder("in/")}a`, someBytes(sizeBytes), { grant, replicas: undefined });
+    for (let at = 0; at < fitting; at++) await send(at);
+    for (const at of [0, 1, 2]) await assert.rejects(send(at), refusal);
+    await cluster.deposit(0, "in/by-the-owner", someBytes(sizeBytes), { replicas: undefined });
+  });
+
 test("Undo reserve: a restricted key's files avoid a nearly full node, and the key cannot request a replica there", async () => {
   const { cluster, service, addUndo, grant } = await start([0]);
   await addUndo();

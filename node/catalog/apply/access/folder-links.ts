@@ -11,14 +11,19 @@ import { readFile } from "../../tables/read-rows.ts";
 /** What a smaller file counts, so that the limit also bounds the number of files. */
 const minCountedBytes = 4096;
 
-/** Refuses a new file that does not fit into the link's limit beside `pendingBytes`. Other keys have no such limit. */
-export function refuseOverLinkLimit(
-  key: AccessKey | undefined,
-  sizeBytes: number,
-  pendingBytes = 0,
-): Outcome | undefined {
-  if (key?.link?.limitBytes === undefined) return undefined;
-  if (receivedWith(key, sizeBytes) + pendingBytes <= key.link.limitBytes) return undefined;
+/** What a file takes from a link's limit. */
+export function countedBytesOf(sizeBytes: number): number {
+  return Math.max(sizeBytes, minCountedBytes);
+}
+
+/** The size of the largest file that the link still takes, or 0 if it takes none. Other keys have no such limit. */
+export function leftBytesOf(key: AccessKey | undefined): number {
+  const leftBytes = (key?.link?.limitBytes ?? Number.POSITIVE_INFINITY) - (key?.receivedBytes ?? 0);
+  return leftBytes < minCountedBytes ? 0 : leftBytes;
+}
+
+export function refuseOverLinkLimit(key: AccessKey | undefined, sizeBytes: number): Outcome | undefined {
+  if (countedBytesOf(sizeBytes) <= leftBytesOf(key)) return undefined;
   return refuse("not-enough-space", "this file would exceed the limit of the link: ask for another link");
 }
 
@@ -36,5 +41,5 @@ export function countReceived(draft: Draft, key: AccessKey | undefined, outcome:
 }
 
 function receivedWith({ receivedBytes = 0 }: AccessKey, sizeBytes: number): number {
-  return receivedBytes + Math.max(sizeBytes, minCountedBytes);
+  return receivedBytes + countedBytesOf(sizeBytes);
 }

@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { minCountedBytes } from "../../../../client/base/folder-links.ts";
 import type { ClientId } from "../../../../node/base/ids.ts";
 import { levelOfCommand } from "../../../../node/catalog/commands/command-layouts.ts";
 import { secretFingerprint } from "../../../../node/catalog/model/secret-fingerprint.ts";
@@ -19,7 +18,7 @@ const send = (blob: number, sizeBytes: number) =>
 test("Folder links: the log counts what a link stores, and refuses what exceeds the limit", () => {
   const catalog = new TestCatalog();
   applyAll(catalog, addKey(linkId, { parent: ann, link: upload }));
-  const rest = upload.limitBytes - minCountedBytes;
+  const rest = upload.limitBytes - 4096;
   assert.equal(
     outcomesOf(catalog, send(1, 1), send(2, rest + 1), send(3, rest), send(4, 0)),
     "deposited not-enough-space deposited not-enough-space",

@@ -13,6 +13,7 @@ import {
   ownLink,
 } from "../../../../../client/wire/folder-links.ts";
 import { DepositoError } from "../../../../base/errors.ts";
+import { leftBytesOf } from "../../../../catalog/apply/prechecks.ts";
 import { type FileName, parseFileName, prefixOfFolder } from "../../../../catalog/model/names.ts";
 import { isLink, type LinkKey, publicIdOf } from "../../../../catalog/tables/access-keys.ts";
 import { deriveKeyCredentials } from "../../../../service/access/derived-credentials.ts";
@@ -120,6 +121,9 @@ export function folderLinkRoutes({ service, config }: ApiOptions): readonly Rout
   ];
 }
 
-function ownLinkJson({ link: { kind, folder, limitBytes }, endsAt, receivedBytes = 0 }: LinkKey): OwnLinkJson {
-  return { kind, folder, expiresAt: isoTime(endsAt), ...(limitBytes !== undefined && { limitBytes, receivedBytes }) };
+function ownLinkJson(key: LinkKey): OwnLinkJson {
+  const { link, endsAt, receivedBytes = 0 } = key;
+  const { kind, folder, limitBytes } = link;
+  const limit = limitBytes !== undefined && { limitBytes, receivedBytes, leftBytes: leftBytesOf(key) };
+  return { kind, folder, expiresAt: isoTime(endsAt), ...limit };
 }

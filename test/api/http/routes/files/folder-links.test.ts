@@ -172,29 +172,34 @@ test("Folder links: a guest uploads only new files into a visit's folder, and no
 });
 
 test("Folder links: each file of an archive counts at least 4 KiB towards the limit, also after it is deleted", async () => {
-  const [link, folder] = [await inbox(3 * 4096), visitFolder("inbox/")];
+  const [link, folder] = [await inbox(4 * 4096 - 1), visitFolder("inbox/")];
   const { text } = await sendAs(archiveOf(...["a", "b", "c", "d", "e"].map((name) => folder + name)), link);
   assert.deepEqual([text.match(/"created"/g)?.length, text.match(/"status":507/g)?.length], [3, 2]);
   await sendAs(http("DELETE", `files/${encodeURI(folder)}a`), owner);
-  assert.equal((await jsonOf(http("GET", "link"), link)).receivedBytes, 3 * 4096);
+  const { receivedBytes, leftBytes } = await jsonOf(http("GET", "link"), link);
+  assert.deepEqual([receivedBytes, leftBytes], [3 * 4096, 0]);
   const held = await nodes.hold(put(`${folder}f`, "", { "content-length": "100000", expect: "100-continue" }), link);
   held.close();
   assert.equal(held.status, 507, "refused before the body");
 });
 
-test("Folder links: unfinished resumable uploads count towards the limit, and a body must state its size", async () => {
+test("Folder links: a live resumable upload makes others wait until it has used up the limit, and a body must state its size", async () => {
   const [link, folder] = [await inbox(100_000), visitFolder("inbox/")];
   const begin = async (name: string) => (await sendAs(beginUpload(folder + name, 60_000), link)).headers.location;
   const [first, second] = [await begin("a"), await begin("b")];
   assert.equal(await statusOf(sendPart(first, 0, 50_000), link), 204);
-  assert.equal(await statusOf(sendPart(second, 0, 1), link), 507);
-  assert.equal(await statusOf(beginUpload(`${folder}c`, 60_000), link), 507);
+  assert.equal((await jsonOf(http("GET", "link"), link)).leftBytes, 100_000);
+  assert.equal(await statusOf(sendPart(second, 0, 1), link), 423);
+  assert.equal(await statusOf(beginUpload(`${folder}c`, 60_000), link), 429);
   const { headers } = await sendAs(sendPart(first, 50_000, 10_000), link);
   assert.deepEqual([headers["deposito-outcome"], headers["deposito-version"]], ["created", "0"]);
   assert.equal(await statusOf(sendPart(second, 0, 1), link), 507);
   const held = await nodes.hold(put(`${folder}d`, "", { "transfer-encoding": "chunked" }), link);
   held.close();
   assert.equal(held.status, 403);
+  const { leftBytes } = await jsonOf(http("GET", "link"), link);
+  assert.equal(await statusOf(put(`${folder}e`, "x".repeat(leftBytes + 1)), link), 507);
+  assert.equal(await statusOf(put(`${folder}e`, "x".repeat(leftBytes)), link), 201);
 });
 
 test("Folder links: the bodies that are arriving reserve no more disk space than the limit", async () => {
