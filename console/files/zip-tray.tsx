@@ -1,22 +1,18 @@
-/** Shows the progress of a zip download, its failure unless the selection's tray does, and what a saved zip lacks. */
+/** Shows the progress of a zip download, its failure, and what a saved zip lacks. */
 
 import { Button } from "../components/button.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
 import { percent } from "../format.ts";
-import { selectedEntries } from "../state/files/selection.ts";
 import { guestLink } from "../state/guest/credentials.ts";
 import { clearFailure, downloads, zipKey } from "../state/transfers/downloads.ts";
 import { type ZipGaps, type ZipRun, zipGaps, zipRun } from "../state/transfers/zip-download.ts";
 import { text } from "../text/text.ts";
-import { downloadKeyOf } from "./actions/commands.ts";
 import { NameList } from "./actions/name-list.tsx";
 
 export function ZipTray() {
   const state = downloads.value.get(zipKey);
   if (state === undefined) return zipGaps.value === undefined ? null : <Gaps {...zipGaps.value} />;
   if ("share" in state) return zipRun.value === undefined ? null : <Progress share={state.share} {...zipRun.value} />;
-  const selected = selectedEntries.value;
-  if (selected.length > 0 && downloadKeyOf(selected) === zipKey) return null;
   const { toolbar, close } = text.value;
   return (
     <section class="tray zip" aria-label={toolbar.download}>

@@ -2,14 +2,12 @@
 
 import { useLayoutEffect } from "preact/hooks";
 import { Button } from "../../components/button.tsx";
-import { ErrorMessage } from "../../components/error-message.tsx";
 import { bytes } from "../../format.ts";
 import { isBatchRunning } from "../../state/files/batch.ts";
 import type { Entry } from "../../state/files/entries.ts";
 import { selectedEntries, setSelection } from "../../state/files/selection.ts";
 import { totalsOf } from "../../state/files/totals.ts";
 import { folder } from "../../state/route.ts";
-import { downloads, zipKey } from "../../state/transfers/downloads.ts";
 import { text } from "../../text/text.ts";
 import { CommandDialog } from "./command-dialog.tsx";
 import { commandsFor, downloadKeyOf } from "./commands.ts";
@@ -34,7 +32,6 @@ function SelectionBar({ entries }: { readonly entries: readonly Entry[] }) {
   const { selection, actions } = text.value;
   const { files, size } = totalsOf(entries);
   const downloadKey = downloadKeyOf(entries);
-  const failed = downloadKey === zipKey ? downloads.value.get(zipKey) : undefined;
   return (
     <section class="tray" aria-labelledby="chosen-title">
       <header>
@@ -56,7 +53,6 @@ function SelectionBar({ entries }: { readonly entries: readonly Entry[] }) {
           ),
         )}
       </header>
-      {failed !== undefined && "error" in failed && <ErrorMessage error={failed.error} />}
     </section>
   );
 }
