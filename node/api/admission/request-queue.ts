@@ -99,7 +99,8 @@ export class RequestQueue {
   }
 
   #wait(owner: Owner, response: ApiResponse, size: number): Promise<void> {
-    const laneName = JSON.stringify(owner);
+    // A request that is larger than a listing may have to wait for long transfers, and the owner's listings must not.
+    const laneName = JSON.stringify([owner, size > largeResponseBytes]);
     const { promise, resolve, reject } = Promise.withResolvers<void>();
     const lane = this.#lanes.get(laneName) ?? new Set();
     let endLimits: (() => void) | undefined;
@@ -157,19 +158,16 @@ export class RequestQueue {
   }
 
   #admit(): void {
-    let holdsBackLong = false;
     for (const [name, lane] of this.#lanes) {
       const { owner, size, start } = lane.values().next().value as Waiter;
-      if (holdsBackLong && isLong(owner)) continue;
       if (this.#slots.tryAcquire(owner, size)) {
         start();
         // The lane goes to the back, where this loop reaches it again.
         if (this.#lanes.delete(name)) this.#lanes.set(name, lane);
-      } else if (!this.#slots.has(owner)) {
-        // The request does not fit yet, and smaller ones behind it must not starve it. But short requests pass one that
-        // waits for long transfers, because that may take hours.
-        if (!isLong(owner) && size <= this.#slots.leftByTransfers) break;
-        holdsBackLong = true;
+      } else if (!isLong(owner) && size <= this.#slots.leftByTransfers && !this.#slots.has(owner)) {
+        // The request fits once other short ones have ended, and smaller ones behind it must not starve it. One that
+        // waits for long transfers holds back nobody, because that may take hours.
+        break;
       }
     }
   }

@@ -10,7 +10,7 @@ import {
 import { createAdmissionControl, defaultApiLimits } from "../../../node/api/options.ts";
 import { systemClock } from "../../../node/base/clock.ts";
 import { hasCode } from "../../../node/base/errors.ts";
-import { asLong, FairSharePool, type Owner } from "../../../node/base/flow/fair-share-pool.ts";
+import { asLong, FairSharePool, isLong, type Owner } from "../../../node/base/flow/fair-share-pool.ts";
 import { newClientId } from "../../../node/base/ids.ts";
 import { setMemoryLimit } from "../../../node/base/memory-budgets.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
@@ -191,18 +191,19 @@ describe("RequestQueue", () => {
   });
 });
 
-test("RequestQueue: a large request that waits for long transfers to end holds back only further transfers", async () => {
-  const queue = new RequestQueue({ concurrency: 20 });
-  const started: string[] = [];
-  const submit = (name: string, owner: Owner, size: number) =>
-    void queue.acquire(owner, bareResponse(), size).then(() => started.push(name));
-  submit("transfer", asLong(ann), 15);
-  submit("large", ben, 6);
-  submit("further transfer", asLong(eve), 1);
-  submit("listing", eve, 4);
-  await settled();
-  assert.deepEqual(started, ["transfer", "listing"]);
-});
+for (const owner of [ben, asLong(ben)])
+  test(`RequestQueue: a large ${isLong(owner) ? "transfer" : "request"} that waits for long transfers to end holds back nobody`, async () => {
+    const queue = new RequestQueue({ concurrency: 20 << 20 });
+    const started: string[] = [];
+    const submit = (name: string, sender: Owner, mebibytes: number) =>
+      void queue.acquire(sender, bareResponse(), mebibytes << 20).then(() => started.push(name));
+    submit("transfer", asLong(ann), 15);
+    submit("large", owner, 6);
+    submit("further transfer", asLong(eve), 1);
+    submit("listing of the same key", ben, 4);
+    await settled();
+    assert.deepEqual(started, ["transfer", "further transfer", "listing of the same key"]);
+  });
 
 test("RequestQueue: a body is long if it exceeds 1 MiB, or if its length is unknown", () => {
   const chunked = { "transfer-encoding": "chunked" };
