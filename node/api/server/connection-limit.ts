@@ -5,8 +5,8 @@
  *   2. one whose request has not arrived yet, or waits in a queue
  *   3. none, if all are being served: the new connection is closed
  *
- * Within 1 and 2, the address with the most connections loses its oldest. An address has no fixed share, because all
- * clients may come through one proxy. `RequestQueue` keeps long transfers from occupying every connection.
+ * Within 1 and 2, the address with the most connections loses its oldest. `RequestQueue` keeps long transfers from
+ * occupying every connection. An address that has its `addressFraction` can replace only its own connections.
  */
 
 import type { IncomingMessage, Server, ServerResponse } from "node:http";
@@ -16,6 +16,11 @@ import type { ApiResponse } from "../exchange.ts";
 
 /** A connection that has sent no request for this long after it was opened counts as idle. */
 const firstRequestMs = 5000;
+/**
+ * Large, because all clients may come through one proxy. But not all, because a stranger can keep a connection busy
+ * without a request slot, by never reading a response.
+ */
+const addressFraction = 9 / 10;
 
 /** The connections of one address. */
 interface Source {
@@ -72,11 +77,12 @@ export class ConnectionLimit {
   #accept(socket: Socket): void {
     const { limit, clock, onTurnedAway } = this.#options;
     const { remoteAddress: address = "" } = socket;
-    if (this.#open.size >= limit && !this.#makeWay()) {
+    const source = this.#sources.get(address) ?? { address, count: 0 };
+    const hasItsShare = source.count >= limit * addressFraction;
+    if ((hasItsShare || this.#open.size >= limit) && !this.#makeWay(hasItsShare ? source : undefined)) {
       onTurnedAway(address);
       return void socket.destroy();
     }
-    const source = this.#sources.get(address) ?? { address, count: 0 };
     const endpoint = remoteEndpointOf(socket);
     const connection = { socket, source, endpoint, sinceMs: clock.monotonicMs(), latest: undefined };
     source.count += 1;
@@ -95,12 +101,13 @@ export class ConnectionLimit {
     if (source.count === 0) this.#sources.delete(source.address);
   }
 
-  /** Closes one connection. Returns false if all are being served. */
-  #makeWay(): boolean {
+  /** Closes one connection, of `source` if that is given. Returns false if all are being served. */
+  #makeWay(source: Source | undefined): boolean {
     const nowMs = this.#options.clock.monotonicMs();
     let chosen: Connection | undefined;
     let leastLoss: number = losses.work;
     for (const connection of this.#open) {
+      if (source !== undefined && connection.source !== source) continue;
       const loss = lossOf(connection, nowMs);
       if (loss < leastLoss || (loss === leastLoss && chosen !== undefined && goesFirst(connection, chosen))) {
         chosen = connection;

@@ -54,7 +54,7 @@ export function createApiServer(options: ServerOptions): Server {
   if (certificate !== undefined) trackRawSockets(server, pipeline.refuseUnparsed);
   const onTurnedAway = (address: string): void => {
     admission.overload.noteTurnedAway();
-    refusals.logLimit(`all of the port's ${limit} connections are in use`, { address });
+    refusals.logLimit(`too many of the port's ${limit} connections are in use`, { address });
   };
   const connections = new ConnectionLimit({ limit, clock, onTurnedAway });
   connections.watch(server);
