@@ -1,7 +1,6 @@
 /** The texts of consequences for moves, copies and files that return from the trash. */
 
 import { counted } from "../counted.ts";
-import { shellQuote } from "../shell-quote.ts";
 
 type Facts = { readonly subject: string; readonly count: number };
 
@@ -21,7 +20,7 @@ const en = {
     `The rule of ${subject} cannot move along, so a rule deletes its files earlier in ${to}. First set the period there.`,
   "publication-stays": ({ subject, count }: Facts) =>
     `${subject}${count > 1 ? ` and ${count - 1} more stay` : " stays"} published, so whatever is stored there later is ` +
-    `public. To avoid that, first run: deposito unpublish ${shellQuote(subject)}`,
+    "public. To avoid that, first make the folder private (unpublish it).",
 };
 
 const pt: typeof en = {
@@ -40,7 +39,7 @@ const pt: typeof en = {
     `A regra de ${subject} não pode acompanhar os arquivos, então uma regra os exclui mais cedo em ${to}. Defina antes o prazo lá.`,
   "publication-stays": ({ subject, count }) =>
     `A publicação de ${subject}${count > 1 ? ` e de mais ${count - 1}` : ""} continua, então o que for guardado lá depois ` +
-    `será público. Para evitar isso, execute antes: deposito unpublish ${shellQuote(subject)}`,
+    "será público. Para evitar isso, torne antes a pasta privada (desfaça a publicação).",
 };
 
 export const moveConsequences = { en, pt };

@@ -40,7 +40,7 @@ export const problemsEn = {
     needsBackup: "A mirror copies the backup, and there is none. Choose “Set up backup” first.",
     hasBackup: "The server has a backup already. For a second store, choose “Add mirror” on the Cluster page.",
     hasMirrors: "This backup has mirrors. Remove those first, on the Cluster page.",
-    storeInUse: "Another server or remote uses this place in the store. Choose another bucket or folder.",
+    storeInUse: "Another server or remote uses this location. Choose another bucket or folder.",
     nestedMove: "A subfolder is in the way of this move. Rename that subfolder first.",
     policyStays:
       "The bucket's policy denies access to these files, and would stay behind. First give the destination the same denial.",
@@ -62,7 +62,7 @@ export const problemsEn = {
     "client-not-found": "This client does not exist. The Access page lists those that do.",
     "remote-unknown": "This backup or remote does not exist. The Cluster page lists those that do.",
     "remote-unusable":
-      "The store cannot be used. Check its address, region, bucket and key, and that the server can reach it.",
+      "The S3 store cannot be used. Check its address, region, bucket and key, and that the server can reach it.",
     "webhook-unknown": "This webhook does not exist. The Cluster page lists those that do.",
     "webhook-unusable": "The webhook cannot be used. Check its address, and that the server can reach it.",
     "provider-unusable": "The identity provider cannot be used now. Sign in with a password, or try again later.",

@@ -51,7 +51,7 @@ export const problemsPt: ProblemsText = {
     "invalid-query": "O servidor não pode usar esta busca ou seleção. Altere-a e tente novamente.",
     "invalid-body": "O servidor não aceita um destes valores. Confira o que você informou e tente novamente.",
     unauthenticated: "O servidor não aceita suas credenciais. Entre novamente.",
-    forbidden: "Você não tem permissão para fazer isto. Fale com um administrador.",
+    forbidden: "Seus direitos não permitem isto. Fale com um administrador.",
     "file-not-found": "Este arquivo não está mais aqui. Se ele foi excluído, procure na Lixeira.",
     "upload-not-found": "O servidor não tem mais este envio incompleto. Envie o arquivo de novo.",
     "node-not-found": "Este nó não está no cluster. A página Cluster lista os nós.",
