@@ -23,6 +23,7 @@ import type { Many } from "./batch/in-batches.ts";
 import type { FileToPut } from "./batch/upload-archive.ts";
 import { ClusterView } from "./cluster-view.ts";
 import { BodyTooLarge } from "./connection/body-limit.ts";
+import { isSizeRefusal } from "./connection/classify-error.ts";
 import { type Abortable, Connection, type ConnectionOptions } from "./connection/connection.ts";
 import { markOf, type PartialListener, pagePath, pagesOf, queryOf } from "./connection/paging.ts";
 import * as checks from "./connection/response-checks.ts";
@@ -402,7 +403,10 @@ export class DepositoClient extends ClusterView {
       if (!isOutOfSpace || !maySplit || usedKey !== undefined || !supportsExpectContinue) throw error;
       // A resumable upload needs space for both the upload and the file. The node may still have space for the file
       // alone.
-      return await depositInOneRequest(this.connection, name, sent, options);
+      return await depositInOneRequest(this.connection, name, sent, options).catch((failure: unknown) => {
+        // The pieces would have passed the proxy, so the cause to report is the lack of space.
+        throw failure instanceof Error && isSizeRefusal(failure) ? error : failure;
+      });
     }
   }
 

@@ -46,6 +46,14 @@ describe("Library: uploads through a proxy", async () => {
     await assert.rejects(client.put("never", bytes, once), { title: "A proxy refused the size" });
   });
 
+  test("a lack of space is not blamed on a proxy that refuses the file in one request", async () => {
+    const { client } = await through(limitTo(1 << 20));
+    await client.put("learns-the-limit", bytes, once);
+    await client.createBucket("small");
+    await client.editBucket("small", { quotaBytes: 1000 });
+    await assert.rejects(client.put("small/large", bytes, once), { slug: "not-enough-space" });
+  });
+
   test("after a proxy's 499 or 52x, the upload goes on from its offset", async () => {
     const statuses = [499, 520, 521, 524, 530];
     const { client, seen, sizesOf } = await through(({ method }) => {
