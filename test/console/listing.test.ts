@@ -82,6 +82,15 @@ test("Console: the folder listing", async (t) => {
     for (const stop of stops) stop();
   });
 
+  await t.test("keeps the totals of folders up to date during a search", async () => {
+    route.value = { view: "files", folder: "", file: undefined, search: "bills" };
+    await fill({ "bills/1": "1", "bills/2": "22" });
+    await until("the folder's usage is known", async () => {
+      await readListing();
+      return folderUsage.value.get("bills/")?.bytes === 3;
+    });
+  });
+
   await t.test("searches for substrings ignoring case, and clears the search when the folder changes", async () => {
     await fill({ IMG_1a: "", img_2: "", "my img.png": "", other: "" });
     route.value = { view: "files", folder: "", file: undefined, search: "Img" };

@@ -133,8 +133,8 @@ async function readInto(
       extent = "whole";
       return show();
     }
-    if (guestLink === undefined) void refreshFolderUsage(scope.folder, api);
   }
+  if (guestLink === undefined) void refreshFolderUsage(scope.folder, api);
   await readPages();
 }
 
