@@ -29,12 +29,15 @@ function Failure({ provider, error }: { readonly provider: string; readonly erro
   const strings = text.value.provider;
   if (!(error instanceof DepositoProblem))
     return <ErrorMessage error={error} message={error instanceof ForeignSignIn ? strings.foreign : undefined} />;
+  const explanation = explainError(error);
+  const isDown = error.slug === "provider-unusable";
   return (
     <div class="problem" role="alert">
       <p>
-        <strong>{error.slug === "provider-unusable" ? strings.down(provider) : strings.failed(provider)}</strong>
+        <strong>{isDown ? strings.down(provider) : strings.failed(provider)}</strong>
       </p>
-      <ErrorDetail {...explainError(error)} />
+      {!isDown && <p>{explanation.message}</p>}
+      <ErrorDetail {...explanation} />
     </div>
   );
 }

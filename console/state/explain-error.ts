@@ -38,6 +38,9 @@ export const causePhrases: Readonly<Record<keyof ProblemsText["causes"], string>
   nestedMove: "first rename that subfolder",
   policyStays: "would stay behind, and its",
   busyMoving: "another request is moving",
+  bucketQuota: "exceed the quota of the bucket",
+  noPolicy: "has no policy here",
+  personDisabled: "is disabled here",
 };
 
 const guestMessages: Readonly<Record<string, keyof ProblemsText["guest"]>> = {

@@ -34,6 +34,11 @@ test("Console: errors", async (t) => {
     }
   });
 
+  await t.test("a bucket's quota is named, because emptying the trash would not help", () => {
+    const error = problem("not-enough-space", "this would exceed the quota of the bucket team: delete some");
+    assert.match(messageIn("en", error), /the bucket's quota/);
+  });
+
   await t.test("the server still says the phrase by which each cause is known", () => {
     const folder = join(import.meta.dirname, "../../node");
     const sources = globSync("**/*.ts", { cwd: folder }).map((path) => readFileSync(join(folder, path), "utf8"));

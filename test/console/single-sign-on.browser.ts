@@ -75,6 +75,8 @@ test("Console: single sign-on", { skip: lacksNginx }, async (t) => {
     const bob = await open("pt-BR");
     await signIn(bob, "bob");
     await bob.page.getByText("Não foi possível entrar com Example ID.").waitFor();
+    await bob.page.getByText("Sua conta não tem direitos neste servidor.").waitFor();
+    await bob.page.getByText("Detalhes técnicos").click();
     await bob.page.getByText("<b>Bob</b> has no policy").waitFor();
     await bob.screenshot("single-sign-on-refused");
   });

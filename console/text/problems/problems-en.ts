@@ -45,6 +45,10 @@ export const problemsEn = {
     policyStays:
       "The bucket's policy denies access to these files, and would stay behind. First give the destination the same denial.",
     busyMoving: "This folder is being moved. Try again when that has ended.",
+    bucketQuota:
+      "This would exceed the bucket's quota. Delete some of its files, or have the quota raised in its settings on the Buckets page.",
+    noPolicy: "Your account has no rights on this server. Ask an administrator to give it a policy.",
+    personDisabled: "Your account is disabled on this server. Ask an administrator.",
   },
   codes: {
     "invalid-name": "This name is not allowed. Choose a shorter or simpler one.",

@@ -43,6 +43,10 @@ export const problemsPt: ProblemsText = {
     policyStays:
       "A política do bucket nega o acesso a estes arquivos, e ficaria para trás. Dê antes a mesma negação ao destino.",
     busyMoving: "Esta pasta está sendo movida. Tente novamente quando isso terminar.",
+    bucketQuota:
+      "Isto excederia a cota do bucket. Exclua alguns arquivos dele, ou peça que aumentem a cota nas configurações dele, na página Buckets.",
+    noPolicy: "Sua conta não tem direitos neste servidor. Peça a um administrador que lhe dê uma política.",
+    personDisabled: "Sua conta está desativada neste servidor. Fale com um administrador.",
   },
   codes: {
     "invalid-name": "Este nome não é permitido. Escolha um mais curto ou mais simples.",
