@@ -106,7 +106,7 @@ export class ClientTraffic {
       storeSmall: (blobs) => this.track(() => holder.storeSmall(blobs)),
       read: (blobId, range, buffers) => holder.read(blobId, range, buffers),
       pull: (from, info, onBytes) => this.track(() => holder.pull(from, info, onBytes)),
-      copy: (source, info) => this.track(() => holder.copy(source, info)),
+      copy: (...blob) => this.track(() => holder.copy(...blob)),
       linkParts: (request, signal) => this.track(() => holder.linkParts(request, signal)),
       discard: (blobIds) => holder.discard(blobIds),
     };

@@ -107,7 +107,7 @@ export interface PeerClient {
   /** Asks `node` to copy the blob from the node `from`. Resolves once the copy is durable. */
   requestPull(node: NodeId, from: NodeId, info: BlobInfo): Promise<WriteSequence>;
   /** Asks `node` to create a blob from its own replica of `source`. */
-  requestCopy(node: NodeId, source: BlobId, info: BlobInfo): Promise<WriteSequence>;
+  requestCopy(node: NodeId, source: BlobId, info: BlobInfo, terms?: SpaceTerms): Promise<WriteSequence>;
   /** Runs `LocalHolder.linkParts` on `node`. */
   linkParts(node: NodeId, request: LinkRequest, signal: AbortSignal): Promise<LinkedParts>;
   /** The follower of multipart uploads on `node`. */

@@ -108,6 +108,6 @@ export interface LocalHolder {
    * @throws {DepositoError} `blob-not-found`, `blob-damaged`, `digest-mismatch`, `not-enough-space`. Nothing is kept on
    * failure.
    */
-  copy(source: BlobId, info: BlobInfo): Promise<WriteSequence>;
+  copy(source: BlobId, info: BlobInfo, terms?: SpaceTerms): Promise<WriteSequence>;
   discard(blobIds: readonly BlobId[]): Promise<void>;
 }

@@ -12,7 +12,7 @@ import type { Hello } from "../../node/peers/calls/hello.ts";
 import { reportLoss } from "../../node/peers/rpc/serve-calls.ts";
 import type { BlobRead, PeerClient, SnapshotChunk } from "../../node/peers/types.ts";
 import type { BlobSink, LinkedParts, LinkRequest, LocalHolder, LostReplica } from "../../node/storage/local-holder.ts";
-import type { SmallBlob } from "../../node/storage/types.ts";
+import type { SmallBlob, SpaceTerms } from "../../node/storage/types.ts";
 import type { UploadHolder } from "../../node/storage/uploads/upload-holder.ts";
 
 /** One call to a holder, local or remote. `bytes` is how many have already passed through this sink or read. */
@@ -133,9 +133,9 @@ export class InProcessPeers implements PeerClient {
     return this.#network.holder(on).pull(from, info);
   }
 
-  async requestCopy(on: NodeId, source: BlobId, info: BlobInfo): Promise<WriteSequence> {
+  async requestCopy(on: NodeId, source: BlobId, info: BlobInfo, terms?: SpaceTerms): Promise<WriteSequence> {
     await this.#intercept("copy", on);
-    return this.#network.holder(on).copy(source, info);
+    return this.#network.holder(on).copy(source, info, terms);
   }
 
   async linkParts(on: NodeId, request: LinkRequest, signal: AbortSignal): Promise<LinkedParts> {
@@ -218,9 +218,9 @@ export function watchedHolder(self: NodeId, holder: LocalDisk, network: TestNetw
       await intercept("pull");
       return holder.pull(from, info, onBytes);
     },
-    async copy(source, info) {
+    async copy(source, info, terms) {
       await intercept("copy");
-      return holder.copy(source, info);
+      return holder.copy(source, info, terms);
     },
     async linkParts(request, signal) {
       await intercept("link");

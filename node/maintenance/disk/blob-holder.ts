@@ -164,11 +164,11 @@ export class BlobHolder implements LocalDisk {
     return pull;
   }
 
-  async copy(source: BlobId, info: BlobInfo): Promise<WriteSequence> {
+  async copy(source: BlobId, info: BlobInfo, terms: SpaceTerms = {}): Promise<WriteSequence> {
     const read = () => this.read(source, { start: 0, end: info.sizeBytes });
-    if (info.sizeBytes > maxBufferedBytes) return await this.#storeStream(info, read);
+    if (info.sizeBytes > maxBufferedBytes) return await this.#storeStream(info, read, undefined, terms);
     const bytes = Buffer.concat(await Array.fromAsync(await read()));
-    const [stored] = await this.storeSmall([{ info, bytes }]);
+    const [stored] = await this.storeSmall([{ info, bytes, ...terms }]);
     if (stored !== undefined && !("failed" in stored)) return stored.writeSequence;
     throw new DepositoError(
       "digest-mismatch",
@@ -327,8 +327,9 @@ export class BlobHolder implements LocalDisk {
     info: BlobInfo,
     read: () => Promise<AsyncIterable<Uint8Array>>,
     onBytes?: (bytes: number) => void,
+    terms?: SpaceTerms,
   ): Promise<WriteSequence> {
-    const sink = await this.openSink(info.blobId, info.sizeBytes, schemeOf(info.sha256));
+    const sink = await this.openSink(info.blobId, info.sizeBytes, schemeOf(info.sha256), terms);
     try {
       for await (const chunk of await read()) {
         this.#requireOpen();

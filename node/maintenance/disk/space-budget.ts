@@ -20,7 +20,7 @@ export interface SpaceBudgetOptions {
 export interface Reservation {
   /**
    * Accounts for bytes that are about to be written.
-   * @throws {DepositoError} `not-enough-space` at the low-water mark.
+   * @throws {DepositoError} `not-enough-space` at the low-water mark, or with `sparesUndo` at the undo reserve.
    */
   take(bytes: number): void;
   /** Accounts for the rest of the reservation as written. */
@@ -70,6 +70,9 @@ export class SpaceBudget {
         const reservedByOthers = bytes > remainingBytes ? this.#reservedBytes - remainingBytes : 0;
         if (this.#usableBytes() - reservedByOthers < bytes)
           throw new DepositoError("not-enough-space", `the file does not fit; ${reserveNote(this.#options)}`);
+        const mayEvict = sparesUndo === true && bytes > remainingBytes;
+        if (mayEvict && this.#usableBytes() - reservedByOthers - this.#undoReserveBytes() < bytes)
+          throw reserveRefusal();
         this.#takenSinceMeasured += bytes;
         this.#stagedBytes += bytes;
         takenBytes += bytes;

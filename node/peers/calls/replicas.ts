@@ -7,7 +7,7 @@
 import { type BlobId, type NodeId, parseNodeId, type WriteSequence, writeSequence } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import type { BlobInfo } from "../../catalog/model/types.ts";
-import type { SmallBlob } from "../../storage/types.ts";
+import type { SmallBlob, SpaceTerms } from "../../storage/types.ts";
 import type { ConnectionPool } from "../rpc/connection-pool.ts";
 import { type CallHandler, malformedCall } from "../rpc/serve-calls.ts";
 import { maxBlobsPerRead } from "../types.ts";
@@ -105,17 +105,21 @@ export const servePull: CallHandler = async ({ args, services }) => {
 };
 
 /** Asks the peer to create a blob from its own replica of `source`. Resolves once the new blob is durable. */
-export async function requestCopy(pool: ConnectionPool, source: BlobId, info: BlobInfo): Promise<WriteSequence> {
+export async function requestCopy(
+  pool: ConnectionPool,
+  source: BlobId,
+  info: BlobInfo,
+  { sparesUndo }: SpaceTerms = {},
+): Promise<WriteSequence> {
   const kind = info.sizeBytes <= maxSharedCopyBytes ? "shared" : "own";
-  return decodeWriteSequence(
-    pool.peer,
-    (await pool.call(kind, "copy", [source, encodeBlobInfo(info)], { isLong: true })).args,
-  );
+  const args = [source, encodeBlobInfo(info), ...(sparesUndo === true ? [true] : [])];
+  return decodeWriteSequence(pool.peer, (await pool.call(kind, "copy", args, { isLong: true })).args);
 }
 
 export const serveCopy: CallHandler = async ({ args, services }) => {
-  const [source, info] = Array.isArray(args) ? (args as readonly unknown[]) : [];
-  return { args: await services.holder.copy(decodeBlobId(source), decodeBlobInfo(info)) };
+  const [source, info, sparesUndo] = Array.isArray(args) ? (args as readonly unknown[]) : [];
+  const terms = { sparesUndo: sparesUndo === true };
+  return { args: await services.holder.copy(decodeBlobId(source), decodeBlobInfo(info), terms) };
 };
 
 /** A copy up to this size finishes about as fast as any short call, so it can use the shared connection. */

@@ -64,7 +64,7 @@ export class SmallBlobBatcher {
     let [taken, count, sizeBytes] = [0, 0, 0];
     const sparesUndo = this.#pending[0]?.blobs[0]?.sparesUndo === true;
     for (const { blobs } of this.#pending) {
-      // The peer refuses a call as a whole, and other blobs must not share the refusal of a guest's.
+      // The peer refuses a call as a whole, and other blobs must not share the refusal of a restricted key's.
       if ((blobs[0]?.sparesUndo === true) !== sparesUndo) break;
       count += blobs.length;
       for (const { bytes } of blobs) sizeBytes += bytes.length;

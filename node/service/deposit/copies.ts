@@ -141,10 +141,11 @@ export async function copyReplicas(
   const sourceHolders = rankAdditional(replication.members(), usable, []).slice(0, plan.count);
   const isTooLargeToPull = blob.sizeBytes > maxPulledBytes;
   if (isTooLargeToPull && sourceHolders.length < plan.count) return undefined;
+  const terms = { sparesUndo: plan.sparesUndo };
   const localCopies = await tryEach(sourceHolders, (node) =>
     node === self
-      ? holder.copy(source.blob.blobId, blob)
-      : options.delays.time(node, "copy", peers.requestCopy(node, source.blob.blobId, blob), blob.sizeBytes),
+      ? holder.copy(source.blob.blobId, blob, terms)
+      : options.delays.time(node, "copy", peers.requestCopy(node, source.blob.blobId, blob, terms), blob.sizeBytes),
   );
   for (const { target, error } of localCopies.failed)
     logger.debug({ holder: target, blob: source.blob.blobId, err: error }, "a holder failed to copy its own replica");
@@ -153,13 +154,17 @@ export async function copyReplicas(
     copyOf(plan, { node: target, writeSequence: result }),
   );
   const copiedNodes = copies.map(({ node }) => node);
-  const others = plan.candidates.filter((node) => !copiedNodes.includes(node));
+  // A pull would take the space that these holders have just refused.
+  const full = localCopies.failed.filter(({ error }) => error.code === "not-enough-space");
+  const others = plan.candidates.filter(
+    (node) => !copiedNodes.includes(node) && full.every(({ target }) => target !== node),
+  );
   const next = rankAdditional(replication.members(), others, copiedNodes).slice(
     0,
     isTooLargeToPull ? 0 : plan.count - copiedNodes.length,
   );
   const pulled = await tryEach(next, (node) => pullTo(options, node, copies, blob));
-  const failed = pulled.failed.map(({ target, error }) => ({ node: target, error }));
+  const failed = [...full, ...pulled.failed].map(({ target, error }) => ({ node: target, error }));
   logFailures(options, failed);
   copies.push(...pulled.succeeded.map(({ target, result }) => copyOf(plan, { node: target, writeSequence: result })));
   return await topUpCopies(options, plan, { blob, copies, failed }, (node, present) =>
@@ -220,8 +225,10 @@ export async function topUpCopies(
   const copies = [...durable.copies];
   const failed = [...durable.failed];
   const tried = new Set([...copies, ...failed].map(({ node }) => node));
-  const missingCount = () => Math.max(plan.minCopies, wantedCount) - countUsable(options, copies);
-  while (missingCount() > 0 && !wouldEvict(plan, copies.length, failed)) {
+  const missingCount = () =>
+    Math.max(plan.minCopies, wouldEvict(plan, copies.length, failed) ? plan.count : wantedCount) -
+    countUsable(options, copies);
+  while (missingCount() > 0) {
     const untried = plan.candidates.filter((node) => !tried.has(node));
     const holding = copies.map(({ node }) => node);
     const spares = rankAdditional(options.replication.members(), untried, holding).slice(0, missingCount());
@@ -246,7 +253,7 @@ export function hasEnoughCopies(options: ServiceOptions, plan: CopyPlan, { copie
   return countUsable(options, copies) >= plan.minCopies && !wouldEvict(plan, copies.length, failed);
 }
 
-/** A copy that a holder has refused would be made up for by a pull or a repair, and neither spares the undo history. */
+/** Unless a spare node takes a copy that a holder has refused, a repair makes it, and does not spare the undo history. */
 export function wouldEvict(plan: CopyPlan, copyCount: number, failed: readonly FailedCopy[]): boolean {
   return (
     plan.sparesUndo === true && copyCount < plan.count && failed.some(({ error }) => error.code === "not-enough-space")

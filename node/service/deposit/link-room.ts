@@ -65,15 +65,22 @@ export class LinkRoom {
   require(keyId: KeyId, claimant: Claimant, sizeBytes: number): number {
     const refusal = refuseOverLinkLimit(readAccessKey(this.#options.replication.catalog, keyId), sizeBytes);
     if (refusal?.type === "refused") throw refusalError(refusal);
+    let spareBytes = this.#leftBytes(keyId) - countedBytesOf(sizeBytes);
+    for (const bytes of this.claimsBefore(keyId, claimant).values()) spareBytes -= bytes;
+    if (spareBytes < 0) throw linkIsBusy();
+    return spareBytes;
+  }
+
+  /** The claims that go before this one, with their bytes. */
+  claimsBefore(keyId: KeyId, claimant: Claimant): ReadonlyMap<Claimant, number> {
     const leftBytes = this.#leftBytes(keyId);
-    let spareBytes = leftBytes - countedBytesOf(sizeBytes);
+    const earlier = new Map<Claimant, number>();
     for (const [other, { bytes }] of this.#claims.get(keyId) ?? []) {
       if (other === claimant) break;
       // A file that no longer fits will be refused, so nothing waits for it.
-      if (bytes <= leftBytes && this.isLive(keyId, other)) spareBytes -= bytes;
+      if (bytes <= leftBytes && this.isLive(keyId, other)) earlier.set(other, bytes);
     }
-    if (spareBytes < 0) throw linkIsBusy();
-    return spareBytes;
+    return earlier;
   }
 
   /** Claims room until `pause` or `release`. A claim that has lapsed loses its turn. Does nothing for other keys. */

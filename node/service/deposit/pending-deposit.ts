@@ -153,7 +153,7 @@ export class PendingDeposit {
       count,
       minCopies,
       maxBytes,
-      sparesUndo: grant.isGuest && maxBytes !== undefined,
+      sparesUndo: maxBytes !== undefined,
     };
     return planForUpload(this.#options, plan, this.request);
   }

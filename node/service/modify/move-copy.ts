@@ -51,10 +51,10 @@ export function planCopy(
   const minCopies = writeQuorum(count, members);
   const blobId = newBlobId(options.random);
   const chosen = chooseNodesFor(options, grant, blobId, sizeBytes);
-  requireReserve(chosen, count);
+  const sparesUndo = requireReserve(chosen, count) !== undefined;
   requireCandidates(options, chosen, minCopies, sizeBytes);
   const { candidates, ranking, epochs } = chosen;
-  return { share: grant.party, onAbort, blobId, candidates, ranking, epochs, count, minCopies };
+  return { share: grant.party, onAbort, blobId, candidates, ranking, epochs, count, minCopies, sparesUndo };
 }
 
 /**

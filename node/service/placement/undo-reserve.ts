@@ -4,7 +4,7 @@
  * must not be able to trigger that, so for such a key a disk counts as full slightly earlier.
  *
  * A coordinator knows only each disk's last measurement. So the holder, which sees every write to its disk, also checks
- * the files of a link's guests and the parts of resumable uploads (`maintenance/disk/space-budget.ts`).
+ * a restricted key's files, copies and parts of resumable uploads (`maintenance/disk/space-budget.ts`).
  */
 
 import type { NodeId } from "../../base/ids.ts";

@@ -110,7 +110,7 @@ export function withBlobCache(holder: LocalHolder, blobCache: BlobCache): LocalH
     },
     read: (blobId, range, buffers) => holder.read(blobId, range, buffers),
     pull: (from, info, onBytes) => holder.pull(from, info, onBytes),
-    copy: (source, info) => holder.copy(source, info),
+    copy: (...blob) => holder.copy(...blob),
     discard: (blobIds) => holder.discard(blobIds),
   };
 }

@@ -257,31 +257,38 @@ export class LocalUploads implements UploadHolder {
 
   /**
    * Deletes a link's abandoned uploads until the others fit into its limit beside this one. Uploads that have only
-   * paused may still be live, so their parts stay, and may take up the limit a second time.
+   * paused, or wait for their turn, may still be live, so their parts stay, and may take up the limit a second time.
    * @throws {DepositoError} `not-enough-space`, `too-many-requests`
    */
   async #freeLink(uploadId: UploadId, facts: UploadInfo): Promise<void> {
     const { replication, linkRoom } = this.#options;
     const leftBytes = leftBytesOf(readAccessKey(replication.catalog, facts.clientId));
     const spareBytes = linkRoom.require(facts.clientId, uploadId, facts.sizeBytes);
-    let excessBytes = this.#pausedOfLink(facts).reduce((sum, { keptBytes }) => sum + keptBytes, 0) - spareBytes;
+    const earlier = linkRoom.claimsBefore(facts.clientId, uploadId);
+    const others = this.#ofLink(facts).filter((each) => each.uploadId !== uploadId && !earlier.has(each.uploadId));
+    let excessBytes = others.reduce((sum, { keptBytes }) => sum + keptBytes, 0) - spareBytes;
     for (const upload of this.#abandonedOfLink(facts)) {
       if (excessBytes <= 0) break;
       if (upload.keptBytes > 0 && (await this.#deleteIfUnused(upload))) excessBytes -= upload.keptBytes;
     }
-    if (excessBytes > leftBytes) throw linkIsBusy();
+    if (excessBytes <= leftBytes) return;
+    // It waits for the others, so they must not wait for it.
+    linkRoom.release(facts.clientId, uploadId);
+    throw linkIsBusy();
   }
 
-  /** The link's unfinished uploads without a claim, longest idle first. Empty for other keys. */
-  #pausedOfLink(facts: UploadInfo): readonly StoredUpload[] {
-    const { replication, linkRoom } = this.#options;
-    if (readAccessKey(replication.catalog, facts.clientId)?.link === undefined) return [];
-    return this.#index.unfinishedOfKey(facts).filter(({ clientId, uploadId }) => !linkRoom.isLive(clientId, uploadId));
+  /** The link's unfinished uploads, longest idle first. Empty for other keys. */
+  #ofLink(facts: UploadInfo): readonly StoredUpload[] {
+    const isLink = readAccessKey(this.#options.replication.catalog, facts.clientId)?.link !== undefined;
+    return isLink ? this.#index.unfinishedOfKey(facts) : [];
   }
 
   #abandonedOfLink(facts: UploadInfo): readonly StoredUpload[] {
-    const sinceMs = this.#options.clock.monotonicMs() - abandonedAfterMs;
-    return this.#pausedOfLink(facts).filter(({ touchedMs }) => touchedMs <= sinceMs);
+    const { clock, linkRoom } = this.#options;
+    const sinceMs = clock.monotonicMs() - abandonedAfterMs;
+    return this.#ofLink(facts).filter(
+      ({ clientId, uploadId, touchedMs }) => touchedMs <= sinceMs && !linkRoom.isLive(clientId, uploadId),
+    );
   }
 
   /**

@@ -25,3 +25,12 @@ test("Space budget: the undo reserve comes on top of the replicas that the node 
   assert.throws(() => budget.reserve(41, terms), refusal);
   budget.reserve(40, terms);
 });
+
+test("Space budget: bodies of unknown size cannot use the undo reserve together", () => {
+  const { budget } = emptyDisk();
+  const [one, other] = [budget.reserve(undefined, terms), budget.reserve(undefined, terms)];
+  one.take(500);
+  other.take(400);
+  assert.throws(() => other.take(100), refusal);
+  budget.reserve(undefined).take(100);
+});

@@ -41,6 +41,8 @@ async function start(short: readonly number[]) {
 test("Undo reserve: a restricted key cannot fill a disk so far that the undo history is evicted", async () => {
   const { cluster, addUndo, grant } = await start([0, 1, 2]);
   await cluster.deposit(0, "in/nothing-to-lose", someBytes(200_000), { grant });
+  // A new measurement, after which the first file no longer counts.
+  for (const id of cluster.ids) cluster.freeBytes.set(id, minFreeBytes + 6_100_001);
   await addUndo();
   await cluster.deposit(0, "in/fits", someBytes(90_000), { grant });
   await assert.rejects(cluster.deposit(0, "in/large", someBytes(200_000), { grant }), refusal);
@@ -98,19 +100,45 @@ for (const [sizeBytes, fitting] of [
   [30_000, 2],
   [70_000, 1],
 ] as const)
-  test(`Undo reserve: a guest's files of ${sizeBytes} bytes count before the disk is measured, through any node`, async () => {
-    const { cluster, service, addUndo } = await start([1]);
+  test(`Undo reserve: files of ${sizeBytes} bytes count before the disk is measured, through any node`, async () => {
+    const { cluster, service, addUndo, grant: ofKey } = await start([1]);
     await addUndo();
     await service.rules.set(cluster.grant, "in/", { replicas: parseReplicaCount(3) });
     const wanted = { kind: "upload", folder: "in/", expiresInSeconds: 86_400, limitBytes: 1e9 } as const;
     const { link } = await service.folderLinks.create(cluster.grant, wanted);
-    const grant = grantOf(cluster.node(0).replication.catalog, link.keyId);
-    const send = (at: number) =>
-      cluster.deposit(at % 3, `${visitFolder("in/")}a`, someBytes(sizeBytes), { grant, replicas: undefined });
+    const ofGuest = grantOf(cluster.node(0).replication.catalog, link.keyId);
+    const send = (at: number) => {
+      const terms = { grant: at % 2 === 0 ? ofKey : ofGuest, replicas: undefined };
+      return cluster.deposit(at % 3, `${visitFolder("in/")}a`, someBytes(sizeBytes), terms);
+    };
     for (let at = 0; at < fitting; at++) await send(at);
     for (const at of [0, 1, 2]) await assert.rejects(send(at), refusal);
     await cluster.deposit(0, "in/by-the-owner", someBytes(sizeBytes), { replicas: undefined });
   });
+
+test("Undo reserve: a small file that one holder refuses goes to a spare node", async () => {
+  const { cluster, service, addUndo } = await start([0, 1, 2]);
+  await addUndo();
+  const wanted = { kind: "upload", folder: "in/", expiresInSeconds: 86_400, limitBytes: 1e9 } as const;
+  const { link } = await service.folderLinks.create(cluster.grant, wanted);
+  const terms = { grant: grantOf(cluster.node(0).replication.catalog, link.keyId), replicas: undefined };
+  await service.rules.set(cluster.grant, "in/", { replicas: parseReplicaCount(2) });
+  cluster.node(0).holder.reserve(100_000);
+  for (let count = 0; count < 10; count++) {
+    const { record } = await cluster.deposit(0, `${visitFolder("in/")}a`, someBytes(1), terms);
+    assert.deepEqual(record.holders.map(({ node }) => node).toSorted(), cluster.ids.slice(1));
+  }
+});
+
+test("Undo reserve: a restricted key's copies count before the disk is measured", async () => {
+  const { cluster, addUndo, grant } = await start([1]);
+  const { record } = await cluster.deposit(0, "in/source", someBytes(30_000), { replicas: 3 });
+  await addUndo();
+  const copy = (name: string) =>
+    cluster.deposit(0, name, someBytes(30_000), { grant, replicas: 3, reusable: { copySource: record } });
+  await copy("in/first");
+  await assert.rejects(Promise.all([copy("in/second"), copy("in/third")]), refusal);
+});
 
 test("Undo reserve: a restricted key's files avoid a nearly full node, and the key cannot request a replica there", async () => {
   const { cluster, service, addUndo, grant } = await start([0]);

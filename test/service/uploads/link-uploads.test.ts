@@ -92,3 +92,19 @@ test("Link uploads: paused uploads cannot pile up beyond twice the limit", async
   cluster.clock.advance(abandonMs);
   assert.equal((await third.send(0)).end?.type, "deposited");
 });
+
+test("Link uploads: nor can those that wait for their turn, and the one that is refused for them lets them pass", async () => {
+  const begin = await newLink();
+  const [first, second, third, small] = [await begin(), await begin(), await begin(), await begin(7000)];
+  for (const upload of [first, second]) {
+    await upload.send(0, 23_000);
+    cluster.clock.advance(pauseMs);
+  }
+  await small.send(0, 1);
+  cluster.clock.advance(pauseMs / 2);
+  await assert.rejects(third.send(0, 23_000), busy);
+  for (const upload of [first, second]) await assert.rejects(upload.send(23_000), busy);
+  cluster.clock.advance(pauseMs / 2);
+  await assert.rejects(third.send(0, 23_000), busy);
+  assert.equal((await first.send(23_000)).end?.type, "deposited");
+});
