@@ -48,6 +48,7 @@ export const parseClientId = parserOf<ClientId>(uuidV4);
 export const parseBlobId = parserOf<BlobId>(uuidV4);
 export const parseIncarnation = parserOf<Incarnation>(uuidV4);
 export const parseClusterId = parserOf<ClusterId>(/^[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$/);
+export const parseLockToken = parserOf<string>(/^[0-9a-f]{20}$/);
 export const parseSha256 = parserOf<Sha256>(/^[0-9a-f]{64}$/);
 export const parseBackupId = parserOf<BackupId>(/^[0-9a-f]{32}$/);
 export function parseUploadId(text: string): UploadId | undefined {
@@ -83,6 +84,10 @@ export const newClientId = newUuid<ClientId>;
 export const newBlobId = newUuid<BlobId>;
 export const newCommandId = newUuid<CommandId>;
 export const newIncarnation = newUuid<Incarnation>;
+/** Shorter than a UUID, because a client may cut its `If` header at 200 characters, which two entity tags nearly fill. */
+export function newLockToken(random?: RandomSource): string {
+  return newUuid(random).replaceAll("-", "").slice(-20);
+}
 export function newUploadId(node: NodeId, random?: RandomSource): UploadId {
   return `${node}.${newUuid(random)}` as UploadId;
 }

@@ -63,6 +63,9 @@ export const problemsEn = {
     "key-not-found": "This user, key, group, policy or link does not exist. The Access page lists those that do.",
     "bucket-not-found": "This bucket does not exist. The Buckets page lists those that do.",
     "bucket-not-empty": "This bucket still has files, S3 versions or unfinished uploads. Delete those first.",
+    "folder-not-found": "This folder does not exist. Create it first.",
+    locked: "Another program has locked this file. Close it there, and try again.",
+    "lock-not-found": "This lock has already ended.",
     "client-not-found": "This client does not exist. The Access page lists those that do.",
     "remote-unknown": "This backup or remote does not exist. The Cluster page lists those that do.",
     "remote-unusable":

@@ -62,6 +62,9 @@ export const problemsPt: ProblemsText = {
     "key-not-found": "Este usuário, chave, grupo, política ou link não existe. A página Acesso lista os que existem.",
     "bucket-not-found": "Este bucket não existe. A página Buckets lista os que existem.",
     "bucket-not-empty": "Este bucket ainda tem arquivos, versões do S3 ou envios incompletos. Exclua-os primeiro.",
+    "folder-not-found": "Esta pasta não existe. Crie-a primeiro.",
+    locked: "Outro programa bloqueou este arquivo. Feche-o nesse programa e tente novamente.",
+    "lock-not-found": "Este bloqueio já terminou.",
     "client-not-found": "Este cliente não existe. A página Acesso lista os que existem.",
     "remote-unknown": "Este backup ou remoto não existe. A página Cluster lista os que existem.",
     "remote-unusable":

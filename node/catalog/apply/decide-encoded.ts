@@ -122,6 +122,8 @@ const bookkeepingTypes: ReadonlySet<Command["type"]> = new Set([
   "note-unknown",
   "note-scrub",
   "note-owner",
+  "lock-name",
+  "unlock-name",
 ] as const);
 
 function isBookkeeping(command: SingleCommand): boolean {

@@ -29,6 +29,7 @@ import { isMigrated } from "../versions/legacy-versions.ts";
 import { countNewer } from "../versions/newer-entries.ts";
 import { readEntry } from "../versions/read-history.ts";
 import { addDeleteMarker, asNoncurrent, changeEvent, makeLatest, retireVersion } from "../versions/write-history.ts";
+import { finishSave } from "../webdav/safe-saves.ts";
 import { refuseByClient } from "./access/decide-client.ts";
 import { refuseUnexpiredUpload } from "./decide-uploads.ts";
 import { refuseDestruction } from "./destruction-guards.ts";
@@ -63,6 +64,7 @@ export function decideRemove(draft: Draft, context: FileContext, remove: Remove)
   const pendingTotals = draft.totalsDelta.clients.get(remove.clientId);
   const loss = remove.isRevert && (refuseLossyRevert(change) ?? refuseEvictionOfReplaced(change, 0, pendingTotals));
   if (loss !== undefined) return loss;
+  if (change.isWebdav && finishSave(draft, change, file)) return { type: "done" };
   retireVersion(draft, change, file, asNoncurrent(change, file, "removed"));
   return markDeleted(draft, change);
 }

@@ -19,6 +19,7 @@ import { encodeRecount } from "../tables/bucket-totals.ts";
 import type { Draft } from "../tables/draft.ts";
 import { accessIndexingKey, migrationKey, recountKey } from "../tables/keys.ts";
 import { readLevel, readMembers } from "../tables/read-rows.ts";
+import { decideLockName, decideUnlockName, refuseByDavLocks } from "../webdav/decide-locks.ts";
 import { decideAddKey, decideEditKey, decideNoteUses, decideRemoveKey } from "./access/decide-access-keys.ts";
 import {
   decideEditClient,
@@ -78,7 +79,9 @@ export function decide(draft: Draft, context: DecisionContext & { readonly comma
   const change: DecidedChange = { command, key, records: [], markers: [] };
   draft.change = change;
   const outcome =
-    refuseByLink(draft, key, command) ?? dispatch(draft, context, command, actor, resolveAuthor(draft, command, key));
+    refuseByLink(draft, key, command) ??
+    refuseByDavLocks(draft, key, command) ??
+    dispatch(draft, context, command, actor, resolveAuthor(draft, command, key));
   draft.change = undefined;
   if (outcome.type === "refused") return outcome;
   countReceived(draft, key, outcome);
@@ -147,6 +150,10 @@ function dispatch(
       return decideStartMove(draft, index, command);
     case "advance-move":
       return decideAdvanceMove(draft, command);
+    case "lock-name":
+      return decideLockName(draft, command);
+    case "unlock-name":
+      return decideUnlockName(draft, command);
     case "forget-periods":
       return decideForgetPeriods(draft, command);
     case "replace-rules":

@@ -1,7 +1,9 @@
 /**
  * Makes a file the current version of a name. Deposits of every kind, copies, moves and reverts all share these steps:
  *
- *   check quota ──► retire the replaced version ──► replica count, default retention, version id, ACL, remote ──► write the row
+ *   build the record: times, default retention, version id, ACL, remote ──► retire the replaced version ──► write the row
+ *
+ * The caller has checked the quota, and has chosen the replica count and the holders.
  */
 
 import { type ClientId, type ReplicaCount, version } from "../../base/ids.ts";
@@ -52,6 +54,7 @@ import {
   type NameChange,
   retireVersion,
 } from "../versions/write-history.ts";
+import { isCompanion, withScratchFlag } from "../webdav/scratch-files.ts";
 
 export interface WriteTarget extends NameChange {
   readonly client: ClientRecord | undefined;
@@ -65,12 +68,14 @@ export interface WriteTarget extends NameChange {
   readonly isRevert: boolean;
   /** Whether the quota has the rules of the feature `strictEviction`. */
   readonly isStrict: boolean;
+  readonly isWebdav: boolean;
 }
 
 interface WriteCommand extends CommandTime {
   readonly clientId: ClientId;
   readonly isRevert?: true | undefined;
   readonly imported?: Imported | undefined;
+  readonly lockTokens?: readonly string[] | undefined;
 }
 
 export function writeTargetOf(
@@ -96,6 +101,7 @@ export function writeTargetOf(
     importedId: imported?.id,
     isRevert,
     isStrict: client?.quotaBytes !== undefined && hasFeature(readLevel(view), "strictEviction"),
+    isWebdav: command.lockTokens !== undefined,
     client,
     actor,
     author,
@@ -162,15 +168,11 @@ export function makeCurrent(
 ): FileRecord {
   const { index, clientId, name, rules, time, current, importedId } = target;
   const { level } = draft.cluster;
-  const at = Math.max(timeAfter(current, time.at, level), timeAfter(source, time.at, level));
-  const staleUpTo = staleUpToAfter(current, at);
-  const notLater = (ms: WallMs) => (hasFeature(level, "presentTimes") ? Math.min(ms, at) : ms);
-  const createdAt = notLater(content.createdAt ?? current?.createdAt ?? time.at);
+  const { at, createdAt, namedAt, staleUpTo, renewedAt } = timesOf(draft, target, content, source);
   const given = content.attributes;
-  const namedAt =
-    inheritedNamedAt(draft, target) ??
-    (current === undefined ? (source === undefined ? createdAt : at) : notLater(namedAtOf(current)));
-  const attributes = requested?.retention === undefined ? withDefaultRetention(given, rules, time, level) : given;
+  const retained = requested?.retention === undefined ? withDefaultRetention(given, rules, time, level) : given;
+  const mayBeScratch = source === undefined ? target.isWebdav : source.attributes?.isScratch === true;
+  const attributes = withScratchFlag({ name, blob: content.blob, attributes: retained }, mayBeScratch);
   const { blob, holders, replicas, contentType } = content;
   let record: Mutable<FileRecord> = {
     clientId,
@@ -189,11 +191,9 @@ export function makeCurrent(
   if (target.author !== undefined) record.author = target.author;
   if (namedAt !== createdAt) record.namedAt = namedAt;
   if (staleUpTo !== undefined) record.staleUpTo = staleUpTo;
-  if (current !== undefined) Object.assign(record, keptAge(current, at, level));
-  if (source !== undefined) Object.assign(record, keptAge(source, record.renewedAt ?? at, level));
+  if (renewedAt !== undefined) record.renewedAt = renewedAt;
   if (addsOwnId(target)) record.s3Version = "own";
   if (importedId !== undefined) record.importedId = importedId;
-  if (importedId !== undefined && importedAgeStart(at) > at) record.renewedAt = importedAgeStart(at);
   if (attributes?.isPublic === true) record.aclEpoch = epochForAcl(draft, index, clientId, name);
   if (content.remote !== undefined) record.remote = content.remote;
   if (source !== undefined && hasFeature(level, "moveOrigins")) {
@@ -208,6 +208,33 @@ export function makeCurrent(
   if (source !== undefined) recordMoveFromSource(draft, target, source, record);
   if (target.client?.folders !== undefined) cancelBucketDeletion(draft, index, clientId, name);
   return record;
+}
+
+interface Times extends Pick<FileRecord, "createdAt" | "staleUpTo" | "renewedAt"> {
+  readonly at: WallMs;
+  readonly namedAt: WallMs;
+}
+
+/**
+ * The times of a new version. For example, `a.txt` is created on Monday, replaced on Tuesday, and moved to the free name
+ * `b.txt` on Wednesday. `b.txt` then has `createdAt` Monday, and both `at` and `namedAt` Wednesday.
+ *
+ * `staleUpTo` and `renewedAt` are usually absent. They matter after a clock has gone back, and for imported files.
+ */
+function timesOf(draft: Draft, target: WriteTarget, content: NewVersion, source: FileRecord | undefined): Times {
+  const { time, current, importedId } = target;
+  const { level } = draft.cluster;
+  const at = Math.max(timeAfter(current, time.at, level), timeAfter(source, time.at, level));
+  const notLater = (ms: WallMs) => (hasFeature(level, "presentTimes") ? Math.min(ms, at) : ms);
+  const createdAt = notLater(content.createdAt ?? current?.createdAt ?? time.at);
+  // A companion that the trash does not keep counts as never having existed. A revert would otherwise report it as lost.
+  const isNew = current === undefined || (isCompanion(current) && !asNoncurrent(target, current, "replaced"));
+  const firstNamedAt = source === undefined && current === undefined ? createdAt : at;
+  const namedAt = inheritedNamedAt(draft, target) ?? (isNew ? firstNamedAt : notLater(namedAtOf(current)));
+  let renewedAt = current && keptAge(current, at, level).renewedAt;
+  renewedAt = (source && keptAge(source, renewedAt ?? at, level).renewedAt) ?? renewedAt;
+  if (importedId !== undefined && importedAgeStart(at) > at) renewedAt = importedAgeStart(at);
+  return { at, createdAt, namedAt, staleUpTo: staleUpToAfter(current, at), renewedAt };
 }
 
 function isSameBlob(source: FileRecord | undefined, { blob }: FileRecord): boolean {

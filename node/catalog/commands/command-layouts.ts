@@ -66,6 +66,7 @@ import { fileNameOf, importedIdField, sealedSecretOf, versionOf } from "../table
 import { ruleChangeFields, rulesField } from "../tables/rules.ts";
 import { storeSettingFields } from "../tables/store-settings.ts";
 import { entryRefField } from "../versions/history-entries.ts";
+import { lockCommandLayouts, lockTokensField } from "../webdav/lock-commands.ts";
 import type { Command, Copy, FileCommand, Match, Preconditions, ReplicaReport } from "./command-types.ts";
 import { setRootKeyLayout } from "./key-commands.ts";
 import { mirrorCommandLayouts } from "./mirror-commands.ts";
@@ -256,6 +257,7 @@ const layouts: { readonly [T in Command["type"]]: CommandLayout<Extract<Command,
       },
       savedCopy: { number: 19, level: featureLevels.faithfulReverts, ...savedCopyField },
       isAnonymous: { number: 20, level: featureLevels.authors, ...flag },
+      lockTokens: { number: 21, ...lockTokensField },
     },
   },
   edit: {
@@ -285,6 +287,7 @@ const layouts: { readonly [T in Command["type"]]: CommandLayout<Extract<Command,
       request: { number: 17, ...request },
       overwritesUpTo: { number: 18, level: featureLevels.folderMoves, ...logIndex },
       resetsCount: { number: 19, level: featureLevels.countResets, ...flag },
+      lockTokens: { number: 20, ...lockTokensField },
     },
   },
   remove: {
@@ -307,6 +310,7 @@ const layouts: { readonly [T in Command["type"]]: CommandLayout<Extract<Command,
       newer: { number: 14, level: featureLevels.filteredLifecycle, ...repeated(entryRefField) },
       request: { number: 15, ...request },
       isAnonymous: { number: 16, level: featureLevels.authors, ...flag },
+      lockTokens: { number: 17, ...lockTokensField },
     },
   },
   "report-replicas": {
@@ -526,6 +530,7 @@ const layouts: { readonly [T in Command["type"]]: CommandLayout<Extract<Command,
   ...mirrorCommandLayouts,
   "index-access": indexAccessLayout,
   ...moveCommandLayouts,
+  ...lockCommandLayouts,
 };
 export const commandTypes = Object.keys(layouts) as Command["type"][];
 

@@ -31,6 +31,7 @@ import type { PublicationChange } from "../tables/publications.ts";
 import type { FolderRules, RulesChange } from "../tables/rules.ts";
 import type { StoreSettingsChange } from "../tables/store-settings.ts";
 import type { EntryRef } from "../versions/history-entries.ts";
+import type { LockCommand } from "../webdav/lock-commands.ts";
 import type { SetRootKeyCommand } from "./key-commands.ts";
 import type { MirrorCommand } from "./mirror-commands.ts";
 import type { MoveCommand } from "./move-commands.ts";
@@ -97,6 +98,11 @@ interface FileRequest extends ClientRequest {
   readonly request?: EventRequest | undefined;
 }
 
+interface DavRequest {
+  /** Set for a request through WebDAV, even if it has no token. The change then respects `webdav/dav-locks.ts`. */
+  readonly lockTokens?: readonly string[] | undefined;
+}
+
 /**
  * A command in the log. The coordinator ranks the candidate nodes, and `decide` chooses from that ranking, so every
  * node reaches the same placement.
@@ -161,6 +167,7 @@ export type Command =
   | RemoteCommand
   | MirrorCommand
   | MoveCommand
+  | LockCommand
   | WebhookCommand
   | ({ readonly type: "remove-key"; readonly keyId: KeyId } & ClientRequest)
   /** Refused while the client has files. */
@@ -247,7 +254,8 @@ export type Command =
       readonly savedCopy?: SavedCopy | undefined;
       /** The request had no credentials. Otherwise a command without `provenBy` is the cluster's own. */
       readonly isAnonymous?: true | undefined;
-    } & FileRequest)
+    } & FileRequest &
+      DavRequest)
   | ({
       readonly type: "edit";
       readonly replicas: ReplicaCount | undefined;
@@ -297,7 +305,8 @@ export type Command =
       readonly isByRule?: true | undefined;
       /** The file drops its explicit count, and gets that of its folder's rule or else `defaultReplicas`. */
       readonly resetsCount?: true | undefined;
-    } & FileRequest)
+    } & FileRequest &
+      DavRequest)
   | ({
       readonly type: "remove";
       readonly preconditions: Preconditions;
@@ -327,7 +336,8 @@ export type Command =
       readonly imported?: Imported | undefined;
       /** As in `deposit`. */
       readonly isAnonymous?: true | undefined;
-    } & FileRequest)
+    } & FileRequest &
+      DavRequest)
   /**
    * Makes the version with this blob the current file of `name`. The file that it replaces is kept as a noncurrent
    * version.

@@ -41,6 +41,7 @@ export function refusalError(refusal: Refusal): DepositoError {
     case "replicas-out-of-range":
     case "unauthenticated":
     case "forbidden":
+    case "locked":
     case "no-quorum":
     case "node-busy":
     case "node-not-found":

@@ -46,6 +46,8 @@ export const fileAttributes = new OptionalFields<FileAttributes>({
   },
   isHeld: { number: 17, level: featureLevels.locks, write: (value) => value, read: booleanOf },
   uploadId: text(18, featureLevels.uploadOutcomes),
+  davProperties: stringMap(19, featureLevels.webdav),
+  isScratch: { number: 20, level: featureLevels.webdav, write: (value) => value, read: booleanOf },
 });
 
 /** The attributes that the API shows in a file's record, including in lists and in stored responses. */
@@ -88,6 +90,8 @@ const managementAttributes: readonly (keyof FileAttributes)[] = [
   "retention",
   "isHeld",
   "uploadId",
+  "davProperties",
+  "isScratch",
   ...recordAttributes,
 ];
 

@@ -276,6 +276,8 @@ export const featureLevels = {
   versionCounts: 11,
   /** A mirror has marks and a scrub as the backup does, and the backup has a least rank for its points. */
   oneKindOfStore: 11,
+  /** Locks, properties, scratch files and saves by renaming (`webdav/`). */
+  webdav: 11,
   /** A full index of denials counts a further one in a wider form (`folders/bucket-policies.ts`). */
   widenedDenials: 11,
 } as const satisfies Readonly<Record<string, number>>;

@@ -432,7 +432,7 @@ export type RefusalCode =
   | StoredRefusalCode
   | Extract<ErrorCode, "replicas-out-of-range" | "unauthenticated">
   | Extract<ErrorCode, "forbidden" | "no-quorum" | "invalid-name">
-  | Extract<ErrorCode, "not-enough-space">
+  | Extract<ErrorCode, "not-enough-space" | "locked">
   | Extract<ErrorCode, "node-busy" | "node-not-found" | "already-a-member" | "last-voter">
   | "file-exists" // an add-only deposit found its name in use
   | "bucket-full" // the write would exceed its bucket's quota
@@ -596,6 +596,10 @@ export interface FileAttributes {
   readonly retention?: Retention | undefined;
   /** Legal hold: the version cannot be destroyed while this is set. */
   readonly isHeld?: boolean | undefined;
+  /** What WebDAV programs have stored with `PROPPATCH`: each element's XML, by `{namespace}name`. */
+  readonly davProperties?: Readonly<Record<string, string>> | undefined;
+  /** Only `decide` sets it; see `webdav/scratch-files.ts`. */
+  readonly isScratch?: boolean | undefined;
 }
 
 export interface Retention {

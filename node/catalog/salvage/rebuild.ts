@@ -68,6 +68,7 @@ const steps: Readonly<Record<TableName, AddRow | undefined>> = {
   group: addGroup,
   keptPeriods: copy,
   folderMove: copy,
+  davLocks: undefined,
   deletedBucket: copy,
   lastReport: copy,
   client: addClient,

@@ -54,6 +54,12 @@ export function decodeFolderEntries(value: Uint8Array): InitialCount[] {
   });
 }
 
+/** Undefined if the folder is too deep to have a row. */
+export function hasCurrentFiles(view: CatalogView, clientId: ClientId, folder: string): boolean | undefined {
+  if (view.get(folderEntriesKey(clientId, folder)) !== undefined) return true;
+  return folder.split("/").length > maxDepth + 1 ? undefined : false;
+}
+
 /**
  * The ranges of file keys in `folder` that have none of its own files, and at least `minFolders` subfolders. They are
  * in ascending order, and no subfolder is partly in one.

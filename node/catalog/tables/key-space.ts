@@ -48,6 +48,7 @@
  *   3A depth:1 clientId:16 prefix:UTF-8 nothing                        the same folders, each next to its siblings
  *   3B clientId:16 bucket:UTF-8         its folders' rows              a deleted bucket with a trash, from level 11
  *   3C clientId:16 prefix:UTF-8         nothing                        a folder with an unconfirmed opt-out, from level 9
+ *   3D clientId:16 name:UTF-8           tokens, holders, expiries      a name with WebDAV locks, from level 11
  *   3E clientId:16 prefix:UTF-8         new name, key, last name       a folder that is being moved, from level 11
  *   40 node:ASCII 00 blobId:16          blob info, task                a replica that its node must create or delete
  *   44 blobId:16                        info, file, present holders    a blob that belongs to a file
@@ -122,6 +123,7 @@ export const table = {
   subfolder: 0x3a,
   deletedBucket: 0x3b,
   unconfirmedOptOut: 0x3c,
+  davLocks: 0x3d,
   folderMove: 0x3e,
   task: 0x40,
   blob: 0x44,

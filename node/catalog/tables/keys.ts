@@ -221,6 +221,15 @@ export function folderMoveRange(clientId: ClientId | undefined): KeyRange {
   return prefixRange(clientId === undefined ? Buffer.of(table.folderMove) : uuidKey(table.folderMove, clientId));
 }
 
+export function davLocksKey(clientId: ClientId, name: string): Uint8Array {
+  return textKey(table.davLocks, clientId, name);
+}
+
+/** The locks of the names with a prefix, or of all clients. */
+export function davLocksRange(clientId?: ClientId, prefix = ""): KeyRange {
+  return prefixRange(clientId === undefined ? Buffer.of(table.davLocks) : textKey(table.davLocks, clientId, prefix));
+}
+
 export const unconfirmedOptOutRange: KeyRange = prefixRange(Buffer.of(table.unconfirmedOptOut));
 
 export function deletedBucketKey(clientId: ClientId, bucket: string): Uint8Array {

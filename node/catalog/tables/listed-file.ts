@@ -67,6 +67,7 @@ const findAttribute = (name: keyof FileAttributes, cursor: RowCursor): boolean =
 const shownAttributes = [...recordAttributes, "retention", "isHeld"] as const;
 const hasRecordAttributes = (cursor: RowCursor): boolean =>
   fileExtras.find("attributes", cursor) && fileAttributes.hasAny(shownAttributes, cursor);
+const hasDavProperties = (cursor: RowCursor): boolean => findAttribute("davProperties", cursor);
 const readS3Tag = (cursor: RowCursor): ByteSlice | undefined =>
   findAttribute("s3Tag", cursor) ? cursor.rawText() : undefined;
 const readAlgorithm = (cursor: RowCursor): Checksum["algorithm"] | undefined =>
@@ -247,6 +248,11 @@ export class ListedFile implements FileRecord {
   /** Whether the file has any of the `shownAttributes`. */
   get hasRecordAttributes(): boolean {
     return this.#optional(hasRecordAttributes) ?? false;
+  }
+
+  /** `attributes.davProperties`. */
+  get davProperties(): FileAttributes["davProperties"] {
+    return this.#optional(hasDavProperties) === true ? this.attributes?.davProperties : undefined;
   }
 
   /** `attributes.s3Tag`. */

@@ -17,6 +17,7 @@ import type { Draft } from "../tables/draft.ts";
 import { readNoncurrentNull } from "../tables/read-rows.ts";
 import type { FileRules } from "../tables/rules.ts";
 import { expiryKey, markersKey } from "../tables/version-keys.ts";
+import { isCompanion, skipsTrash } from "../webdav/scratch-files.ts";
 import { periodOf } from "./expiry.ts";
 import {
   encodeEvent,
@@ -93,7 +94,8 @@ export function asNoncurrent(
 ): FileRecord | undefined {
   const { rules, time } = change;
   const s3Version = s3VersionOnceNoncurrent(change, current);
-  const isKept = historyPeriodMs(rules, { s3Version }) > 0 && mayHaveBytes(current);
+  const isWanted = change.mustKeep || s3Version !== undefined || !skipsTrash(current, how);
+  const isKept = isWanted && historyPeriodMs(rules, { s3Version }) > 0 && mayHaveBytes(current);
   // A locked version is kept even without replicas, because a disk that has its bytes may still come back.
   if (!isKept && !isLocked(current, expiryTime(time))) return undefined;
   return {
@@ -220,6 +222,8 @@ export function addDeleteMarker(
   const s3Version = rules.s3Versions && (addsOwnId(change) ? "own" : "null");
   // Without S3 versioning, a move needs no marker: its move event is enough.
   if (s3Version === undefined && (movedTo !== undefined || historyPeriodMs(rules, {}) === 0)) return undefined;
+  // A revert would report the companion as lost.
+  if (s3Version === undefined && !change.mustKeep && isCompanion(ended)) return undefined;
   const namedAt = inheritedNamedAt(draft, change) ?? (ended && namedAtOf(ended));
   if (s3Version === "null") displaceNullVersion(draft, change);
   const ref = { type: "marker", position: version(change.index) } as const;

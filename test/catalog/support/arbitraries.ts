@@ -140,6 +140,7 @@ export const anyClient: fc.Arbitrary<ClientRecord> = withOptional<
   },
 );
 
+const anyLockTokens: fc.Arbitrary<readonly string[]> = fc.array(anyBlobId, { maxLength: 2 });
 const anyMode = fc.constantFrom(...retentionModes);
 const anyStringMap = fc.dictionary(anyText, anyText, { maxKeys: 4, noNullPrototype: true });
 export const anyAttributes: fc.Arbitrary<FileAttributes> = withOptional<object, FileAttributes>(
@@ -154,6 +155,8 @@ export const anyAttributes: fc.Arbitrary<FileAttributes> = withOptional<object, 
     partSizes: fc.array(fc.nat(3), { maxLength: 9 }),
     partChecksums: anyText,
     uploadId: anyText,
+    davProperties: anyStringMap,
+    isScratch: fc.boolean(),
     cacheControl: anyText,
     contentDisposition: anyText,
     contentEncoding: anyText,
@@ -571,6 +574,27 @@ const commandsFromLevel4: readonly fc.Arbitrary<Command>[] = [
     since: anyInteger.map(logIndex),
     after: fc.option(anyName, { nil: undefined }),
   }),
+  record({
+    type: fc.constant("lock-name" as const),
+    clientId: anyClientId,
+    name: anyName,
+    at: anyInteger,
+    lock: record({
+      token: anyBlobId,
+      holder: anyClientId,
+      isExclusive: fc.boolean(),
+      isDeep: fc.boolean(),
+      owner: anyText,
+      expiresAt: anyInteger,
+    }),
+  }),
+  record({
+    type: fc.constant("unlock-name" as const),
+    clientId: anyClientId,
+    name: anyName,
+    at: anyInteger,
+    tokens: anyLockTokens,
+  }),
   record({ type: fc.constant("forget-periods" as const), clientId: anyClientId, periods: fc.array(anyKeptPeriod) }),
   record({
     type: fc.constant("use-invitation" as const),
@@ -865,6 +889,7 @@ export const anyCommand: fc.Arbitrary<Command> = fc.oneof(
       dates: record({ createdAt: anyInteger, modifiedAt: anyInteger }),
       savedCopy: anySavedCopy,
       isAnonymous: fc.constant(true as const),
+      lockTokens: anyLockTokens,
       imported: anyImported,
       completes: record({ name: anyName, partsBytes: anyInteger }),
       expiryAt: anyInteger,
@@ -894,6 +919,7 @@ export const anyCommand: fc.Arbitrary<Command> = fc.oneof(
       request: anyRequest,
       isByRule: fc.constant(true as const),
       resetsCount: anyTrue,
+      lockTokens: anyLockTokens,
       replaces: anyBlobId,
       countsAs: fc.constant("replaced" as const),
       seen: anyInteger.map(logIndex),
@@ -929,6 +955,7 @@ export const anyCommand: fc.Arbitrary<Command> = fc.oneof(
       newer: fc.array(anyEntry, { maxLength: 3 }),
       imported: anyImported,
       isAnonymous: fc.constant(true as const),
+      lockTokens: anyLockTokens,
       expiryAt: anyInteger,
       blobId: anyBlobId,
       bypassesGovernance: fc.constant(true as const),

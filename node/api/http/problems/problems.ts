@@ -78,6 +78,21 @@ export const problems: Readonly<Record<ProblemCode, Problem>> = {
     "The bucket is not empty",
     "Delete its files and S3 versions, and abort its unfinished S3 uploads. Files in the trash do not count.",
   ),
+  "folder-not-found": permanent(
+    409,
+    "The folder does not exist",
+    "WebDAV stores a file or folder only in a folder that exists. Create that first, with MKCOL.",
+  ),
+  locked: permanent(
+    423,
+    "Another program has locked this file or folder",
+    "Close the file in that program, or wait until its WebDAV lock expires. A lock lasts at most an hour unless it is renewed.",
+  ),
+  "lock-not-found": permanent(
+    409,
+    "There is no such lock",
+    "The WebDAV lock has expired or was released. Nothing is left to do.",
+  ),
   "client-not-found": permanent(404, "There is no such client", "Operators can list the clients with GET /v1/clients."),
   "remote-unknown": permanent(404, "There is no such remote", "GET /v1/remotes lists the names of the remotes."),
   // Not 5xx, which clients would retry on every node.

@@ -1,0 +1,47 @@
+/**
+ * Keeps a document's history whole when a program saves it by renaming. Word, for example, does this:
+ *
+ *   PUT ~WRD1.tmp    MOVE plan.docx to ~WRL2.tmp    MOVE ~WRD1.tmp to plan.docx    DELETE ~WRL2.tmp
+ *
+ * A file takes its history along when it is moved, so each save would put the whole history into the trash as
+ * `~WRL2.tmp`. Instead, the deletion takes back the first move: the old content becomes a replaced version of
+ * `plan.docx`, as after a plain upload. Programs choose all sorts of temporary names, so only the steps identify a save.
+ */
+
+import { rulesOfClient } from "../folders/read-folders.ts";
+import { originOf } from "../model/record-updates.ts";
+import type { ClientRecord, FileRecord } from "../model/types.ts";
+import type { Draft } from "../tables/draft.ts";
+import { readFile } from "../tables/read-rows.ts";
+import { historyPeriodMs, readEvent } from "../versions/history-entries.ts";
+import { asNoncurrent, changeEvent, type NameChange, retireVersion } from "../versions/write-history.ts";
+import { parentOf } from "./dav-locks.ts";
+
+/** From the first move to the deletion. */
+const maxSaveMs = 60_000;
+
+/** Deletes `backup` as the last step of a save. Returns false, and changes nothing, if the deletion is no such step. */
+export function finishSave(
+  draft: Draft,
+  deletion: NameChange & { readonly client: ClientRecord | undefined },
+  backup: FileRecord,
+): boolean {
+  if (backup.movedFrom === undefined) return false;
+  const { clientId, client, time } = deletion;
+  const { name, position } = backup.movedFrom;
+  const move = readEvent(draft, clientId, name, { type: "moved", position });
+  const saved = readFile(draft, clientId, name);
+  if (move?.type !== "moved" || saved === undefined || time.at - move.at > maxSaveMs) return false;
+  // macOS puts the old content into a new folder, such as `plan.txt.sb-1a2b/`.
+  if (parentOf(backup.name) !== parentOf(name) && !backup.name.startsWith(`${name}.sb-`)) return false;
+  const rules = rulesOfClient(draft, client, name);
+  const hasS3Versions = (rules.s3Versions ?? deletion.rules.s3Versions) !== undefined;
+  if (hasS3Versions || historyPeriodMs(rules, {}) < historyPeriodMs(deletion.rules, {})) return false;
+  const { since, namedAt, movedFrom, author } = move;
+  const origin = { version: position, at: since };
+  const beforeMove = { ...backup, name, origin, modifiedAt: since, namedAt, movedFrom, author };
+  const replacement = { ...deletion, name, rules, time: { at: originOf(saved).at } };
+  changeEvent(draft, move, undefined);
+  retireVersion(draft, replacement, backup, asNoncurrent(replacement, beforeMove, "replaced"));
+  return true;
+}
