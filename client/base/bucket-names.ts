@@ -39,3 +39,6 @@ export function suggestPublicName(folder: string): string {
     .slice(0, 63)
     .replaceAll(/^[-.]+|(?<![-.])[-.]+$/g, "");
 }
+
+/** The trash of a bucket that a person creates. */
+export const defaultTrashDays = 30;

@@ -8,6 +8,7 @@ import type { ByteSlice } from "../catalog/codec/row-cursor.ts";
 const digits = Buffer.from("0123456789abcdef", "latin1");
 const codeOf = (character: string): number => character.charCodeAt(0);
 const [zero, colon, point, zulu] = [codeOf("0"), codeOf(":"), codeOf("."), codeOf("Z")];
+const gmt = Buffer.from(" GMT");
 const dayMs = 86_400_000;
 
 /** How a format escapes strings. */
@@ -30,6 +31,7 @@ export class DocumentWriter {
   #end = 0;
   /** Caches the last formatted date, because adjacent files often share a day. */
   #day = { number: Number.NaN, text: Buffer.alloc(0) };
+  #httpDay = this.#day;
 
   constructor(capacityBytes: number, escaping: Escaping) {
     this.#escaping = escaping;
@@ -74,9 +76,8 @@ export class DocumentWriter {
   }
 
   /** Writes a string, given as UTF-8 bytes, and escapes it if necessary. */
-  text({ bytes, from, to }: ByteSlice): void {
+  text({ bytes, from, to }: ByteSlice, { mustEscape, escape }: Escaping = this.#escaping): void {
     this.#ensureCapacity(to - from);
-    const { mustEscape, escape } = this.#escaping;
     const target = this.#bytes;
     let end = this.#end;
     for (let index = from; index < to; index += 1) {
@@ -94,17 +95,32 @@ export class DocumentWriter {
       this.#day = { number: day, text: Buffer.from(new Date(day * dayMs).toISOString().slice(0, -13), "latin1") };
     this.raw(this.#day.text);
     const ms = (wallMs - day * dayMs) | 0;
+    this.#ensureCapacity(13);
+    this.#timeOfDay(ms);
+    this.#bytes[this.#end++] = point;
+    this.#digits(ms % 1000, 3);
+    this.#bytes[this.#end++] = zulu;
+  }
+
+  /** Like `time`, in the format of HTTP: `Sun, 06 Nov 1994 08:49:37 GMT`. */
+  httpDate(wallMs: number): void {
+    const day = Math.floor(wallMs / dayMs);
+    if (day !== this.#httpDay.number)
+      this.#httpDay = { number: day, text: Buffer.from(new Date(day * dayMs).toUTCString().slice(0, -12), "latin1") };
+    this.raw(this.#httpDay.text);
+    this.#ensureCapacity(8);
+    this.#timeOfDay(wallMs - day * dayMs);
+    this.raw(gmt);
+  }
+
+  #timeOfDay(ms: number): void {
     const second = (ms / 1000) | 0;
     const minute = (second / 60) | 0;
-    this.#ensureCapacity(13);
     this.#digits((minute / 60) | 0, 2);
     this.#bytes[this.#end++] = colon;
     this.#digits(minute % 60, 2);
     this.#bytes[this.#end++] = colon;
     this.#digits(second % 60, 2);
-    this.#bytes[this.#end++] = point;
-    this.#digits(ms % 1000, 3);
-    this.#bytes[this.#end++] = zulu;
   }
 
   #digits(value: number, length: number): void {

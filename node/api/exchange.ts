@@ -85,8 +85,8 @@ export interface Failure {
 /** A request's part of a `RequestQueue`. */
 interface HeldSlot {
   readonly queue: {
-    tryAcquire(owner: Owner, response: ApiResponse): boolean;
-    acquire(owner: Owner, response: ApiResponse): Promise<void>;
+    tryAcquire(owner: Owner, response: ApiResponse, size: number): boolean;
+    acquire(owner: Owner, response: ApiResponse, size: number): Promise<void>;
   };
   readonly pool: FairSharePool;
   readonly owner: Owner;

@@ -76,6 +76,7 @@ import { SpaceLedger } from "./placement/space-ledger.ts";
 import { reserveFor } from "./placement/undo-reserve.ts";
 import { BlobCache, withBlobCache } from "./read/blob-cache.ts";
 import { list } from "./read/list.ts";
+import { findFile, hasFolder } from "./read/look-up.ts";
 import { retrieve, withTrafficTracking } from "./read/retrieve.ts";
 import { usage } from "./read/usage.ts";
 import { backupStatus } from "./remotes/backup-status.ts";
@@ -89,10 +90,12 @@ import { SharedBarrier } from "./request/shared-barrier.ts";
 import { ClusterRequests } from "./request-log/cluster-requests.ts";
 import type { RunningService } from "./service.ts";
 import { spaceOperations } from "./space/operations.ts";
+import { spaceLeft } from "./space/space-left.ts";
 import type { RemoveRequest } from "./types.ts";
 import { LocalUploads, type LocalUploadsOptions } from "./uploads/local-uploads.ts";
 import { UploadRouter } from "./uploads/upload-router.ts";
 import { versionOperations } from "./versions/operations.ts";
+import { DavLocks } from "./webdav/dav-locks.ts";
 
 export function createService(node: NotifierOptions): RunningService {
   const { clients, replication, gossip } = node;
@@ -181,6 +184,7 @@ export function createService(node: NotifierOptions): RunningService {
   const rules = ruleOperations(folders);
   const folderLinks = folderLinkOperations({ ...options, signers, chosenSecrets, ticks });
   const moves = new FolderMoves({ ...folders, ...batches, rules, folderLinks });
+  const davLocks = new DavLocks(options);
   return {
     ...fileOperations,
     ...clusterOperations({ ...options, riskCounter }, localReplicas),
@@ -209,6 +213,7 @@ export function createService(node: NotifierOptions): RunningService {
     publications: publicationOperations(folders, barrier),
     buckets: bucketOperations(folders, barrier),
     space: spaceOperations(options),
+    spaceLeft: (grant, folder) => spaceLeft(options, ledger, grant, folder),
     bucketTotals: (grant, bucket) => bucketTotalsFor(replication.catalog, grant, bucket),
     allBucketUsage: (request) => allBucketUsage(replication.catalog, request),
     multipart: multipartOperations({ ...folders, follower }),
@@ -218,12 +223,15 @@ export function createService(node: NotifierOptions): RunningService {
     uploads,
     rules,
     moves,
+    davLocks,
     remotes: remoteOperations({ ...options, backupMemory }),
     webhooks: webhookOperations(options),
     notifications: notifier,
     versions: versionOperations({ ...coordinator, ticks, deposit: runDeposit }),
     retrieve: async (grant, name) => withTrafficTracking(clients, retrieve(coordinator, grant, name)),
     record: async (grant, name, purpose) => readRecord(options.replication.catalog, grant, name, purpose),
+    findFile: (grant, name) => findFile(replication.catalog, grant, name),
+    hasFolder: (grant, folder) => hasFolder(replication.catalog, grant, folder),
     planEdit: (request) => planEdit(options, ledger, request),
     list: (request) => clients.track(() => list(options.replication.catalog, ticks, request)),
     usage: (request) => usage({ replication, throttle: urgentThrottle }, request),
@@ -253,6 +261,7 @@ export function createService(node: NotifierOptions): RunningService {
         else fetched.refreshLocal().catch(asExpectedError).catch(node.onFatal);
         notifier.look(status(), deliveries).catch(asExpectedError).catch(node.onFatal);
         moves.finishAbandoned(closing.signal).catch(asExpectedError).catch(node.onFatal);
+        davLocks.sweep(closing.signal).catch(asExpectedError).catch(node.onFatal);
       };
       void watchProblems(node.clock, look, closing.signal);
       startResealing(options, closing.signal);

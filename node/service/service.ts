@@ -43,6 +43,7 @@ import type { DepositRequest, EditRequest, FileOperations } from "./request/file
 import type { Grant, Proof } from "./request/grant.ts";
 import type { ClusterRequests } from "./request-log/cluster-requests.ts";
 import type { SpaceOperations } from "./space/operations.ts";
+import type { SpaceLeft } from "./space/space-left.ts";
 import type {
   ClusterEvent,
   ClusterStatus,
@@ -56,6 +57,7 @@ import type {
 } from "./types.ts";
 import type { UploadRouter } from "./uploads/upload-router.ts";
 import type { VersionOperations } from "./versions/operations.ts";
+import type { DavLocks } from "./webdav/dav-locks.ts";
 
 /**
  * Operations throw `DepositoError`s whose codes are the API's error slugs.
@@ -114,12 +116,14 @@ export interface Service extends FileOperations, KeyOperations, BatchOperations,
   readonly buckets: BucketOperations;
   readonly multipart: MultipartOperations;
   readonly space: SpaceOperations;
+  spaceLeft(grant: Grant, folder: string): SpaceLeft;
   /** The stored totals of a bucket, or undefined: see `bucketTotalsFor`. */
   bucketTotals(grant: Grant, bucket: string): BucketTotals | undefined;
   /** The buckets of one client or of all, whatever the caller's rights. */
   allBucketUsage(request: BucketUsageRequest): Promise<readonly BucketUsage[]>;
   readonly rules: RuleOperations;
   readonly moves: Pick<FolderMoves, keyof FolderMoves>;
+  readonly davLocks: Pick<DavLocks, keyof DavLocks>;
   readonly remotes: RemoteOperations;
   readonly webhooks: WebhookOperations;
   readonly notifications: NotificationOperations;
@@ -127,6 +131,9 @@ export interface Service extends FileOperations, KeyOperations, BatchOperations,
   retrieve(grant: Grant, name: FileName): Promise<Retrieval>;
   /** See `requireLookup` for `purpose`. */
   record(grant: Grant, name: FileName, purpose?: Action): Promise<FileRecord>;
+  /** See `read/look-up.ts` for both. */
+  findFile(grant: Grant, name: FileName): FileRecord | undefined;
+  hasFolder(grant: Grant, folder: string): Promise<boolean>;
   /** A dry run of `edit`: returns its effect or throws its refusal, and changes nothing. */
   planEdit(request: EditRequest): Promise<EditPlan>;
   /** @throws {DepositoError} `upload-aborted` if the client disconnects. */

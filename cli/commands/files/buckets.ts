@@ -1,6 +1,7 @@
 /** `deposito mb`, `rb` and `bucket`: create, delete and configure buckets, the top-level folders that S3 lists. */
 
 import { type Command, Option } from "commander";
+import { defaultTrashDays } from "../../../client/base/bucket-names.ts";
 import { ageText } from "../../../client/display/format.ts";
 import { shellQuote } from "../../../client/display/shell-quote.ts";
 import { sizeText } from "../../../client/display/sizes.ts";
@@ -26,7 +27,6 @@ interface SetOptions extends CommonOptions {
   readonly quota?: number | "none";
 }
 
-const defaultTrashDays = 30;
 const maxDays = 36_500;
 
 export function addMb(program: Command): void {

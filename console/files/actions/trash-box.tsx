@@ -1,5 +1,6 @@
 /** The box that decides whether new top-level folders, or the destination of a merge, get a trash. */
 
+import { defaultTrashDays } from "../../../client/base/bucket-names.ts";
 import { ruleFor, withArrivingRules } from "../../../client/display/folder-rules.ts";
 import { escapeUnprintable } from "../../../client/display/invisible-characters.ts";
 import { rulesAround, topsOf } from "../../../client/operations/lists.ts";
@@ -10,7 +11,7 @@ import { may } from "../../state/access/own-key.ts";
 import type { Rename } from "../../state/files/batch.ts";
 import { isBaseName, topFoldersOf } from "../../state/files/names.ts";
 import { newTopFolders } from "../../state/files/top-folders.ts";
-import { defaultTrashDays, getsTrash, type TrashChoice, trashDaysFor } from "../../state/files/trash-period.ts";
+import { getsTrash, type TrashChoice, trashDaysFor } from "../../state/files/trash-period.ts";
 import { client } from "../../state/session.ts";
 import { text } from "../../text/text.ts";
 

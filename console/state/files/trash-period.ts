@@ -1,12 +1,12 @@
 /** Decides when and where the console turns on a trash, which is a rule that keeps deleted and replaced files. */
 
+import { defaultTrashDays } from "../../../client/base/bucket-names.ts";
 import { ruleFor } from "../../../client/display/folder-rules.ts";
 import type { DepositoClient, FolderRulesJson } from "../../../client/index.ts";
 import { rulesAround } from "../../../client/operations/lists.ts";
 import { maxDays } from "../rules/settings.ts";
 import { parentOf } from "./names.ts";
 
-export const defaultTrashDays = 30;
 const dayMs = 86_400_000;
 
 /** The trash checkbox for a new folder. Undefined if the user has not touched the checkbox, or was not shown one. */

@@ -184,16 +184,25 @@ export function releaseSlots(response: ApiResponse): void {
  * @throws {DepositoError} as `RequestQueue.acquire`, and `CredentialGuard.confirm` after a wait
  */
 export async function continueAsLong(response: ApiResponse): Promise<void> {
+  await exchangeForLong(response);
+}
+
+/** Like `continueAsLong`, but returns undefined if there is no wait. Reserved memory is exchanged too. */
+export function exchangeForLong(response: ApiResponse): Promise<void> | undefined {
   const { slots = [], access } = response.locals;
-  const [slot] = slots;
+  const owner = slots[0]?.owner;
   // An operator's request keeps the slot of its address.
-  if (slot === undefined || typeof slot.owner === "string" || isLong(slot.owner)) return;
-  const { queue, pool, owner } = slot;
-  slots.shift();
-  pool.release(owner);
-  if (queue.tryAcquire(asLong(owner), response)) return;
-  await queue.acquire(asLong(owner), response);
-  await access?.confirm();
+  if (owner === undefined || typeof owner === "string" || isLong(owner)) return undefined;
+  const held = [...slots];
+  releaseSlots(response);
+  let wait: Promise<void> | undefined;
+  for (const { queue, owner: short, size } of held) {
+    const long = typeof short === "string" ? short : asLong(short);
+    if (wait === undefined && queue.tryAcquire(long, response, size)) continue;
+    wait =
+      wait === undefined ? queue.acquire(long, response, size) : wait.then(() => queue.acquire(long, response, size));
+  }
+  return wait?.then(() => access?.confirm());
 }
 
 /** Whether the request's body makes it a long transfer. */

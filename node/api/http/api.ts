@@ -20,6 +20,7 @@ import { httpProtocol } from "./http-protocol.ts";
 import { mountRoutes } from "./mount-routes.ts";
 import { ProblemHandler } from "./problems/problem-handler.ts";
 import type { Route } from "./route.ts";
+import { webdavRoutes } from "./webdav/routes.ts";
 
 export interface Api {
   readonly app: Express;
@@ -47,9 +48,12 @@ export function createApi(options: ApiOptions & PageOptions): Api {
   const sessions = options.sessions ?? localSessionTokens();
   const authenticator = new Authenticator({ ...options, sessions });
   const shared = { httpMetrics, sessions, cursors: options.cursors ?? localSealedCursors() };
-  const routes = apiRoutes({ ...options, ...shared, largeRequests: admission.largeRequests }, streams, authenticator);
+  const routeOptions = { ...options, ...shared, largeRequests: admission.largeRequests };
+  const routes = apiRoutes(routeOptions, streams, authenticator);
+  // Express tries each path in turn. WebDAV's two come first, so that its requests do not pass a hundred others.
+  const mounted = [...webdavRoutes(routeOptions), ...routes];
   const access = new ClientAccess({ ...options, admission });
-  const app = mountRoutes(routes, { ...options, authenticator, access, problems, throttle: admission.transfers });
+  const app = mountRoutes(mounted, { ...options, authenticator, access, problems, throttle: admission.transfers });
   const noRoute = () => new DepositoError("no-such-route", "there is no such route");
   const protocol = httpProtocol({ ...options, app, authenticator, problems, noRoute, s3Ports: options });
   const server = createApiServer({

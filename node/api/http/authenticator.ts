@@ -201,10 +201,11 @@ export class Authenticator {
   /** Logs a failure, counts it against its address, sets `WWW-Authenticate`, and returns the error to throw. */
   async #handleFailure(error: unknown, request: Request, response: Response, rule: AuthRule): Promise<unknown> {
     if (!hasCode(error, "unauthenticated")) return error;
-    // A browser asks without credentials first, which is no sign-in.
-    if (request.headers.authorization !== undefined)
+    // Browsers and file managers ask without credentials first, and Windows does so for most requests. That is no guess.
+    if (request.headers.authorization !== undefined) {
       this.#failedSignIns.log(request, claimedIdOf(request), error.message);
-    await this.#failures.count(request, response);
+      await this.#failures.count(request, response);
+    }
     const isScript = "x-requested-with" in request.headers;
     response.setHeader(
       "WWW-Authenticate",

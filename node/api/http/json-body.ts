@@ -39,8 +39,7 @@ export async function readJson<T>(exchange: Exchange, schema: z.ZodType<T>, opti
   if (!request.is(["application/json", "application/merge-patch+json"])) {
     throw new DepositoError("unsupported-media-type", "the body must be sent as Content-Type: application/json");
   }
-  refuseContentCoding(exchange);
-  return validate(schema, parse(await readWithDeadline(exchange, options)));
+  return validate(schema, parse(await readDocument(exchange, "JSON", options)));
 }
 
 /** Refuses a `Content-Encoding`, because bodies are never decoded. @throws {DepositoError} `unsupported-media-type` */
@@ -50,24 +49,27 @@ export function refuseContentCoding({ request }: Exchange): void {
   throw new DepositoError("unsupported-media-type", "Content-Encoding is not supported: send the bytes as they are");
 }
 
-async function readWithDeadline(
+/** Reads a whole body within its limits. @throws {DepositoError} as `readJson` */
+export async function readDocument(
   exchange: Exchange,
+  format: "JSON" | "XML",
   { uploadIdleMs: idleMs, maxBytes = defaultMaxBytes }: JsonBodyOptions,
 ): Promise<Buffer> {
+  refuseContentCoding(exchange);
   const timeout = Promise.withResolvers<never>();
   const cancel = exchange.clock.after(idleMs, () =>
-    timeout.reject(new DepositoError("upload-timeout", `the JSON body did not arrive within ${idleMs} ms`)),
+    timeout.reject(new DepositoError("upload-timeout", `the ${format} body did not arrive within ${idleMs} ms`)),
   );
   try {
-    return await Promise.race([readAll(exchange, idleMs, maxBytes), timeout.promise]);
+    return await Promise.race([readAll(exchange, format, idleMs, maxBytes), timeout.promise]);
   } finally {
     cancel();
   }
 }
 
-async function readAll(exchange: Exchange, idleMs: number, maxBytes: number): Promise<Buffer> {
+async function readAll(exchange: Exchange, format: string, idleMs: number, maxBytes: number): Promise<Buffer> {
   const tooLarge = (): DepositoError =>
-    new DepositoError("invalid-body", `the JSON body must not exceed ${maxBytes} bytes`);
+    new DepositoError("invalid-body", `the ${format} body must not exceed ${maxBytes} bytes`);
   const { headers } = exchange.request;
   if (Number(headers["content-length"] ?? 0) > maxBytes) throw tooLarge();
   const body = documentBody(exchange, idleMs, { maxBytes, tooLarge }, declaredDigests(headers));

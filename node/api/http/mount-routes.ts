@@ -18,7 +18,7 @@ import { hasBody, skipBody } from "../transfer/unused-body.ts";
 import type { Authenticator } from "./authenticator.ts";
 import { requireGuestRoute } from "./guests.ts";
 import type { ProblemHandler } from "./problems/problem-handler.ts";
-import { isChange, type Route, refusesConditions } from "./route.ts";
+import { type HttpMethod, isChange, type Route, refusesConditions } from "./route.ts";
 import { noQuery, readQuery } from "./validation.ts";
 
 /** The dependencies of the mounted routes. */
@@ -41,7 +41,8 @@ export function mountRoutes(routes: readonly Route[], options: MountOptions): ex
       return { request, response, target: requestTarget(request.url), clock, throttle };
     };
     for (const route of pathRoutes) {
-      mount[route.method]((request: express.Request, response: ApiResponse) =>
+      // Express has a function for each method that Node knows, but its types lack some of WebDAV's.
+      mount[route.method as HttpMethod]((request: express.Request, response: ApiResponse) =>
         handle(route, options, exchangeOf(request, response)),
       );
     }

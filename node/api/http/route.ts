@@ -28,10 +28,14 @@ export interface RouteDoc {
   readonly problems?: readonly ProblemCode[];
 }
 
+/** The methods that OpenAPI knows. */
+export type HttpMethod = "get" | "head" | "put" | "patch" | "post" | "delete" | "options";
+type WebdavMethod = "propfind" | "proppatch" | "mkcol" | "copy" | "move" | "lock" | "unlock";
+
 export interface RouteBase {
   /** The OpenAPI `operationId`. Code generators and the anchors of `/docs` use it, so a released id must never change. */
   readonly id: string;
-  readonly method: "get" | "head" | "put" | "patch" | "post" | "delete" | "options";
+  readonly method: HttpMethod | WebdavMethod;
   /** The path in OpenAPI syntax. `{parameter}` matches one segment; a trailing `{name}` matches the rest, undecoded. */
   readonly path: string;
   /**
@@ -79,7 +83,7 @@ export function refusesConditions(route: Route): boolean {
 }
 
 export function isChange({ method }: Route): boolean {
-  return method !== "get" && method !== "head" && method !== "options";
+  return method !== "get" && method !== "head" && method !== "options" && method !== "propfind";
 }
 
 /** The API's options, with what all routes share. */

@@ -16,7 +16,7 @@ import {
 } from "../exchange.ts";
 import type { AuditLog } from "./audit-log.ts";
 
-const readMethods = /^(?:GET|HEAD|OPTIONS)$/;
+const readMethods = /^(?:GET|HEAD|OPTIONS|PROPFIND)$/;
 /** Refusals because of the sender's identity or request rate. */
 const deniedStatuses: readonly number[] = [401, 403, 429];
 /** The only read that reveals the file names of all clients. */

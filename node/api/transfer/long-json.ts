@@ -103,32 +103,47 @@ export function sendLongJson(
   headers: OutgoingHttpHeaders,
   sendWhole: (body: Buffer) => void,
 ): Promise<void> {
-  return sendByLength(exchange, document, sendWhole, (chunks) => stream(exchange, chunks, headers));
+  return sendByLength(jsonChunks(exchange.clock, document), sendWhole, (chunks) =>
+    stream(exchange, chunks, 200, headers),
+  );
 }
 
 /** Like `sendLongJson`, but compresses the body if the client accepts that. Never use it for secrets (BREACH attack). */
 export function sendCompressedLongJson(exchange: Exchange, document: unknown): Promise<void> {
-  const sendWhole = (body: Buffer) => sendCompressed(exchange, { status: 200, headers: jsonHeaders, body });
-  return sendByLength(exchange, document, sendWhole, (chunks) => {
+  return sendCompressedChunks(exchange, jsonChunks(exchange.clock, document), 200, jsonHeaders);
+}
+
+/** Like `sendCompressedLongJson`, for a document of any format in at least one chunk. */
+export function sendCompressedChunks(
+  exchange: Exchange,
+  document: AsyncGenerator<Buffer, void>,
+  status: number,
+  headers: OutgoingHttpHeaders,
+): Promise<void> {
+  const sendWhole = (body: Buffer) => sendCompressed(exchange, { status, headers, body });
+  return sendByLength(document, sendWhole, (chunks) => {
     varyBy(exchange.response, "Accept-Encoding");
-    if (exchange.request.acceptsEncodings("gzip") === false) return stream(exchange, chunks, jsonHeaders);
+    if (exchange.request.acceptsEncodings("gzip") === false) return stream(exchange, chunks, status, headers);
     // The middleware behind `sendCompressed` would keep a listener for each wait for the client.
     const gzipped = Readable.from(chunks, { objectMode: false }).compose(createGzip({ level: constants.Z_BEST_SPEED }));
-    return stream(exchange, gzipped, { ...jsonHeaders, "Content-Encoding": "gzip" });
+    return stream(exchange, gzipped, status, { ...headers, "Content-Encoding": "gzip" });
   });
 }
 
-function stream(exchange: Exchange, chunks: AsyncIterable<Buffer>, headers: OutgoingHttpHeaders): Promise<void> {
-  return sendChunks(exchange, chunks, { ...securityHeaders, ...headers }, responseIdleMs);
+function stream(
+  exchange: Exchange,
+  chunks: AsyncIterable<Buffer>,
+  status: number,
+  headers: OutgoingHttpHeaders,
+): Promise<void> {
+  return sendChunks(exchange, chunks, { ...securityHeaders, ...headers }, responseIdleMs, status);
 }
 
 async function sendByLength(
-  exchange: Exchange,
-  document: unknown,
+  rest: AsyncGenerator<Buffer, void>,
   sendWhole: (body: Buffer) => void,
   sendStreamed: (chunks: AsyncIterable<Buffer>) => Promise<void>,
 ): Promise<void> {
-  const rest = jsonChunks(exchange.clock, document);
   const first = (await rest.next()).value as Buffer;
   const second = await rest.next();
   if (second.done === true) return sendWhole(first);

@@ -155,7 +155,7 @@ export async function requireReadable(
 }
 
 /**
- * Streams the chunks with status 200 and backpressure. A failure after the first chunk aborts the connection, so that a part
+ * Streams the chunks with backpressure. A failure after the first chunk aborts the connection, so that a part
  * never appears complete.
  */
 export async function sendChunks(
@@ -163,6 +163,7 @@ export async function sendChunks(
   chunks: AsyncIterable<Uint8Array>,
   headers: OutgoingHttpHeaders,
   idleMs: number,
+  status = 200,
 ): Promise<void> {
   const { request, response } = exchange;
   const disconnect = new AbortController();
@@ -170,7 +171,7 @@ export async function sendChunks(
   try {
     for await (const chunk of chunks) {
       if (response.destroyed) return;
-      if (!response.headersSent) startResponse(response, 200, headers);
+      if (!response.headersSent) startResponse(response, status, headers);
       if (request.method === "HEAD") break;
       if (!response.write(chunk)) await waitForClient({ exchange, idleMs }, "drain", disconnect.signal);
     }

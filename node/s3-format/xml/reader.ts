@@ -3,7 +3,7 @@
  * while parsing, and returns a typed object.
  */
 
-import type { SaxesParser } from "saxes";
+import type { SaxesOptions, SaxesParser } from "saxes";
 import { lazyPackage } from "../../base/lazy-package.ts";
 import { S3Error } from "../errors.ts";
 import type { DocumentShape, Parsed, Shape } from "./shape.ts";
@@ -37,26 +37,17 @@ export function parseXml<S extends DocumentShape>(document: string, shape: S): P
 
 /**
  * Creates a reader that takes a document in pieces and fails at the first element that `shape` does not allow.
- * Namespaces are ignored. A DOCTYPE is rejected, so only XML's predefined entities exist.
+ * Namespaces are ignored.
  * @throws {S3Error} `MalformedXML`, `NotImplemented`, or the `code` of a list that has too many items
  */
 export function xmlReader<S extends DocumentShape>(shape: S): XmlReader<Parsed<S>> {
   const open: OpenElement[] = [];
   let result: unknown;
-  let attributeCount = 0;
-  const parser = new (saxes().SaxesParser)();
-  parser.on("error", ({ message }) => refuse(message));
-  parser.on("doctype", () => refuse("a DOCTYPE is not allowed"));
-  parser.on("opentagstart", ({ name: qualified }) => {
+  const parser = limitedXmlParser({}, refuse, ({ name: qualified }) => {
     const name = qualified.slice(qualified.indexOf(":") + 1);
     const parent = open.at(-1);
     if (parent === undefined && name !== shape.root) refuse(`the root element must be ${shape.root}`);
     open.push({ name, shape: parent === undefined ? shape : childShape(parent, name), children: {}, text: "" });
-    attributeCount = 0;
-  });
-  parser.on("attribute", () => {
-    attributeCount += 1;
-    if (attributeCount > maxAttributes) refuse(`an element may have at most ${maxAttributes} attributes`);
   });
   for (const event of ["text", "cdata"] as const)
     parser.on(event, (text) => {
@@ -77,6 +68,30 @@ export function xmlReader<S extends DocumentShape>(shape: S): XmlReader<Parsed<S
       return result as Parsed<S>;
     },
   };
+}
+
+/**
+ * A parser with the limits of every XML request. A DOCTYPE is refused, so only XML's predefined entities exist. The
+ * parser has one listener for each event, so pass the one for `opentagstart` here.
+ */
+export function limitedXmlParser<Options extends SaxesOptions>(
+  options: Options,
+  onInvalid: (reason: string) => never,
+  onTagStart?: (tag: { readonly name: string }) => void,
+): SaxesParser<Options> {
+  let attributeCount = 0;
+  const parser = new (saxes().SaxesParser)(options);
+  parser.on("error", ({ message }) => onInvalid(message));
+  parser.on("doctype", () => onInvalid("a DOCTYPE is not allowed"));
+  parser.on("opentagstart", (tag) => {
+    attributeCount = 0;
+    onTagStart?.(tag);
+  });
+  parser.on("attribute", () => {
+    attributeCount += 1;
+    if (attributeCount > maxAttributes) onInvalid(`an element may have at most ${maxAttributes} attributes`);
+  });
+  return parser;
 }
 
 function childShape(parent: OpenElement, name: string): Shape {

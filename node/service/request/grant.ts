@@ -77,6 +77,7 @@ interface RequestFields {
   readonly provenBy: SecretFingerprint | undefined;
   readonly isAnonymous?: true;
   readonly request?: EventRequest;
+  readonly lockTokens?: readonly string[];
 }
 
 /** Looks up the id in credentials. Undefined if it is unknown, the key has expired, or the client or user is disabled. */
@@ -128,6 +129,8 @@ export class Grant {
    * paced.
    */
   pacer: Pacer | undefined;
+  /** Set for a request through WebDAV, whose writes respect the locks of others. */
+  lockTokens: readonly string[] | undefined;
   #identity: Identity;
   #session: SessionClaims | undefined;
   #includesOthersUploads = false;
@@ -285,14 +288,15 @@ export class Grant {
   }
 
   /**
-   * The fields that a command takes from its request: the secret's fingerprint or the lack of credentials and, if a
-   * webhook may get an event, the request's description.
+   * The fields that a command takes from its request: the secret's fingerprint or the lack of credentials, its lock
+   * tokens and, if a webhook may get an event, the request's description.
    */
   fieldsFor(command: Command): RequestFields {
-    const { provenBy, describeRequest } = this;
+    const { provenBy, describeRequest, lockTokens } = this;
     const { catalog } = this.#identity;
     const isAnonymous = this.anonymous !== undefined && (command.type === "deposit" || command.type === "remove");
-    const sender = isAnonymous ? { provenBy, isAnonymous } : { provenBy };
+    const proof = isAnonymous ? { provenBy, isAnonymous } : { provenBy };
+    const sender = lockTokens !== undefined && isFileCommand(command) ? { ...proof, lockTokens } : proof;
     const isWanted = isFileCommand(command) && hasSubscriptions(catalog, command);
     return isWanted && describeRequest !== undefined ? { ...sender, request: describeRequest() } : sender;
   }

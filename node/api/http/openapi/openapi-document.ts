@@ -5,7 +5,7 @@ import { problemDocument } from "../../../../client/wire.ts";
 import { bodyProblems } from "../json-body.ts";
 import { problemMediaType } from "../problems/problem-document.ts";
 import { type ProblemCode, problems } from "../problems/problems.ts";
-import { type AuthRule, type Route, refusesConditions } from "../route.ts";
+import { type AuthRule, type HttpMethod, type Route, refusesConditions } from "../route.ts";
 
 type Document = ReturnType<OpenApiGeneratorV31["generateDocument"]>;
 
@@ -74,7 +74,7 @@ export function openApiDocument(routes: readonly Route[]): Document {
     const { method, path, auth, doc } = route;
     const codes = [...(doc.problems ?? []), ...impliedProblems(route), ...problemsByAuthRule[auth], ...commonProblems];
     registry.registerPath({
-      method,
+      method: method as HttpMethod,
       path,
       summary: doc.summary,
       tags: sections

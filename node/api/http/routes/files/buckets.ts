@@ -196,7 +196,7 @@ function deleteRoute({ service }: ApiOptions): Route {
  * This API does not show S3's multipart uploads, so its caller cannot have meant to abort one.
  * @throws {DepositoError} `bucket-not-empty`
  */
-async function refuseUnfinishedUploads(service: Service, grant: Grant, folder: FileName): Promise<void> {
+export async function refuseUnfinishedUploads(service: Service, grant: Grant, folder: FileName): Promise<void> {
   if (await service.multipart.hasOpenUpload(grant, folder))
     throw new DepositoError(
       "bucket-not-empty",

@@ -9,8 +9,10 @@ import { type DepositAnswerJson, depositResponse } from "../../../../../client/w
 import { DepositoError } from "../../../../base/errors.ts";
 import type { Sha256 } from "../../../../base/ids.ts";
 import { explicitMediaType } from "../../../../base/media-type.ts";
+import type { FileName } from "../../../../catalog/model/names.ts";
+import type { FileAttributes } from "../../../../catalog/model/types.ts";
 import { tooLarge } from "../../../../service/deposit/body-reader.ts";
-import type { OptimisticGrant } from "../../../../service/types.ts";
+import type { DepositResult, OptimisticGrant } from "../../../../service/types.ts";
 import { type Exchange, fileNameOf, filePath } from "../../../exchange.ts";
 import { parsePreconditions } from "../../../headers/entity-tags.ts";
 import { metadataFromHeaders, metadataHeaderSchemas } from "../../../headers/file-metadata.ts";
@@ -40,17 +42,48 @@ export function depositRoute(options: RouteOptions): Route {
   );
 }
 
-async function deposit(options: RouteOptions, exchange: Exchange, { grant, confirm }: OptimisticGrant): Promise<void> {
-  const { headers } = exchange.request;
+async function deposit(options: RouteOptions, exchange: Exchange, ahead: OptimisticGrant): Promise<void> {
+  const { grant } = ahead;
   const name = fileNameOf(exchange, "/v1/files/");
+  const result = await depositBody(options, exchange, ahead, name);
+  const { record: latest, headers: applied } = await applyWaitPreference(options.service, exchange, result.record);
+  // Another key may have edited the file during the wait.
+  const record = latest.version === result.record.version || grant.mayAlso("get", name) ? latest : result.record;
+  const json: DepositAnswerJson = {
+    ...(grant.isGuest ? guestRecordJson : recordJson)(options.service, record),
+    outcome: result.outcome,
+  };
+  const responseHeaders = { ETag: json.etag, ...applied };
+  if (result.outcome === "created") sendJson(exchange, 201, json, { ...responseHeaders, Location: filePath(name) });
+  else sendJson(exchange, 200, json, responseHeaders);
+}
+
+/** What a protocol knows about an upload beyond its standard headers. */
+interface UploadExtras {
+  /** The size that the body must have, whatever its framing says. */
+  readonly expectedBytes?: number | undefined;
+  readonly attributes?: FileAttributes | undefined;
+}
+
+/** Stores the request's body under `name`. */
+export async function depositBody(
+  options: RouteOptions,
+  exchange: Exchange,
+  { grant, confirm }: OptimisticGrant,
+  name: FileName,
+  { expectedBytes, attributes }: UploadExtras = {},
+): Promise<DepositResult> {
+  const { headers } = exchange.request;
   refuseContentCoding(exchange);
+  const metadata = metadataFromHeaders(headers, contentTypeOf(headers["content-type"]));
   const declaration = {
     declaredSha256: declaredDigest(exchange),
-    metadata: metadataFromHeaders(headers, contentTypeOf(headers["content-type"])),
+    metadata:
+      attributes === undefined ? metadata : { ...metadata, attributes: { ...attributes, ...metadata.attributes } },
     preconditions: parsePreconditions(headers),
   };
   const context = requestContextOf(exchange, grant, { name, operation: "deposit" });
-  const declaredBytes = declaredLength(exchange, options.config.limits.maxFileBytes);
+  const declaredBytes = declaredLength(exchange, expectedBytes, options.config.limits.maxFileBytes);
   // The service verifies the SHA-256 from `Repr-Digest` or `Content-Digest`; `fileBody` verifies all other digests.
   const otherDigests = declaredDigests(headers).filter(
     (digest) => digest.algorithm !== "sha-256" || digest.field === "Digest",
@@ -71,16 +104,7 @@ async function deposit(options: RouteOptions, exchange: Exchange, { grant, confi
       sendContinue: () => body.sendContinue(),
     });
     options.latencies.recordDeposit(options.clock.monotonicMs() - startMs - body.clientWaitMs);
-    const { record: latest, headers: applied } = await applyWaitPreference(options.service, exchange, result.record);
-    // Another key may have edited the file during the wait.
-    const record = latest.version === result.record.version || grant.mayAlso("get", name) ? latest : result.record;
-    const json: DepositAnswerJson = {
-      ...(grant.isGuest ? guestRecordJson : recordJson)(options.service, record),
-      outcome: result.outcome,
-    };
-    const responseHeaders = { ETag: json.etag, ...applied };
-    if (result.outcome === "created") sendJson(exchange, 201, json, { ...responseHeaders, Location: filePath(name) });
-    else sendJson(exchange, 200, json, responseHeaders);
+    return result;
   } finally {
     options.httpMetrics.countFileBytes("in", body.receivedBytes);
   }
@@ -99,11 +123,20 @@ function declaredDigest({ request }: Exchange): Sha256 | undefined {
   throw new DepositoError("invalid-header", "Repr-Digest and Content-Digest state two different sha-256 digests");
 }
 
-function declaredLength({ request }: Exchange, maxFileBytes: number): number | undefined {
+function declaredLength(
+  { request }: Exchange,
+  expectedBytes: number | undefined,
+  maxFileBytes: number,
+): number | undefined {
   // A chunked body has no declared length. A request with neither header has no body, so the file is empty.
-  if (request.headers["transfer-encoding"] !== undefined) return undefined;
-  const declared = Number(request.headers["content-length"] ?? 0);
-  if (declared > maxFileBytes) throw tooLarge(maxFileBytes);
+  const isChunked = request.headers["transfer-encoding"] !== undefined;
+  const declared = isChunked ? expectedBytes : Number(request.headers["content-length"] ?? 0);
+  if (declared !== (expectedBytes ?? declared))
+    throw new DepositoError(
+      "size-mismatch",
+      `${expectedBytes} bytes were announced, but the body has ${declared}: a proxy may have dropped it`,
+    );
+  if (declared !== undefined && declared > maxFileBytes) throw tooLarge(maxFileBytes);
   return declared;
 }
 

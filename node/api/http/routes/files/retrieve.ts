@@ -6,6 +6,7 @@
 import { create as contentDisposition } from "content-disposition";
 import { z } from "zod";
 import { DepositoError } from "../../../../base/errors.ts";
+import type { FileName } from "../../../../catalog/model/names.ts";
 import { modifiedAtOf } from "../../../../catalog/model/record-updates.ts";
 import { sizeOf } from "../../../../catalog/model/seal.ts";
 import type { FileRecord } from "../../../../catalog/model/types.ts";
@@ -39,18 +40,24 @@ const query = z.strictObject({
 
 export function retrieveRoutes(options: RouteOptions): readonly Route[] {
   const path = "/v1/files/{name}";
-  const handle = ({ exchange, grant }: ClientCall) => retrieve(options, exchange, grant);
+  const handle = ({ exchange, grant }: ClientCall) =>
+    sendRetrieval(options, exchange, grant, fileNameOf(exchange, "/v1/files/"), readQuery(exchange, query));
   return [
     clientRoute("retrieveFile", "get", path, ["s3:GetObject"]).transfer(getDoc, handle),
     clientRoute("describeFile", "head", path, ["s3:GetObject"]).transfer(headDoc, handle),
   ];
 }
 
-async function retrieve(options: RouteOptions, exchange: Exchange, grant: Grant): Promise<void> {
+/** Responds with the file, or with its headers. */
+export async function sendRetrieval(
+  options: RouteOptions,
+  exchange: Exchange,
+  grant: Grant,
+  name: FileName,
+  { download, version }: z.infer<typeof query> = {},
+): Promise<void> {
   const { request, response } = exchange;
   const startMs = options.clock.monotonicMs();
-  const name = fileNameOf(exchange, "/v1/files/");
-  const { download, version } = readQuery(exchange, query);
   const { service } = options;
   const found = await (version === undefined
     ? service.retrieve(grant, name)
