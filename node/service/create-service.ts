@@ -261,7 +261,7 @@ export function createService(node: NotifierOptions): RunningService {
         else fetched.refreshLocal().catch(asExpectedError).catch(node.onFatal);
         notifier.look(status(), deliveries).catch(asExpectedError).catch(node.onFatal);
         moves.finishAbandoned(closing.signal).catch(asExpectedError).catch(node.onFatal);
-        davLocks.sweep(closing.signal).catch(asExpectedError).catch(node.onFatal);
+        davLocks.removeExpired(closing.signal).catch(asExpectedError).catch(node.onFatal);
       };
       void watchProblems(node.clock, look, closing.signal);
       startResealing(options, closing.signal);

@@ -11,27 +11,14 @@
  */
 
 import type { ClientId } from "../../base/ids.ts";
-import { decodeFields, encodeFields, type Fields, idOf, textOf, uuidField } from "../codec/fields.ts";
-import { bool, type Field, integer, repeated, rowOf, verbatim } from "../codec/layouts.ts";
-import { maxAttributeLength } from "../model/limits.ts";
+import { decodeFields, encodeFields, type Fields } from "../codec/fields.ts";
+import { repeated } from "../codec/layouts.ts";
 import { refuse } from "../model/preconditions.ts";
 import type { CatalogView, Refusal, WallMs } from "../model/types.ts";
 import type { KeyId } from "../tables/access-keys.ts";
 import { davLocksKey, parseBucketKey } from "../tables/keys.ts";
 import type { Row } from "../tables/read-rows.ts";
-
-export interface DavLock {
-  /** Others can see it, so it opens the lock only together with the holder's key. */
-  readonly token: string;
-  readonly holder: KeyId;
-  /** Otherwise it is shared: others may take a shared lock too, and then write as well. */
-  readonly isExclusive: boolean;
-  /** Whether a folder's lock covers everything in the folder, and not only the list of its names. */
-  readonly isDeep: boolean;
-  /** The XML with which the holder describes itself to others. */
-  readonly owner: string;
-  readonly expiresAt: WallMs;
-}
+import { type DavLock, davLockField } from "./lock-commands.ts";
 
 /** A lock, with the name on which it was taken. */
 export interface RootedLock extends DavLock {
@@ -46,15 +33,6 @@ export interface LockClaim {
   readonly at: WallMs;
 }
 
-export const lockTokenField: Field<string> = verbatim((value) => textOf(value, 64));
-export const davLockField = rowOf<DavLock>({
-  token: lockTokenField,
-  holder: { write: uuidField, read: idOf },
-  isExclusive: bool,
-  isDeep: bool,
-  owner: verbatim((value) => textOf(value, maxAttributeLength)),
-  expiresAt: integer,
-});
 const row = repeated(davLockField);
 
 export function encodeDavLocks(locks: readonly DavLock[]): Uint8Array | undefined {

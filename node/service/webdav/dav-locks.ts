@@ -9,7 +9,6 @@ import { davLocksRange } from "../../catalog/tables/keys.ts";
 import { rangePages } from "../../catalog/tables/range-pages.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
 import {
-  type DavLock,
   davLocksOfRow,
   type LockClaim,
   locksOver,
@@ -19,7 +18,7 @@ import {
   refuseLockedName,
   refuseUnlessHeld,
 } from "../../catalog/webdav/dav-locks.ts";
-import type { LockCommand } from "../../catalog/webdav/lock-commands.ts";
+import type { DavLock, LockCommand } from "../../catalog/webdav/lock-commands.ts";
 import type { ServiceOptions } from "../options.ts";
 import type { Grant } from "../request/grant.ts";
 import { refusalOf } from "../request/permissions.ts";
@@ -34,7 +33,7 @@ export type LockRequest = Pick<DavLock, "isExclusive" | "isDeep" | "owner"> & { 
 /** A folder's name ends with `/`. The caller decides who may see a name's locks. */
 export class DavLocks {
   readonly #options: Options;
-  #isSweeping = false;
+  #isRemoving = false;
 
   constructor(options: Options) {
     this.#options = options;
@@ -130,10 +129,10 @@ export class DavLocks {
   }
 
   /** On the leader, deletes the rows of expired locks. Call it at regular intervals. */
-  async sweep(signal: AbortSignal): Promise<void> {
+  async removeExpired(signal: AbortSignal): Promise<void> {
     const { replication } = this.#options;
-    if (this.#isSweeping || replication.raft().role !== "leader") return;
-    this.#isSweeping = true;
+    if (this.#isRemoving || replication.raft().role !== "leader") return;
+    this.#isRemoving = true;
     try {
       for await (const rows of rangePages(replication, davLocksRange())) {
         if (signal.aborted) return;
@@ -144,7 +143,7 @@ export class DavLocks {
         await Promise.all(unlocks);
       }
     } finally {
-      this.#isSweeping = false;
+      this.#isRemoving = false;
     }
   }
 

@@ -5,6 +5,7 @@
 
 import { defaultTrashDays, isBucketName } from "../../../../client/base/bucket-names.ts";
 import { asExpectedError, DepositoError } from "../../../base/errors.ts";
+import { invariant } from "../../../base/invariant.ts";
 import { type FileName, parseFileName } from "../../../catalog/model/names.ts";
 import type { FileRecord } from "../../../catalog/model/types.ts";
 import { parentOf } from "../../../catalog/webdav/dav-locks.ts";
@@ -29,7 +30,8 @@ function contextOf({ exchange, grant }: DavCall): BatchContext {
 export async function depositEmpty(call: DavCall, name: FileName): Promise<FileRecord> {
   const file = { name, bytes: new Uint8Array(), metadata: {}, preconditions: ifAbsent };
   const [result] = await call.options.service.depositBatch(contextOf(call), [file]);
-  if (result === undefined || "refusal" in result) throw result?.refusal;
+  invariant(result !== undefined, () => "a batch of one file has no result");
+  if ("refusal" in result) throw result.refusal;
   return result.value.record;
 }
 

@@ -65,13 +65,13 @@ test("WebDAV locks: a lock expires unless it is renewed, lasts at most an hour, 
   await cluster.pass(8000, 1000);
   await dav.ok("LOCK", "docs/a", { ...held, timeout: "Second-10" });
   await cluster.pass(8000, 1000);
-  await service.davLocks.sweep(new AbortController().signal);
+  await service.davLocks.removeExpired(new AbortController().signal);
   assert.equal(await dav.status("PUT", "docs/a"), 423);
 
   await cluster.pass(3000, 1000);
 
   assert.deepEqual([await dav.status("PUT", "docs/a", held), await dav.status("PUT", "docs/a")], [412, 204]);
-  await service.davLocks.sweep(new AbortController().signal);
+  await service.davLocks.removeExpired(new AbortController().signal);
   assert.deepEqual(await replication.catalog.range({ ...davLocksRange(), limit: 1 }), []);
   for (const timeout of ["Infinite, Second-4100000000", "Second-4100000000"])
     assert.match((await dav.ok("LOCK", "docs/a", { timeout }, lockInfo("shared"))).text, /Second-3600</);
