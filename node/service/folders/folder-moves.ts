@@ -124,6 +124,11 @@ export class FolderMoves {
       throw new DepositoError("limit-reached", `${maxMovesPerClient} folders are being moved: wait for one to end`);
   }
 
+  /** Whether this key has started the move, and it has not ended. @throws as `start` if another is moving the folder */
+  isUnderWay(grant: Grant, rename: Rename): boolean {
+    return this.#ownMove(grant, rename) !== undefined;
+  }
+
   /** Moves the next files of a move that this key has started. */
   async step(context: BatchContext, rename: Rename): Promise<MoveStep> {
     const move = this.#ownMove(context.grant, rename);

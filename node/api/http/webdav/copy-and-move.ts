@@ -1,7 +1,10 @@
-/** `COPY` and `MOVE`. Every check comes before the first change, because replacing a folder deletes it first. */
+/**
+ * `COPY` and `MOVE`. RFC 4918 deletes the destination first. Here a file goes only when its successor is there, so a
+ * request that fails or is repeated loses nothing.
+ */
 
-import { DepositoError } from "../../../base/errors.ts";
-import { type FileName, parseFileName } from "../../../catalog/model/names.ts";
+import { DepositoError, hasCode } from "../../../base/errors.ts";
+import { parseFileName } from "../../../catalog/model/names.ts";
 import { parentOf } from "../../../catalog/webdav/dav-locks.ts";
 import { covers, requireConsent } from "../../../service/request/consent.ts";
 import type { EditRequest } from "../../../service/request/file-requests.ts";
@@ -16,10 +19,11 @@ import { checkConditions, depthOf } from "./conditions.ts";
 import { leaveName } from "./files.ts";
 import {
   copyFolder,
+  type FolderTransfer,
   ifAbsent,
   moveFolder,
-  removeFolder,
   requireRemovable,
+  requireSuccessors,
   requireThroughout,
   unconditional,
 } from "./folders.ts";
@@ -33,40 +37,34 @@ import {
   resolve,
 } from "./resources.ts";
 
-interface Transfer {
+interface Transfer extends FolderTransfer {
   readonly isFolder: boolean;
-  readonly from: FileName;
-  readonly to: FileName;
   /** What has the destination's name now. */
   readonly existing: Resource;
-  readonly mayReplace: boolean;
 }
 
 export async function copy(call: DavCall): Promise<void> {
   const { options, exchange, grant } = call;
   const { service } = options;
-  const transfer = await checkedTransfer(call);
+  const transfer = await checkedTransfer(call, "copy");
   const { from, to: name } = transfer;
-  if (transfer.isFolder) {
-    const isDeep = depthOf(call, ["0", "infinity"]) === "infinity";
-    if (isDeep) requireThroughout(call, from, ["list", "get"]);
-    await clearDestination(call, transfer);
-    await copyFolder(call, from, name, isDeep);
-  } else {
+  if (transfer.isFolder) await copyFolder(call, transfer);
+  else {
     const context = { ...connectionStateOf(exchange.response), grant, name };
     const fields = await describeCopy(service, exchange, context, {
       from,
       fromIfMatch: exchange.request.headers["if-match"],
     });
-    await clearDestination(call, transfer);
     await service.deposit({ ...context, ...fields, preconditions: transfer.mayReplace ? unconditional : ifAbsent });
   }
+  await removeOtherKind(call, transfer);
   sendOutcome(call, transfer);
 }
 
 export async function move(call: DavCall): Promise<void> {
-  const transfer = await checkedTransfer(call);
+  const transfer = await checkedTransfer(call, "move");
   await (transfer.isFolder ? moveWholeFolder(call, transfer) : moveFile(call, transfer));
+  await removeOtherKind(call, transfer);
   await leaveName(call, transfer.from);
   sendOutcome(call, transfer);
 }
@@ -87,47 +85,62 @@ async function moveFile(call: DavCall, transfer: Transfer): Promise<void> {
   service.davLocks.require(grant, from, true);
   const consent = consentOf(exchange.request);
   const consequences = await service.moves.openings(grant, [{ from, to }]);
-  // Nobody learns the consequences of a move that would be refused, and no folder is deleted for one.
-  if (transfer.existing.kind === "folder" || !covers(consent, consequences)) await service.planEdit(request);
+  // Nobody learns the consequences of a move that would be refused.
+  if (!covers(consent, consequences)) await service.planEdit(request);
   requireConsent(consent, consequences);
-  await clearDestination(call, transfer);
   await service.edit(request);
 }
 
 async function moveWholeFolder(call: DavCall, transfer: Transfer): Promise<void> {
   const { options, exchange, grant } = call;
   const { from, to } = transfer;
-  depthOf(call, ["infinity"]);
-  requireThroughout(call, from, ["get"]);
-  await requireRemovable(call, from);
+  // `Overwrite` is the consent to replace files.
   const request = { from, to, mayReplace: false, isAborted: () => exchange.response.destroyed };
   requireConsent(consentOf(exchange.request), await options.service.moves.consequences(grant, request));
-  await clearDestination(call, transfer);
-  await moveFolder(call, from, to);
+  await moveFolder(call, transfer);
 }
 
-async function checkedTransfer(call: DavCall): Promise<Transfer> {
+async function checkedTransfer(call: DavCall, method: "copy" | "move"): Promise<Transfer> {
   const { options, exchange, grant } = call;
   const source = await resolve(call, pathOf(exchange));
   requireExisting(call, source);
-  const existing = await resolve(call, destinationOf(call));
+  const destination = await resolve(call, destinationOf(call));
   const isFolder = source.kind === "folder";
-  const [from, stem] = [source.name, existing.name.replace(/\/$/, "")];
+  const [from, stem] = [source.name, destination.name.replace(/\/$/, "")];
   const isWithin = (inner: string, outer: string) => outer === "" || `${inner}/`.startsWith(`${outer}/`);
   if (isWithin(from, stem) || isWithin(stem, from.replace(/\/$/, "")))
     throw new DepositoError("forbidden", "the destination must not be the source, lie in it or contain it");
   const to = parseFileName(isFolder ? `${stem}/` : stem);
   exchange.response.locals.files = () => [{ name: from }, { name: to }];
-  await checkConditions(call, source, existing);
+  await checkConditions(call, source, destination);
   if (isFolder) requireThroughout(call, to, ["add"]);
   else requireDeposit(grant, to);
-  const mayReplace = mayReplaceOf(call, existing);
+  const isDeep = isFolder && depthOf(call, method === "copy" ? ["0", "infinity"] : ["infinity"]) === "infinity";
+  // A proxy or a program repeats a move that it has lost touch with. What has arrived so far is nothing to replace.
+  const isRepeated = method === "move" && isFolder && options.service.moves.isUnderWay(grant, { from, to });
+  const existing = isRepeated ? ({ ...destination, kind: "missing" } as const) : destination;
+  const mayReplace = mayReplaceOf(call, existing) && (!isFolder || existing.kind === "folder");
   if (existing.kind !== (isFolder ? "folder" : "file")) await requireParent(call, to);
   if (isFolder && parentOf(to) === "") parseBucketName(stem);
   options.service.davLocks.require(grant, to, existing.kind !== source.kind);
-  if (existing.kind === "folder") await requireRemovable(call, existing.name);
-  if (existing.kind === "file" && isFolder) requireAction(grant, "delete", existing.name);
-  return { isFolder, from, to, existing, mayReplace };
+  const transfer = { isFolder, isDeep, from, to, existing, mayReplace };
+  if (method === "move") await requireMovable(call, transfer);
+  else if (isDeep) requireThroughout(call, from, ["list", "get"]);
+  await requireReplaceable(call, transfer);
+  return transfer;
+}
+
+async function requireMovable(call: DavCall, { isFolder, from }: Transfer): Promise<void> {
+  if (!isFolder) return requireAction(call.grant, "delete", from);
+  requireThroughout(call, from, ["get"]);
+  await requireRemovable(call, from);
+}
+
+async function requireReplaceable(call: DavCall, { isFolder, isDeep, from, existing }: Transfer): Promise<void> {
+  if (existing.kind === "file" && isFolder) requireAction(call.grant, "delete", existing.name);
+  if (existing.kind !== "folder") return;
+  await requireRemovable(call, existing.name);
+  await requireSuccessors(call, existing.name, isDeep ? from : undefined);
 }
 
 function destinationOf({ exchange }: DavCall): string {
@@ -148,12 +161,15 @@ function mayReplaceOf({ exchange }: DavCall, { kind }: Resource): boolean {
   return overwrite === "T";
 }
 
-/** A file replaces a file in one step, and continues its history. Anything else has to go first. */
-async function clearDestination(call: DavCall, { isFolder, existing: { kind, name } }: Transfer): Promise<void> {
+/** Deletes the file that a folder has replaced, or the marker of the empty folder that a file has replaced. */
+async function removeOtherKind(call: DavCall, { isFolder, existing: { kind, name } }: Transfer): Promise<void> {
   const { options, exchange, grant } = call;
-  if (kind === "folder") await removeFolder(call, name);
-  if (kind === "file" && isFolder)
+  if (kind !== (isFolder ? "file" : "folder")) return;
+  try {
     await options.service.remove(name, { ...unconditional, ...connectionStateOf(exchange.response), grant });
+  } catch (error) {
+    if (!hasCode(error, "file-not-found")) throw error;
+  }
 }
 
 function sendOutcome({ exchange }: DavCall, { existing }: Transfer): void {

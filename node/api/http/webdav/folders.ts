@@ -100,13 +100,41 @@ async function removeBucket({ grant, options: { service } }: DavCall, folder: Fi
     throw new DepositoError("bucket-not-empty", "somebody has stored a file in the bucket meanwhile");
 }
 
-/** Copies into a folder that does not exist. Without `isDeep`, it only creates that folder. */
-export async function copyFolder(call: DavCall, from: FileName, to: FileName, isDeep: boolean): Promise<void> {
+/**
+ * Refuses to replace a folder that has a file which `source` lacks. An earlier attempt of the same move may have put it
+ * there, and then it is the only copy.
+ * @throws {DepositoError} `precondition-failed`
+ */
+export async function requireSuccessors(call: DavCall, folder: FileName, source: FileName | undefined): Promise<void> {
+  const { service } = call.options;
+  for await (const names of namesIn(call, folder))
+    for (const name of names.filter((each) => each !== folder)) {
+      await call.grant.pacer?.next();
+      const successor = source && ((source + name.slice(folder.length)) as FileName);
+      if (successor && service.findFile(call.grant, successor)) continue;
+      if (successor?.endsWith("/") && (await service.hasFolder(call.grant, successor))) continue;
+      throw new DepositoError(
+        "precondition-failed",
+        `replacing the folder would delete ${name}: choose another name, or put the files into it one by one`,
+      );
+    }
+}
+
+export interface FolderTransfer {
+  readonly from: FileName;
+  readonly to: FileName;
+  /** Otherwise a copy only creates the folder. */
+  readonly isDeep: boolean;
+  readonly mayReplace: boolean;
+}
+
+export async function copyFolder(call: DavCall, { from, to, isDeep, mayReplace }: FolderTransfer): Promise<void> {
   const { options, exchange, grant } = call;
+  const preconditions = mayReplace ? unconditional : ifAbsent;
   const copy = (source: FileName): FileChange => {
     const name = parseFileName(to + source.slice(from.length));
     const describe = () => describeCopy(options.service, exchange, { grant, name }, { from: source });
-    return { type: "copy", name, from: source, preconditions: ifAbsent, describe };
+    return { type: "copy", name, from: source, preconditions, describe };
   };
   if (parentOf(to) === "") await makeFolder(call, to);
   if (isDeep) await changeEach(call, from, "copied", copy);
@@ -114,12 +142,12 @@ export async function copyFolder(call: DavCall, from: FileName, to: FileName, is
 }
 
 /** Has the cluster move the folder, and waits for the end. The move goes on if this request does not. */
-export async function moveFolder(call: DavCall, from: FileName, to: FileName): Promise<void> {
+export async function moveFolder(call: DavCall, { from, to, mayReplace }: FolderTransfer): Promise<void> {
   const { options, grant } = call;
   const { moves } = options.service;
   const context = contextOf(call);
   // The caller has checked the consequences.
-  await moves.start(grant, { from, to, mayReplace: false, isAborted: () => call.exchange.response.destroyed }, "all");
+  await moves.start(grant, { from, to, mayReplace, isAborted: () => call.exchange.response.destroyed }, "all");
   const refusals: DepositoError[] = [];
   for (let isDone = false; !isDone;) {
     const { files, end } = await moves.step(context, { from, to });
@@ -143,18 +171,23 @@ async function changeEach(
 ): Promise<void> {
   const { service } = call.options;
   const context = contextOf(call);
-  let after: string | undefined;
-  do {
-    const page = await service.list({ ...context, prefix, delimiter: undefined, after, limit: filesPerBatch });
-    const results = await service.changeBatch(
-      context,
-      page.records.map(({ name }) => changeOf(name)),
-    );
+  for await (const names of namesIn(call, prefix)) {
+    const results = await service.changeBatch(context, names.map(changeOf));
     // Another request has deleted such a file meanwhile.
     const refusals = results.flatMap((each) =>
       "refusal" in each && each.refusal.code !== "file-not-found" ? each.refusal : [],
     );
     throwIfAny(refusals, done);
+  }
+}
+
+/** The files at any depth, in pages. */
+async function* namesIn(call: DavCall, prefix: FileName): AsyncGenerator<readonly FileName[], void> {
+  const request = { ...contextOf(call), prefix, delimiter: undefined, limit: filesPerBatch };
+  let after: string | undefined;
+  do {
+    const page = await call.options.service.list({ ...request, after });
+    yield page.records.map(({ name }) => name);
     after = page.next;
     if (after !== undefined) await continueAsLong(call.exchange.response);
   } while (after !== undefined);

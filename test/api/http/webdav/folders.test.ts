@@ -69,8 +69,10 @@ test("WebDAV folders: a folder is replaced only on request, and never by a part 
     assert.equal(await limited.status("MOVE", source, { ...to("docs/b"), ...overwrite }), 403);
   assert.deepEqual(await names(), before);
 
+  await dav.put("docs/a/y", "new");
   assert.equal(await dav.status("MOVE", "docs/a", { ...to("docs/b"), ...overwrite }), 204);
-  assert.deepEqual(await names(), ["docs/b/sub/x", "docs/file", "other/z"]);
+  assert.deepEqual(await names(), ["docs/b/sub/x", "docs/b/y", "docs/file", "other/z"]);
+  assert.equal(await dav.read("docs/b/y"), "new");
 });
 
 test("WebDAV rights: a listing is whole or refused, and a user finds the way to an empty folder of their own", async () => {
