@@ -60,7 +60,10 @@ const quotesNoValues: ReadonlySet<string> = new Set([
   "bucket-not-found",
   "file-not-found",
   "file-too-large",
+  "folder-not-found",
   "limit-reached",
+  "lock-not-found",
+  "locked",
   "method-not-allowed",
   "no-quorum",
   "no-such-route",
@@ -73,6 +76,7 @@ const quotesNoValues: ReadonlySet<string> = new Set([
 
 /** Their path or query names a user or a key, and somebody may have typed its secret there. */
 export const accountRoute = /^(?:\/v1\/(?:users|groups|policies|keys|clients|cluster)\b|s3 admin)/;
+export const webdavRoute = /^\/dav\b/;
 /** Their body is a file's content, which nothing parses. */
 const uploadRoute = /^(?:s3 PUT \/\{bucket\}\/\{key\}(?:\?uploadId)?|\/v1\/files\/\{name\})$/;
 
@@ -95,7 +99,9 @@ export function reasonOf({ code, message, error }: Failure, exchange: Exchange, 
   if (lacksRightOrSpace.has(code) && accountRoute.test(response.locals.route))
     return withoutQuotes(text, [...target.path.split("/").slice(3), target.query]);
   if (quotesNoValues.has(code)) return text;
-  const hasDocument = hasBody(request) && !uploadRoute.test(response.locals.route);
+  const { route } = response.locals;
+  const isUpload = uploadRoute.test(route) || (request.method === "PUT" && webdavRoute.test(route));
+  const hasDocument = hasBody(request) && !isUpload;
   if (!isAboutFiles || hasDocument) return withheld;
   // No message quotes Authorization, and its list of signed headers would hide the name of the wrong one.
   return withoutQuotes(text, [target.query, ...Object.values({ ...request.headers, authorization: "" })]);

@@ -13,7 +13,7 @@ import type { Exchange, Requester } from "../exchange.ts";
 import { isoTime } from "../iso-time.ts";
 import type { ApiOptions } from "../options.ts";
 import { printable } from "./failed-sign-ins.ts";
-import { accountRoute, isDenial, reasonOf, recordText } from "./failure-reason.ts";
+import { accountRoute, isDenial, reasonOf, recordText, webdavRoute } from "./failure-reason.ts";
 import type { HttpMetrics } from "./http-metrics.ts";
 import type { RefusalLog } from "./refusal-log.ts";
 import { filesOf } from "./request-audit.ts";
@@ -80,6 +80,7 @@ export class RequestRecorder {
       sentBytes,
       response.locals.client,
     );
+    if (isRoutineRefusal(exchange, status)) return;
     this.#logRefusal(exchange, address);
 
     const isFailure = failure !== undefined || status === 0 || status >= 400;
@@ -159,6 +160,16 @@ export class RequestRecorder {
       return undefined;
     }
   }
+}
+
+/**
+ * File managers ask without credentials first, and look for names such as `._a.txt` and `desktop.ini` in every folder.
+ * Those answers are no failures, and would outnumber the real ones.
+ */
+function isRoutineRefusal({ request: { method, headers }, response }: Exchange, status: number): boolean {
+  if (status !== 401 && status !== 404) return false;
+  const isRoutine = status === 401 ? headers.authorization === undefined : method === "PROPFIND" || method === "HEAD";
+  return isRoutine && webdavRoute.test(response.locals.route);
 }
 
 function callerOf(requester: Requester): string {
