@@ -1,6 +1,6 @@
 /**
  * The account menu in the header. It shows who is signed in, and offers a second sign-in (client or operator),
- * a user's change of password, preferences, keyboard shortcuts and sign-out.
+ * a user's change of password, the address for file managers, preferences, keyboard shortcuts and sign-out.
  */
 
 import { useEffect, useRef, useState } from "preact/hooks";
@@ -14,6 +14,7 @@ import { isHelpOpen } from "../state/shortcuts.ts";
 import { isSending } from "../state/transfers/deposits.ts";
 import { text } from "../text/text.ts";
 import { ChangePassword } from "./change-password.tsx";
+import { ConnectDialog } from "./connect-dialog.tsx";
 import { Preferences } from "./preference-menus.tsx";
 import { ClientForm, OperatorForm } from "./sign-in.tsx";
 
@@ -23,6 +24,7 @@ export function SessionMenu() {
   const strings = text.value.session;
   const [isConfirmingSignOut, setConfirmingSignOut] = useState(false);
   const [isChangingPassword, setChangingPassword] = useState(false);
+  const [isConnecting, setConnecting] = useState(false);
   const button = useRef<HTMLButtonElement>(null);
   const user = account.value?.user;
   useEffect(() => {
@@ -34,6 +36,11 @@ export function SessionMenu() {
   // The root user and administrators are operators without a second sign-in.
   const hasAdminToken = operator.value !== undefined && rootName === undefined;
   const identities = [...(client.value === undefined ? [] : [label]), ...(hasAdminToken ? [strings.operator] : [])];
+  const open = (setOpen: (isOpen: boolean) => void) => () => {
+    // The menu closes, so the dialog must return the focus to the menu's button.
+    button.current?.focus();
+    setOpen(true);
+  };
   return (
     <div class="session">
       <button
@@ -50,17 +57,7 @@ export function SessionMenu() {
         {user !== undefined && (
           <section>
             <h2>{label}</h2>
-            {personName === undefined && (
-              <Button
-                onClick={() => {
-                  // The menu closes, so the dialog must return the focus to the menu's button.
-                  button.current?.focus();
-                  setChangingPassword(true);
-                }}
-              >
-                {strings.changePassword}
-              </Button>
-            )}
+            {personName === undefined && <Button onClick={open(setChangingPassword)}>{strings.changePassword}</Button>}
           </section>
         )}
         {client.value !== undefined && user === undefined && (
@@ -68,6 +65,11 @@ export function SessionMenu() {
             <h2>{rootName === undefined ? label : text.value.access.rootUser}</h2>
             <p class="mono dim">{session.value.client?.clientId}</p>
             {account.value !== undefined && <p>{text.value.nodes.stored(bytes(account.value.bytes))}</p>}
+          </section>
+        )}
+        {client.value !== undefined && (
+          <section>
+            <Button onClick={open(setConnecting)}>{text.value.connect.title}</Button>
           </section>
         )}
         {hasAdminToken && (
@@ -104,6 +106,7 @@ export function SessionMenu() {
       {isChangingPassword && user !== undefined && (
         <ChangePassword user={user} onClose={() => setChangingPassword(false)} />
       )}
+      {isConnecting && client.value !== undefined && <ConnectDialog onClose={() => setConnecting(false)} />}
       {isConfirmingSignOut && (
         <Confirm
           title={strings.signOutTitle}

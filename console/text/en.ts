@@ -14,6 +14,7 @@ import { setUpBackupEn } from "./backup/set-up-en.ts";
 import { bucketsEn } from "./buckets/buckets-en.ts";
 import { activityEn } from "./cluster/activity-en.ts";
 import { clusterEn } from "./cluster/cluster-en.ts";
+import { connectEn } from "./connect/connect-en.ts";
 import { filesEn } from "./files-en.ts";
 import { gridEn } from "./grid-en.ts";
 import { historyEn } from "./history-en.ts";
@@ -48,6 +49,7 @@ export const en = {
 
   ...shellEn,
   access: accessEn,
+  connect: connectEn,
   folderLinks: folderLinksEn,
   activity: activityEn,
   setUpBackup: setUpBackupEn,

@@ -11,6 +11,7 @@ import { setUpBackupPt } from "./backup/set-up-pt.ts";
 import { bucketsPt } from "./buckets/buckets-pt.ts";
 import { activityPt } from "./cluster/activity-pt.ts";
 import { clusterPt } from "./cluster/cluster-pt.ts";
+import { connectPt } from "./connect/connect-pt.ts";
 import type { Text } from "./en.ts";
 import { filesPt } from "./files-pt.ts";
 import { gridPt } from "./grid-pt.ts";
@@ -46,6 +47,7 @@ export const pt: Text = {
 
   ...shellPt,
   access: accessPt,
+  connect: connectPt,
   folderLinks: folderLinksPt,
   activity: activityPt,
   setUpBackup: setUpBackupPt,

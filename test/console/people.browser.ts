@@ -21,10 +21,19 @@ test("Console: a person makes a key that expires, and the operator sees both by 
   await ana.locator("[name=password]").fill("any");
   await ana.getByRole("button", { name: "Sign-in" }).click();
   await ana.getByRole("button", { name: "Continue" }).click();
+  await ana.getByRole("button", { name: "ana", exact: true }).click();
+  await ana.getByRole("button", { name: "Connect a file manager" }).click();
+  await ana.getByText("you have no password here").waitFor();
+  assert.equal(await ana.getByText("Name to sign in with").count(), 0);
+  await ana.getByRole("link", { name: "Create a key under Access" }).click();
   await ana.getByRole("button", { name: "Create key" }).click();
   const expiries = await ana.locator("[name=days] option").allTextContents();
   assert.deepEqual(expiries, ["In 1 day", "In 7 days", "In 30 days"]);
   await ana.getByRole("dialog").getByRole("button", { name: "Create key" }).click();
+  await ana.locator(".shown-once").waitFor();
+  const [keyId, secret] = await ana.locator(".shown-once code").allTextContents();
+  const headers = { authorization: `Basic ${btoa(`${keyId}:${secret}`)}`, depth: "1" };
+  assert.equal((await ana.request.fetch(`${server.apiUrl}/dav/`, { method: "PROPFIND", headers })).status(), 207);
   await ana.getByRole("button", { name: "I have saved it" }).click();
 
   const owner = await open();
