@@ -509,6 +509,12 @@ export const pages: Readonly<Record<string, Page>> = {
       "deposito user set ana --no-admin": "api 403 files/music/new -T photos/cat.jpg",
     },
   },
+  "docs/how-to/webdav.md": {
+    after: {
+      KEY: `holds team/hello.txt hello
+        [[ $(curl -su "$KEY" -X PROPFIND -H 'Depth: 1' $DAV/team/) == *team/hello.txt* ]]`,
+    },
+  },
   "docs/how-to/secrets.md": {
     before: { "aws sts": "export AWS_ACCESS_KEY_ID=… AWS_SECRET_ACCESS_KEY=… AWS_DEFAULT_REGION=us-east-1" },
   },
