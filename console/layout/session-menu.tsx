@@ -60,17 +60,15 @@ export function SessionMenu() {
             {personName === undefined && <Button onClick={open(setChangingPassword)}>{strings.changePassword}</Button>}
           </section>
         )}
-        {client.value !== undefined && user === undefined && (
-          <section>
-            <h2>{rootName === undefined ? label : text.value.access.rootUser}</h2>
-            <p class="mono dim">{session.value.client?.clientId}</p>
-            {account.value !== undefined && <p>{text.value.nodes.stored(bytes(account.value.bytes))}</p>}
-          </section>
-        )}
         {client.value !== undefined && (
-          <section>
-            <Button onClick={open(setConnecting)}>{text.value.connect.title}</Button>
-          </section>
+          <>
+            {user === undefined && (
+              <ClientSection title={rootName === undefined ? label : text.value.access.rootUser} />
+            )}
+            <section>
+              <Button onClick={open(setConnecting)}>{text.value.connect.title}</Button>
+            </section>
+          </>
         )}
         {hasAdminToken && (
           <section>
@@ -106,7 +104,7 @@ export function SessionMenu() {
       {isChangingPassword && user !== undefined && (
         <ChangePassword user={user} onClose={() => setChangingPassword(false)} />
       )}
-      {isConnecting && client.value !== undefined && <ConnectDialog onClose={() => setConnecting(false)} />}
+      {isConnecting && <ConnectDialog onClose={() => setConnecting(false)} />}
       {isConfirmingSignOut && (
         <Confirm
           title={strings.signOutTitle}
@@ -118,5 +116,15 @@ export function SessionMenu() {
         />
       )}
     </div>
+  );
+}
+
+function ClientSection({ title }: { readonly title: string }) {
+  return (
+    <section>
+      <h2>{title}</h2>
+      <p class="mono dim">{session.value.client?.clientId}</p>
+      {account.value !== undefined && <p>{text.value.nodes.stored(bytes(account.value.bytes))}</p>}
+    </section>
   );
 }

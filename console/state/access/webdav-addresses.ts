@@ -13,9 +13,9 @@ export const fileManagers = Object.keys(schemes) as readonly FileManager[];
  * `docs/ana/` needs an address of its own, and a right on `docs/a*` has none.
  */
 export function connectableFolders(rights: readonly Right[]): readonly string[] {
-  const listed = new Set(rights.filter(({ actions }) => actions.includes("list")).map(({ prefix }) => prefix));
-  const folders = [...listed]
-    .filter((prefix) => !listed.values().some((outer) => outer !== prefix && prefix.startsWith(outer)))
+  const listed = rights.filter(({ actions }) => actions.includes("list")).map(({ prefix }) => prefix);
+  const folders = listed
+    .filter((prefix) => !listed.some((outer) => outer !== prefix && prefix.startsWith(outer)))
     .map((prefix) => (prefix.slice(0, -1).includes("/") ? prefix : ""))
     .filter((prefix) => prefix === "" || prefix.endsWith("/"));
   return [...new Set(folders)].toSorted();

@@ -91,7 +91,7 @@ export class RequestRecorder {
     if (!isFailure && !requests.isWatched) return;
 
     const sender = requester ?? claimed;
-    const name = failure?.name ?? (accountRoute.test(route) ? undefined : filesOf(exchange)[0]?.name);
+    const name = recordedNameOf(exchange);
     const reason = claimed?.reason ?? (failure && reasonOf(failure, exchange, name !== undefined));
     requests.add({
       at: isoTime(clock.wallMs()),
@@ -170,6 +170,11 @@ function isRoutineRefusal({ request: { method, headers }, response }: Exchange, 
   if (status !== 401 && status !== 404) return false;
   const isRoutine = status === 401 ? headers.authorization === undefined : method === "PROPFIND" || method === "HEAD";
   return isRoutine && webdavRoute.test(response.locals.route);
+}
+
+function recordedNameOf(exchange: Exchange): string | undefined {
+  const { route, failure } = exchange.response.locals;
+  return failure?.name ?? (accountRoute.test(route) ? undefined : filesOf(exchange)[0]?.name);
 }
 
 function callerOf(requester: Requester): string {
