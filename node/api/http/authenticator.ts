@@ -201,8 +201,9 @@ export class Authenticator {
   /** Logs a failure, counts it against its address, sets `WWW-Authenticate`, and returns the error to throw. */
   async #handleFailure(error: unknown, request: Request, response: Response, rule: AuthRule): Promise<unknown> {
     if (!hasCode(error, "unauthenticated")) return error;
-    // Browsers and file managers ask without credentials first, and Windows does so for most requests. That is no guess.
-    if (request.headers.authorization !== undefined) {
+    // Browsers and file managers ask without credentials first, and Windows does so for most requests. That is no guess,
+    // and neither is the `Bearer` without a token that Office sends.
+    if ((request.headers.authorization ?? "Bearer") !== "Bearer") {
       this.#failedSignIns.log(request, claimedIdOf(request), error.message);
       await this.#failures.count(request, response);
     }

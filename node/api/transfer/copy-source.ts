@@ -16,9 +16,13 @@ export const clearedAttributes: FileAttributes = {
   metadata: {},
 };
 
-/** The attributes that a copy inherits from its source: all except its lock, its ACL and its upload. */
+/**
+ * The attributes that a copy inherits from its source: all except its lock, its ACL, its upload and `isScratch`. A
+ * destination with the same bytes keeps its version, and that flag would make it skip the trash.
+ */
 export function copiedAttributes({ attributes }: Pick<FileRecord, "attributes">): FileAttributes {
-  return { ...attributes, retention: undefined, isHeld: undefined, isPublic: undefined, uploadId: undefined };
+  const { isScratch: _, ...others } = attributes ?? {};
+  return { ...others, retention: undefined, isHeld: undefined, isPublic: undefined, uploadId: undefined };
 }
 
 /**

@@ -5,6 +5,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { defaultApiLimits } from "../../../../node/api/options.ts";
 import { type DavClient, lockInfo, openDav, setProperties, to } from "./dav-client.ts";
 
 const chunked = (body: string) => ({ "transfer-encoding": "chunked", "x-expected-entity-length": String(body.length) });
@@ -60,6 +61,14 @@ test("WebDAV: a companion's name gets no other file past the trash, and a delete
   assert.deepEqual(await trash(), ["docs/._b 8", "docs/._from-elsewhere 21", "docs/__init__.py 0"]);
 });
 
+test("WebDAV: a copy of a companion does not make a file with the same bytes skip the trash", async () => {
+  const { dav, trash } = await openDav();
+  for (const name of ["contract", "._twin"]) await dav.put(`docs/${name}`, "precious");
+  await dav.ok("COPY", "docs/._twin", to("docs/contract"));
+  await dav.put("docs/contract", "junk");
+  assert.deepEqual(await trash(), ["docs/contract 8"]);
+});
+
 test("WebDAV: a body that a proxy has dropped or cut does not replace the file", async () => {
   const { dav } = await openDav();
   await dav.put("docs/a", "content");
@@ -97,10 +106,12 @@ test("WebDAV: Explorer's copy keeps the file's time and attributes, and leaves n
   assert.deepEqual([await dav.read("docs/a.txt"), await trash()], ["content", []]);
 });
 
-test("WebDAV: Windows may ask without credentials any number of times, and is always challenged", async () => {
+test("WebDAV: Windows and Office may ask without credentials any number of times, and are always challenged", async (context) => {
+  context.mock.property(defaultApiLimits, "failedAuthenticationsPerMinute", 3);
   const { http } = await openDav();
-  for (let at = 0; at < 100; at++) {
-    const response = await fetch(`http://127.0.0.1:${http.port}/dav/`, { method: "PROPFIND" });
+  for (let at = 0; at < 10; at++) {
+    const headers = at % 2 === 0 ? {} : { authorization: "Bearer" };
+    const response = await fetch(`http://127.0.0.1:${http.port}/dav/`, { method: "PROPFIND", headers });
     await response.bytes();
     assert.deepEqual([response.status, response.headers.get("www-authenticate")?.slice(0, 5)], [401, "Basic"]);
   }
