@@ -25,6 +25,12 @@ export interface RootedLock extends DavLock {
   readonly root: string;
 }
 
+/**
+ * A deep lock is taken at most this many folders down. Each write reads a row for each of them, and a name can have 500
+ * segments. It is a rule of the level, and must not change.
+ */
+export const maxLockDepth = 16;
+
 /** Who wants to write, and when. */
 export interface LockClaim {
   readonly clientId: ClientId;
@@ -58,8 +64,13 @@ export function readDavLocks(view: CatalogView, clientId: ClientId, name: string
 /** The name's own locks, and the deep locks of the folders around it. */
 export function locksOver(view: CatalogView, clientId: ClientId, name: string, at: WallMs): readonly RootedLock[] {
   const locks = [...readDavLocks(view, clientId, name, at)];
-  for (let folder = parentOf(name); folder !== ""; folder = parentOf(folder))
+  let folder = "";
+  for (const segment of parentOf(name)
+    .split("/", maxLockDepth + 1)
+    .slice(0, -1)) {
+    folder += `${segment}/`;
     locks.push(...readDavLocks(view, clientId, folder, at).filter(({ isDeep }) => isDeep));
+  }
   return locks;
 }
 

@@ -12,6 +12,7 @@ import {
   davLocksOfRow,
   type LockClaim,
   locksOver,
+  maxLockDepth,
   type RootedLock,
   readDavLocks,
   refuseConflict,
@@ -85,6 +86,8 @@ export class DavLocks {
   /** @throws {DepositoError} `forbidden`, `locked` */
   async take(grant: Grant, name: string, { forMs, ...kind }: LockRequest): Promise<RootedLock> {
     requireMayLock(grant, name);
+    if (kind.isDeep && name.endsWith("/") && name.split("/").length > maxLockDepth + 1)
+      throw new DepositoError("forbidden", `a folder more than ${maxLockDepth} levels down takes only Depth: 0`);
     const token = newLockToken(this.#options.random);
     const lock = await this.#store(grant, { ...kind, token, holder: grant.keyId, root: name, expiresAt: 0 }, forMs);
     if (!lock.isDeep) return lock;

@@ -70,18 +70,17 @@ async function checkHttpConditions(call: DavCall, target: Resource): Promise<voi
 
 /** A list without a URL is about the request's target. Programs also put the token of a destination there. */
 async function holdsAny(call: DavCall, lists: readonly ConditionList[], own: readonly Resource[]): Promise<boolean> {
-  for (const { url, conditions } of lists) {
+  // A header can have thousands of lists about one URL, which is looked up only once.
+  for (const [url, group] of Map.groupBy(lists, (list) => list.url)) {
     const path = url === undefined ? undefined : pathOfUrl(url);
     const resources = url === undefined ? own : path === undefined ? [] : [await resolve(call, path)];
-    if (conditions.every((condition) => isMet(call, condition, resources) !== condition.isNegated)) return true;
+    const tag = resources[0] && tagOf(call, resources[0]);
+    const locks = resources.flatMap(({ name }) => call.options.service.davLocks.over(call.grant, name));
+    const tokens = new Set(locks.map(({ token }) => tokenUrl(token)));
+    const holds = (each: Condition) => ("etag" in each ? each.etag === tag : tokens.has(each.token)) !== each.isNegated;
+    if (group.some(({ conditions }) => conditions.every(holds))) return true;
   }
   return false;
-}
-
-function isMet(call: DavCall, condition: Condition, resources: readonly Resource[]): boolean {
-  if ("etag" in condition) return resources[0] !== undefined && tagOf(call, resources[0]) === condition.etag;
-  const locks = resources.flatMap(({ name }) => call.options.service.davLocks.over(call.grant, name));
-  return locks.some(({ token }) => tokenUrl(token) === condition.token);
 }
 
 function tagOf({ options }: DavCall, resource: Resource): string | undefined {

@@ -48,8 +48,10 @@ function parse(text: string): XmlElement | undefined {
   const top: XmlElement = { key: "", namespace: "", name: "", attributes: "", content: [] };
   const open = [top];
   let count = 0;
-  const parser = limitedXmlParser({ xmlns: true }, refuse);
-  parser.on("opentag", ({ uri: namespace, local: name, attributes: given }) => {
+  // What is stored here appears in the listings of others, which must stay well-formed XML 1.0.
+  const parser = limitedXmlParser({ xmlns: true, defaultXMLVersion: "1.0", forceXMLVersion: true }, refuse);
+  parser.on("opentag", ({ uri: namespace, prefix: own, local: name, attributes: given }) => {
+    if (own === "xml") refuse("no element may have the prefix xml");
     const key = `{${namespace}}${name}`;
     if (++count > maxElements) refuse(`it may have at most ${maxElements} elements`);
     if (key.length > maxNameLength) refuse(`a name with its namespace may have at most ${maxNameLength} characters`);

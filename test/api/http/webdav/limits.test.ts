@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { DavLocks } from "../../../../node/service/webdav/dav-locks.ts";
 import { DavClient, openDav, setProperties, to } from "./dav-client.ts";
 
 const { dav, http, client, put } = await openDav();
@@ -21,11 +22,20 @@ test("WebDAV limits: XML beyond its limits is refused with the cause", async () 
     [query(`<${"x".repeat(300)}/>`), "at most 256 characters"],
     [query(" ".repeat(65_536)), "must not exceed 65536 bytes"],
     [query("<unbound:x/>"), "unbound"],
+    [`<?xml version="1.1"?>${query("&#1;")}`, "character"],
+    [query("<xml:x/>"), "prefix xml"],
     ["<propfind/>", "namespace DAV:"],
   ] as const) {
     const { status, text } = await dav.send("PROPFIND", "docs/", { depth: "0" }, body);
     assert.deepEqual([status, text.includes(cause)], [400, true], text);
   }
+});
+
+test("WebDAV limits: an If header's conditions read each name's locks once", async (context) => {
+  const over = context.mock.method(DavLocks.prototype, "over");
+  for (const tag of ["", "</dav/docs/other>"])
+    assert.equal(await dav.status("MKCOL", "docs/new", { if: tag + "(<a>)".repeat(2000) }), 412);
+  assert.equal(over.mock.callCount(), 2);
 });
 
 test("WebDAV limits: properties are stored all or not at all", async () => {

@@ -93,6 +93,15 @@ test("WebDAV locks: a shallow lock on a folder guards its names, and a deep one 
   assert.deepEqual(await tries(), [423, 423, 423, 423]);
 });
 
+test("WebDAV locks: a deep lock holds at any depth below it, and is refused on a folder that is itself too deep", async () => {
+  const { dav, put } = await openDav();
+  const folder = (depth: number) => `docs/${"a/".repeat(depth - 1)}`;
+  await put(`${folder(100)}file`);
+  assert.equal(await dav.status("LOCK", folder(17), {}, lockInfo()), 403);
+  await dav.lock(folder(16));
+  assert.equal(await dav.status("DELETE", `${folder(100)}file`), 423);
+});
+
 test("WebDAV locks: a lock ends with its file, and an administrator can release it", async () => {
   const { dav, withKey } = await openDav();
   const user = await withKey({ can: "write" });
