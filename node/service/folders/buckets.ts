@@ -30,7 +30,7 @@ import { refusalOf, requireConfigure, requireDeposit } from "../request/permissi
 import { proposeSetting, type SettingContext } from "../request/propose-once.ts";
 import type { SharedBarrier } from "../request/shared-barrier.ts";
 import { guardSubscriptions } from "./closed-folders.ts";
-import { deleteBucket } from "./delete-bucket.ts";
+import { deleteBucket, requireDeletionRights } from "./delete-bucket.ts";
 import { checkFolderLimit } from "./limits.ts";
 import { guardMinioKeys } from "./minio-keys.ts";
 import type { DeleteBucketContext, FolderOptions, NewBucket, VersioningChange } from "./options.ts";
@@ -157,6 +157,8 @@ export function bucketOperations(options: FolderOptions, barrier: SharedBarrier)
           uploads += 1;
       return { uploads };
     },
+    /** Checks the rights that `remove` needs for the bucket's settings. @throws {DepositoError} `forbidden` */
+    requireDeletionRights: (grant: Grant, bucket: string) => requireDeletionRights(options, grant, bucket),
     /** Deletes the bucket. Returns false if it is not empty. @throws {DepositoError} `forbidden` */
     async remove(grant: Grant, bucket: string, context: DeleteBucketContext = {}): Promise<boolean> {
       if (!grant.may("bucket", bucket))

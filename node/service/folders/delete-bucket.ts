@@ -33,7 +33,7 @@ export async function deleteBucket(
   const mayDelete = async () => {
     // Files count even if the key may not list them.
     if (!(await isBucketEmpty(options, grant.ofClient(), bucket))) return false;
-    requireRights(options, grant, bucket);
+    requireDeletionRights(options, grant, bucket);
     if (!grant.hasFullAccess) await requireOnlyOwnUploads(options, grant, bucket);
     await refuseGuardedTrash(catalog, grant, bucket);
     return true;
@@ -57,7 +57,7 @@ export async function deleteBucket(
 }
 
 /** Stops a restricted key from bypassing its limits by deleting a bucket and creating it again. */
-function requireRights({ replication }: FolderOptions, grant: Grant, bucket: string): void {
+export function requireDeletionRights({ replication }: FolderOptions, grant: Grant, bucket: string): void {
   const folders = foldersIn(replication.catalog, grant.clientId, bucket);
   if (folders.some(({ rules, publication, policy }) => (rules ?? publication ?? policy) !== undefined))
     requireConfigure(grant, bucket, "delete a bucket that has rules or a policy, or is published");

@@ -19,6 +19,7 @@ import { checkConditions, depthOf } from "./conditions.ts";
 import { leaveName } from "./files.ts";
 import {
   copyFolder,
+  endSharing,
   type FolderTransfer,
   ifAbsent,
   moveFolder,
@@ -170,6 +171,7 @@ async function removeOtherKind(call: DavCall, { isFolder, existing: { kind, name
   } catch (error) {
     if (!hasCode(error, "file-not-found")) throw error;
   }
+  if (kind === "folder") await endSharing(call, name);
 }
 
 function sendOutcome({ exchange }: DavCall, { existing }: Transfer): void {

@@ -84,13 +84,21 @@ export async function requireRemovable(call: DavCall, folder: FileName): Promise
       "forbidden",
       "this bucket has settings: delete or rename it in the console, or with deposito",
     );
+  options.service.buckets.requireDeletionRights(grant, folder);
   await refuseUnfinishedUploads(options.service, grant.ofClient(), folder);
 }
 
 /** Call `requireRemovable` first. */
 export async function removeFolder(call: DavCall, folder: FileName): Promise<void> {
   await changeEach(call, folder, "deleted", (name) => ({ type: "remove", name, preconditions: unconditional }));
+  await endSharing(call, folder);
   await removeBucket(call, folder);
+}
+
+/** Links and publications belong to the name, so they would show the next folder that gets it. */
+export async function endSharing({ grant, options: { service } }: DavCall, deletedFolder: FileName): Promise<void> {
+  await service.folderLinks.endWithFolder(grant, deletedFolder);
+  await service.publications.endWithFolder(grant, deletedFolder);
 }
 
 async function removeBucket({ grant, options: { service } }: DavCall, folder: FileName): Promise<void> {
