@@ -70,9 +70,11 @@ export function isAscii(text: string): boolean {
 
 /**
  * macOS asks for `é` as `e` and an accent (NFD), whatever a listing said, and nearly everything else stores one character
- * (NFC). Each part of the path gets the spelling that exists. A new part gets NFC, under which others will look for it.
+ * (NFC). Each part of the path gets the spelling that exists. A new part from macOS gets NFC, under which others will
+ * look for it. Any other stays as it is, because a mount on Linux would not find its own file in a listing.
  */
 async function respell(call: DavCall, path: string): Promise<FileName> {
+  const isMacOs = /^WebDAV(FS|Lib)\//.test(call.exchange.request.headers["user-agent"] ?? "");
   let folder = "";
   for (const segment of path.split("/")) {
     const spellings = new Set([segment, segment.normalize("NFC"), segment.normalize("NFD")]);
@@ -80,7 +82,7 @@ async function respell(call: DavCall, path: string): Promise<FileName> {
     for (const spelling of spellings.size > 1 ? spellings : [])
       if (stored === undefined && (await lookUp(call, (folder + spelling) as FileName, true)).kind !== "missing")
         stored = spelling;
-    folder += `${stored ?? segment.normalize("NFC")}/`;
+    folder += `${stored ?? (isMacOs ? segment.normalize("NFC") : segment)}/`;
   }
   return parseFileName(folder.slice(0, -1));
 }

@@ -173,7 +173,7 @@ test("WebDAV: a file that was renamed long ago, or into another folder, is delet
   assert.deepEqual(await trash(), ["docs/old-a 1", "docs/private/b 1"]);
 });
 
-test("WebDAV: each part of a path finds its name in either Unicode spelling, and a new name is stored in NFC", async () => {
+test("WebDAV: each part of a path finds its name in either Unicode spelling, and only macOS's new names become NFC", async () => {
   const { dav, put, names } = await openDav();
   const [nfc, nfd] = [(text: string) => text.normalize("NFC"), (text: string) => text.normalize("NFD")];
   const mixed = `docs/${nfc("café")}/${nfd("menú")}`;
@@ -181,8 +181,11 @@ test("WebDAV: each part of a path finds its name in either Unicode spelling, and
 
   for (const spell of [nfc, nfd]) assert.equal(await dav.read(spell(mixed)), mixed);
   await dav.put(nfd(mixed), "replaced");
-  await dav.put(nfd("docs/café/pão"), "new");
+  await dav.put(nfd("docs/café/pão"), "new", { "user-agent": "WebDAVFS/3.0.0 (03008000) Darwin/23.4.0 (arm64)" });
+  await dav.put(nfd("docs/café/ré"), "new");
 
-  assert.deepEqual(await names(), [mixed, nfc("docs/café/pão")]);
-  assert.deepEqual(await dav.list(nfd("docs/café")), [nfd(mixed), `${nfd("docs/café")}/${nfc("pão")}`]);
+  const entries = [nfd("menú"), nfc("pão"), nfd("ré")];
+  const within = (folder: string) => entries.map((entry) => `${folder}/${entry}`);
+  assert.deepEqual(await names(), within(nfc("docs/café")));
+  assert.deepEqual(await dav.list(nfd("docs/café")), within(nfd("docs/café")));
 });
