@@ -59,6 +59,7 @@ export const suitesByPath: Readonly<Record<string, readonly string[]>> = {
   "node/service/{access,policy}/**": [...s3Programs, "minio-import/**", "cluster/root-key.*"],
   "node/{api,s3-format}/**": [...requests, ...s3Programs],
   "node/api/{*,!(s3)/**}": ["{cli,client,console}/**", "cluster/{nginx,metrics,library-*,*upload*,*request*}.*"],
+  "node/{api/http,service,catalog}/webdav/**": ["cluster/webdav/**"],
   "node/{server,startup,config,process}/**": [...starts, ...deployments, ...examples],
   "node/server/{recovery,directory,disks}/**": [...disks, ...backups, ...storedData],
   "node/{minio-import/**,importer.ts,s3-format/**}": ["minio-import/**"],
@@ -70,6 +71,7 @@ export const suitesByPath: Readonly<Record<string, readonly string[]>> = {
   "bench/**": ["bench/**", "scripts.*"],
   "{container/**,cluster-config/**,Dockerfile,.dockerignore}": [...deployments, "cluster/{npm-start,nginx}.*"],
   "{docs/**,README.md}": [...examples, "console/docs-pages.*"],
+  "docs/how-to/three-machines.md": ["cluster/webdav/failover.*"],
   "test/support/{fixed-seed,spread-guard}.ts": ["**"], // every test process loads these
   "{.ci,.github}/**": ["ci-*"],
   "scripts/**": ["{scripts,install,ci-run}.*", "cluster/npm-start.*"],

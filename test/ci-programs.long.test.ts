@@ -9,7 +9,7 @@ import { temporaryFolder } from "./support/serve.ts";
 const script = join(import.meta.dirname, "..", ".ci/programs");
 const skip = lacksLinux("the timeout command");
 const present = `mc minio actionlint shellcheck terraform helm3 etcd kube-apiserver kube-controller-manager
-  dockerfile-utils node-aws-sdk node-minio curl openssl rclone restic s3cmd jq unzip aws ip nginx promtool
+  dockerfile-utils node-aws-sdk node-minio curl openssl rclone restic s3cmd jq unzip litmus aws ip nginx promtool
   python3 python3-minio apt-get npm sleep`.split(/\s+/);
 
 /** Runs the script among stand-ins for all programs. Helm is at version 3, and the first downloads fail. */

@@ -34,6 +34,7 @@ const realTests: Readonly<Record<string, readonly string[]>> = {
   "rules and versions": ["cluster/versions.test.ts"],
   "resumable uploads": ["cluster/resumable-uploads.test.ts"],
   "S3 programs": ["cluster/s3-clients.test.ts"],
+  WebDAV: ["cluster/webdav/litmus.test.ts"],
   "users, policies and temporary keys": ["api/s3/admin/real-clients.long.test.ts"],
   "TLS and proxies": ["cluster/tls.test.ts", "cluster/nginx.test.ts"],
   library: ["cluster/library-files.test.ts"],

@@ -2,13 +2,14 @@
 
 import assert from "node:assert/strict";
 import { execFile, spawnSync } from "node:child_process";
-import { accessSync, constants, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { promisify } from "node:util";
 import { hangTimeoutMs } from "../support/cluster-options.ts";
 import { rcloneEnvironment, shellBlockStartingWith, startS3Cluster } from "../support/file-backup.ts";
+import { lacksFuse } from "../support/needs.ts";
 import { temporaryFolder } from "../support/serve.ts";
 
 const isInstalled = (program: string) => spawnSync(program, ["--version"]).status === 0;
@@ -49,19 +50,11 @@ test("Manual: rclone bisync carries edits and deletions both ways, and keeps bot
   assert.equal(await get("mine"), "edited here");
 });
 
-function mayUseFuse(): boolean {
-  try {
-    accessSync("/dev/fuse", constants.R_OK | constants.W_OK);
-    return true;
-  } catch {
-    return false;
-  }
-}
-
 test("Manual: rclone mount reads and writes a bucket, and is unmounted only when the bucket has every file", async (t) => {
   for (const program of ["rclone", "fusermount3"])
     if (!isInstalled(program)) return t.skip(`NOT RUN: ${program} is not installed`);
-  if (!mayUseFuse()) return t.skip("NOT RUN: this account cannot open /dev/fuse");
+  const reason = lacksFuse();
+  if (reason) return t.skip(reason);
   const { cluster, folder, run, put, get } = await start(t);
   const mounted = join(folder, "mounted");
   await put("theirs", "from the bucket");

@@ -4,6 +4,7 @@
  */
 
 import { spawnSync } from "node:child_process";
+import { accessSync, constants } from "node:fs";
 
 /** For a test that runs these programs from the `PATH`. */
 export function lacks(...programs: readonly string[]): string | false {
@@ -14,6 +15,16 @@ export function lacks(...programs: readonly string[]): string | false {
 /** For a test that needs something of Linux, such as `/proc`. */
 export function lacksLinux(feature: string): string | false {
   return process.platform !== "linux" && `NOT RUN: needs Linux for ${feature}`;
+}
+
+/** For a test that mounts a file system in user space. */
+export function lacksFuse(): string | false {
+  try {
+    accessSync("/dev/fuse", constants.R_OK | constants.W_OK);
+    return false;
+  } catch {
+    return "NOT RUN: this account cannot open /dev/fuse";
+  }
 }
 
 /** The `tar` of macOS and that of BusyBox have other options, and write other entries. */

@@ -1,5 +1,6 @@
-/** Puts real nginx in front of a node's ports, configured with the `location` block of the manual. */
+/** Puts real nginx in front of one node's ports or of three nodes, configured with the blocks of the manual. */
 
+import assert from "node:assert/strict";
 import { execFileSync, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -40,7 +41,36 @@ export async function startNginx(t: Pick<TestContext, "after">, sites: readonly 
   const { certificate, key } = new TestAuthority(folder).issue({ names: "DNS:files.test" });
   const servers = sites.map((site, at) => serverBlock(site, ports[at] ?? 0));
   const tls = `ssl_certificate ${certificate}; ssl_certificate_key ${key};`;
-  writeFileSync(join(folder, "nginx.conf"), configuration([tls, ...servers]));
+  await run(t, folder, [tls, ...servers]);
+  const urlOf = ({ isPlain = false, path = "" }: Site, at: number) =>
+    `${isPlain ? "http://127.0.0.1" : "https://files.test"}:${ports[at]}${path}`;
+  return { urls: sites.map(urlOf) };
+}
+
+/** Serves three nodes, given as `host:port`, with the manual's file for three machines. `caFile` verifies the URL. */
+export async function startNginxForThree(
+  t: Pick<TestContext, "after">,
+  nodes: readonly string[],
+): Promise<{ readonly url: string; readonly caFile: string }> {
+  const page = readFileSync(new URL("../../docs/how-to/three-machines.md", import.meta.url), "utf8");
+  const [, file = ""] = /```nginx\n([^`]*)```/.exec(page) ?? [];
+  const folder = mkdtempSync(join(tmpdir(), "deposito-nginx-"));
+  const [port = 0] = await freePorts(1);
+  const authority = new TestAuthority(folder);
+  const { certificate, key } = authority.issue();
+  const local = file
+    .replaceAll(/10\.0\.0\.(\d):\d+/g, (_, number: string) => nodes[Number(number) - 1] ?? "")
+    .replace("listen 443 ", `listen 127.0.0.1:${port} `)
+    .replace(/\S+fullchain\.pem/, certificate)
+    .replace(/\S+privkey\.pem/, key);
+  assert.doesNotMatch(local, /^\s*(server|listen) (?!127\.0\.0\.1:|\{)/m, "an address of the manual was not replaced");
+  await run(t, folder, [local]);
+  return { url: `https://127.0.0.1:${port}`, caFile: authority.caFile };
+}
+
+/** Resolves when nginx listens. After the test, it stops nginx and removes `folder`. */
+async function run(t: Pick<TestContext, "after">, folder: string, directives: readonly string[]): Promise<void> {
+  writeFileSync(join(folder, "nginx.conf"), configuration(directives));
   const nginx = spawn("nginx", ["-p", `${folder}/`, "-c", "nginx.conf", "-e", "error.log"], { stdio: "inherit" });
   const ended = once(nginx, "exit");
   t.after(async () => {
@@ -52,9 +82,6 @@ export async function startNginx(t: Pick<TestContext, "after">, sites: readonly 
   await until("nginx listens", () => existsSync(join(folder, "nginx.pid")), {
     hasEnded: () => nginx.exitCode !== null || nginx.signalCode !== null,
   });
-  const urlOf = ({ isPlain = false, path = "" }: Site, at: number) =>
-    `${isPlain ? "http://127.0.0.1" : "https://files.test"}:${ports[at]}${path}`;
-  return { urls: sites.map(urlOf) };
 }
 
 function serverBlock({ upstreamPort, path, isPlain = false, edit = (block) => block }: Site, port: number): string {
