@@ -98,6 +98,12 @@ async function moveWholeFolder(call: DavCall, transfer: Transfer): Promise<void>
   // `Overwrite` is the consent to replace files.
   const request = { from, to, mayReplace: false, isAborted: () => exchange.response.destroyed };
   requireConsent(consentOf(exchange.request), await options.service.moves.consequences(grant, request));
+  // Its files would lose their trash or their encryption, and a file manager shows no warning.
+  if ((await options.service.rules.move(grant, { ...request, isDryRun: true })).outcome === "stayed")
+    throw new DepositoError(
+      "forbidden",
+      "this folder's rules would stay behind: move it in the console, or with deposito",
+    );
   await moveFolder(call, transfer);
 }
 

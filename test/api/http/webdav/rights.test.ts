@@ -29,3 +29,12 @@ test("WebDAV rights: a key that may not delete a bucket's rules is refused befor
     assert.deepEqual(await names(), ["docs/a"]);
   }
 });
+
+test("WebDAV rights: a folder is not moved away from its rules, because a file manager would not say so", async () => {
+  const { put, client, withKey, names } = await openDav();
+  await put("plain/kept/a");
+  await client.rules.set({ folder: "plain/kept/", keepVersionsDays: 90 });
+  const key = await withKey({ can: "write", folder: "plain/" });
+  assert.equal(await key.status("MOVE", "plain/kept", to("plain/renamed")), 403);
+  assert.deepEqual(await names(), ["plain/kept/a"]);
+});
