@@ -25,7 +25,7 @@ const maxBlobs = 512;
 /** Keeps at most one request in flight. Batches that arrive in the meantime share the next request. */
 export class SmallBlobBatcher {
   readonly #options: BatcherOptions;
-  readonly #pending: PendingBatch[] = [];
+  #pending: PendingBatch[] = [];
   #isSending = false;
 
   constructor(options: BatcherOptions) {
@@ -61,16 +61,19 @@ export class SmallBlobBatcher {
   }
 
   #takeNext(): readonly PendingBatch[] {
-    let [taken, count, sizeBytes] = [0, 0, 0];
+    const taken = new Set<PendingBatch>();
+    let [count, sizeBytes] = [0, 0];
     const sparesUndo = this.#pending[0]?.blobs[0]?.sparesUndo === true;
-    for (const { blobs } of this.#pending) {
+    for (const batch of this.#pending) {
+      const { blobs } = batch;
       // The peer refuses a call as a whole, and other blobs must not share the refusal of a restricted key's.
-      if ((blobs[0]?.sparesUndo === true) !== sparesUndo) break;
+      if ((blobs[0]?.sparesUndo === true) !== sparesUndo) continue;
       count += blobs.length;
       for (const { bytes } of blobs) sizeBytes += bytes.length;
-      if (taken > 0 && (sizeBytes > this.#options.maxBytes || count > maxBlobs)) break;
-      taken += 1;
+      if (taken.size > 0 && (sizeBytes > this.#options.maxBytes || count > maxBlobs)) break;
+      taken.add(batch);
     }
-    return this.#pending.splice(0, taken);
+    this.#pending = this.#pending.filter((batch) => !taken.has(batch));
+    return [...taken];
   }
 }

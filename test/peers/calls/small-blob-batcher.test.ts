@@ -21,3 +21,19 @@ test("Batches of small blobs share a request, are never split, and each gets its
   ]);
   assert.deepEqual(requests, [4, 3]);
 });
+
+test("Batches of restricted keys and of others take one request each, in whichever order they arrive", async () => {
+  const requests: (boolean | undefined)[][] = [];
+  const batcher = new SmallBlobBatcher({
+    maxBytes: 1000,
+    send: async (blobs) => {
+      requests.push(blobs.map(({ sparesUndo }) => sparesUndo));
+      return blobs.map((_, at) => writeSequence(at));
+    },
+  });
+  await Promise.all([true, false, true, false].map((sparesUndo) => batcher.store([{ ...blobOf(10), sparesUndo }])));
+  assert.deepEqual(requests, [
+    [true, true],
+    [false, false],
+  ]);
+});
