@@ -105,7 +105,7 @@ export class ClientTraffic {
       openSink: async (...blob) => this.#trackSink(await this.track(() => holder.openSink(...blob))),
       storeSmall: (blobs) => this.track(() => holder.storeSmall(blobs)),
       read: (blobId, range, buffers) => holder.read(blobId, range, buffers),
-      pull: (from, info, onBytes) => this.track(() => holder.pull(from, info, onBytes)),
+      pull: (...blob) => this.track(() => holder.pull(...blob)),
       copy: (...blob) => this.track(() => holder.copy(...blob)),
       linkParts: (request, signal) => this.track(() => holder.linkParts(request, signal)),
       discard: (blobIds) => holder.discard(blobIds),

@@ -100,7 +100,7 @@ export class RpcPeerClient implements PeerClient {
     readBlob(this.#poolFor(from), { blobId, ...range, signal });
   readonly readBlobs: PeerClient["readBlobs"] = (from, blobs, signal) => readBlobs(this.#poolFor(from), blobs, signal);
   readonly verify: PeerClient["verify"] = (node, blobs, signal) => verify(this.#poolFor(node), blobs, signal);
-  readonly requestPull: PeerClient["requestPull"] = (node, from, info) => requestPull(this.#poolFor(node), from, info);
+  readonly requestPull: PeerClient["requestPull"] = (node, ...blob) => requestPull(this.#poolFor(node), ...blob);
   readonly requestCopy: PeerClient["requestCopy"] = (node, ...blob) => requestCopy(this.#poolFor(node), ...blob);
   readonly linkParts: PeerClient["linkParts"] = (node, request, signal) =>
     linkParts(this.#poolFor(node), request, { clock: this.#options.clock, signal });

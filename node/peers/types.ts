@@ -105,7 +105,7 @@ export interface PeerClient {
    */
   verify(node: NodeId, blobs: readonly BlobInfo[], signal: AbortSignal): Promise<readonly (boolean | null)[]>;
   /** Asks `node` to copy the blob from the node `from`. Resolves once the copy is durable. */
-  requestPull(node: NodeId, from: NodeId, info: BlobInfo): Promise<WriteSequence>;
+  requestPull(node: NodeId, from: NodeId, info: BlobInfo, terms?: SpaceTerms): Promise<WriteSequence>;
   /** Asks `node` to create a blob from its own replica of `source`. */
   requestCopy(node: NodeId, source: BlobId, info: BlobInfo, terms?: SpaceTerms): Promise<WriteSequence>;
   /** Runs `LocalHolder.linkParts` on `node`. */

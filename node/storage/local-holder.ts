@@ -102,7 +102,7 @@ export interface LocalHolder {
    * may still refer to it. If `from` is this node, the existing blob gets a new staging number, so that commands may
    * refer to it. `onBytes` reports the progress of a large blob.
    */
-  pull(from: NodeId, info: BlobInfo, onBytes?: (bytes: number) => void): Promise<WriteSequence>;
+  pull(from: NodeId, info: BlobInfo, onBytes?: (bytes: number) => void, terms?: SpaceTerms): Promise<WriteSequence>;
   /**
    * Copies a local blob to a new blob id, and verifies and syncs the copy.
    * @throws {DepositoError} `blob-not-found`, `blob-damaged`, `digest-mismatch`, `not-enough-space`. Nothing is kept on

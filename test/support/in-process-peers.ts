@@ -128,9 +128,9 @@ export class InProcessPeers implements PeerClient {
     return unlessAborted(signal, this.#network.prove(on, blobs, signal));
   }
 
-  async requestPull(on: NodeId, from: NodeId, info: BlobInfo): Promise<WriteSequence> {
+  async requestPull(on: NodeId, from: NodeId, info: BlobInfo, terms?: SpaceTerms): Promise<WriteSequence> {
     await this.#intercept("pull", on);
-    return this.#network.holder(on).pull(from, info);
+    return this.#network.holder(on).pull(from, info, undefined, terms);
   }
 
   async requestCopy(on: NodeId, source: BlobId, info: BlobInfo, terms?: SpaceTerms): Promise<WriteSequence> {
@@ -214,9 +214,9 @@ export function watchedHolder(self: NodeId, holder: LocalDisk, network: TestNetw
       await intercept("read");
       return withReadFailure(await holder.read(blobId, range, buffers), range.start, self, network);
     },
-    async pull(from, info, onBytes) {
+    async pull(...blob) {
       await intercept("pull");
-      return holder.pull(from, info, onBytes);
+      return holder.pull(...blob);
     },
     async copy(source, info, terms) {
       await intercept("copy");

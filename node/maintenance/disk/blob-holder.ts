@@ -133,7 +133,7 @@ export class BlobHolder implements LocalDisk {
         "too-many-requests",
         `${this.#waitingBytes} bytes are already queued for this node's disk; retry the request`,
       );
-    const sparesUndo = blobs[0]?.sparesUndo === true;
+    const sparesUndo = blobs.some((blob) => blob.sparesUndo === true);
     const reservation = this.#budget.reserve(bytes + (sparesUndo ? blobs.length * metadataBytes : 0), { sparesUndo });
     this.#waitingBytes += bytes;
     try {
@@ -156,10 +156,10 @@ export class BlobHolder implements LocalDisk {
     }
   }
 
-  pull(from: NodeId, info: BlobInfo, onBytes?: (bytes: number) => void): Promise<WriteSequence> {
+  pull(from: NodeId, info: BlobInfo, onBytes?: (bytes: number) => void, terms?: SpaceTerms): Promise<WriteSequence> {
     const inFlight = this.#pulls.get(info.blobId);
     if (inFlight !== undefined) return inFlight;
-    const pull = this.#pull(from, info, onBytes).finally(() => this.#pulls.delete(info.blobId));
+    const pull = this.#pull(from, info, onBytes, terms).finally(() => this.#pulls.delete(info.blobId));
     this.#pulls.set(info.blobId, pull);
     return pull;
   }
@@ -289,16 +289,21 @@ export class BlobHolder implements LocalDisk {
     };
   }
 
-  async #pull(from: NodeId, info: BlobInfo, onBytes?: (bytes: number) => void): Promise<WriteSequence> {
+  async #pull(
+    from: NodeId,
+    info: BlobInfo,
+    onBytes?: (bytes: number) => void,
+    terms?: SpaceTerms,
+  ): Promise<WriteSequence> {
     const isLocal = from === this.#options.self;
-    if (info.sizeBytes <= maxBufferedBytes && !isLocal) return await this.#pullBatcher.pull(from, info);
+    if (info.sizeBytes <= maxBufferedBytes && !isLocal) return await this.#pullBatcher.pull(from, info, terms);
     const existing = await this.#findIntactCopy(info);
     if (existing !== undefined) return existing;
     if (isLocal) return await this.#rewriteLocalCopy(info, onBytes);
     const stop = new AbortController();
     const signal = AbortSignal.any([stop.signal, this.#closing.signal]);
     try {
-      return await this.#storeStream(info, async () => this.#readFrom(from, info, signal), onBytes);
+      return await this.#storeStream(info, async () => this.#readFrom(from, info, signal), onBytes, terms);
     } catch (error) {
       stop.abort();
       throw error;

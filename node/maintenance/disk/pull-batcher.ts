@@ -9,7 +9,7 @@ import { invariant } from "../../base/invariant.ts";
 import type { BlobInfo } from "../../catalog/model/types.ts";
 import { type BlobRead, maxBlobsPerRead } from "../../peers/types.ts";
 import { inParallel } from "../../storage/blobs/in-parallel.ts";
-import type { SmallBlob, StoreResult } from "../../storage/types.ts";
+import type { SmallBlob, SpaceTerms, StoreResult } from "../../storage/types.ts";
 
 export interface PullBatcherOptions {
   /** Returns the blob's staged number if an intact copy is already on this node. */
@@ -18,7 +18,7 @@ export interface PullBatcherOptions {
   readonly store: (blobs: readonly SmallBlob[]) => Promise<readonly StoreResult[]>;
 }
 
-interface Waiter {
+interface Waiter extends SpaceTerms {
   readonly info: BlobInfo;
   readonly resolve: (writeSequence: WriteSequence) => void;
   readonly reject: (error: unknown) => void;
@@ -52,10 +52,10 @@ export class PullBatcher {
    * Resolves once the blob is durable on this node.
    * @throws {DepositoError} `digest-mismatch`, or any read or write error
    */
-  pull(from: NodeId, info: BlobInfo): Promise<WriteSequence> {
+  pull(from: NodeId, info: BlobInfo, { sparesUndo }: SpaceTerms = {}): Promise<WriteSequence> {
     const source = this.#sourceFor(from);
     return new Promise((resolve, reject) => {
-      source.waiting.push({ info, resolve, reject });
+      source.waiting.push({ info, sparesUndo, resolve, reject });
       // Deferred, so that pulls requested in the same tick share a batch.
       if (source.waiting.length === 1) queueMicrotask(() => this.#startBatches(from, source));
     });

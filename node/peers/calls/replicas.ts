@@ -90,18 +90,22 @@ export const serveVerify: CallHandler = async ({ args, exchange, services }) => 
 };
 
 /** Asks the peer to copy the blob from the node `from`. Resolves once the copy is durable. */
-export async function requestPull(pool: ConnectionPool, from: NodeId, info: BlobInfo): Promise<WriteSequence> {
-  return decodeWriteSequence(
-    pool.peer,
-    (await pool.call("own", "pull", [from, encodeBlobInfo(info)], { isLong: true })).args,
-  );
+export async function requestPull(
+  pool: ConnectionPool,
+  from: NodeId,
+  info: BlobInfo,
+  { sparesUndo }: SpaceTerms = {},
+): Promise<WriteSequence> {
+  const args = [from, encodeBlobInfo(info), ...(sparesUndo === true ? [true] : [])];
+  return decodeWriteSequence(pool.peer, (await pool.call("own", "pull", args, { isLong: true })).args);
 }
 
 export const servePull: CallHandler = async ({ args, services }) => {
-  const [node, info] = Array.isArray(args) ? (args as readonly unknown[]) : [];
+  const [node, info, sparesUndo] = Array.isArray(args) ? (args as readonly unknown[]) : [];
   const from = typeof node === "string" ? parseNodeId(node) : undefined;
   if (from === undefined) throw malformedCall("a source node id");
-  return { args: await services.holder.pull(from, decodeBlobInfo(info)) };
+  const terms = { sparesUndo: sparesUndo === true };
+  return { args: await services.holder.pull(from, decodeBlobInfo(info), undefined, terms) };
 };
 
 /** Asks the peer to create a blob from its own replica of `source`. Resolves once the new blob is durable. */

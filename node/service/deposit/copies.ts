@@ -154,7 +154,7 @@ export async function copyReplicas(
     copyOf(plan, { node: target, writeSequence: result }),
   );
   const copiedNodes = copies.map(({ node }) => node);
-  // A pull would take the space that these holders have just refused.
+  // These holders would refuse a pull too.
   const full = localCopies.failed.filter(({ error }) => error.code === "not-enough-space");
   const others = plan.candidates.filter(
     (node) => !copiedNodes.includes(node) && full.every(({ target }) => target !== node),
@@ -163,12 +163,12 @@ export async function copyReplicas(
     0,
     isTooLargeToPull ? 0 : plan.count - copiedNodes.length,
   );
-  const pulled = await tryEach(next, (node) => pullTo(options, node, copies, blob));
+  const pulled = await tryEach(next, (node) => pullTo(options, plan, node, copies, blob));
   const failed = [...full, ...pulled.failed].map(({ target, error }) => ({ node: target, error }));
   logFailures(options, failed);
   copies.push(...pulled.succeeded.map(({ target, result }) => copyOf(plan, { node: target, writeSequence: result })));
   return await topUpCopies(options, plan, { blob, copies, failed }, (node, present) =>
-    pullTo(options, node, present, blob),
+    pullTo(options, plan, node, present, blob),
   );
 }
 
@@ -184,7 +184,7 @@ export function addCopies(
   minCopies: number,
 ): Promise<DurableCopies> {
   return topUpCopies(options, { ...plan, minCopies }, durable, (node, copies) =>
-    pullTo(options, node, copies, durable.blob),
+    pullTo(options, plan, node, copies, durable.blob),
   );
 }
 
@@ -293,6 +293,7 @@ function arrivedDamaged({ logger }: ServiceOptions, node: NodeId, { info }: Smal
 
 export async function pullTo(
   options: ServiceOptions,
+  { sparesUndo }: SpaceTerms,
   node: NodeId,
   copies: readonly Copy[],
   blob: BlobInfo,
@@ -300,8 +301,8 @@ export async function pullTo(
   const [source] = copies;
   invariant(source !== undefined, () => `blob ${blob.blobId} has no copy to pull from`);
   return node === options.self
-    ? options.holder.pull(source.node, blob)
-    : options.peers.requestPull(node, source.node, blob);
+    ? options.holder.pull(source.node, blob, undefined, { sparesUndo })
+    : options.peers.requestPull(node, source.node, blob, { sparesUndo });
 }
 
 /** Failures are only logged, because a deposit continues without the nodes that failed. */

@@ -111,7 +111,7 @@ function addMissingCopies(
 ): Promise<DurableCopies> {
   const { blob } = durable;
   const pull = (node: NodeId, copies: readonly Copy[]) => {
-    const pulled = pullTo(options, node, copies, blob);
+    const pulled = pullTo(options, plan, node, copies, blob);
     // The spare's time shows whether the late node is slow, or the whole network.
     return node === options.self ? pulled : options.delays.time(node, "upload", pulled, blob.sizeBytes);
   };

@@ -109,7 +109,7 @@ export function withBlobCache(holder: LocalHolder, blobCache: BlobCache): LocalH
       return results;
     },
     read: (blobId, range, buffers) => holder.read(blobId, range, buffers),
-    pull: (from, info, onBytes) => holder.pull(from, info, onBytes),
+    pull: (...blob) => holder.pull(...blob),
     copy: (...blob) => holder.copy(...blob),
     discard: (blobIds) => holder.discard(blobIds),
   };

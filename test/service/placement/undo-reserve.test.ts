@@ -140,6 +140,25 @@ test("Undo reserve: a restricted key's copies count before the disk is measured"
   await assert.rejects(Promise.all([copy("in/second"), copy("in/third")]), refusal);
 });
 
+for (const sizeBytes of [100_000, 3_000_000])
+  test(`Undo reserve: so do copies of ${sizeBytes} bytes that a node fetches from the source's holder`, async () => {
+    const { cluster, addUndo, grant } = await start([]);
+    const bytes = someBytes(sizeBytes);
+    const { record } = await cluster.deposit(0, "in/source", bytes, { replicas: 1 });
+    await addUndo();
+    const copy = (name: string, as = grant) =>
+      cluster.deposit(0, name, bytes, { grant: as, replicas: 3, reusable: { copySource: record } });
+    for (const at of [0, 1, 2].filter((at) => cluster.node(at).id !== record.holders[0]?.node)) {
+      const { holder } = cluster.node(at);
+      // Writes in flight leave space for the owner's copy, but less than the reserve.
+      const inFlight = holder.reserve(holder.freeBytes() - minFreeBytes - 2 * sizeBytes);
+      await assert.rejects(copy(`in/refused-${at}`), refusal);
+      await copy(`in/by-the-owner-${at}`, cluster.grant);
+      inFlight.release();
+    }
+    await copy("in/fits");
+  });
+
 test("Undo reserve: a restricted key's files avoid a nearly full node, and the key cannot request a replica there", async () => {
   const { cluster, service, addUndo, grant } = await start([0]);
   await addUndo();
