@@ -131,6 +131,8 @@ export interface UploadStatus {
   readonly outcome: string | null;
   readonly etag: string | null;
   readonly version: number;
+  /** False if the node says that the caller may not read the deposited file. */
+  readonly mayRead: boolean;
 }
 
 /** @throws {DepositoProblem} `unexpected-answer` */
@@ -144,6 +146,7 @@ export function readUploadStatus({ response, endpoint }: OpenResponse): UploadSt
     outcome: outcome ?? null,
     etag: etag ?? null,
     version: Number(headers.get("deposito-version")),
+    mayRead: headers.get("deposito-may-read") !== "false",
   };
 }
 

@@ -79,7 +79,9 @@ export class ResumableUpload {
     const sha256 = (deposited.etag ?? "").replaceAll('"', "");
     this.#source.verifyDigest(sha256);
     const outcome = deposited.outcome as DepositAnswerJson["outcome"];
-    const now = await this.#fetchRecord();
+    // A refusal would be listed among the failed requests. Only a wait must not be skipped.
+    const needsRecord = deposited.mayRead || this.#options.waitSeconds !== undefined;
+    const now = needsRecord ? await this.#fetchRecord() : undefined;
     return now?.sha256 === sha256 ? { ...now, outcome } : this.#synthesizeRecord(deposited, outcome, now);
   }
 
@@ -311,6 +313,6 @@ export class ResumableUpload {
   }
 }
 
-const initialStatus: UploadStatus = { offset: 0, outcome: null, etag: null, version: 0 };
+const initialStatus: UploadStatus = { offset: 0, outcome: null, etag: null, version: 0, mayRead: true };
 const tus = { "tus-resumable": "1.0.0" };
 const lostSlugs = ["upload-not-found", "upload-conflict"];

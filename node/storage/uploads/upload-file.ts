@@ -18,7 +18,10 @@ export interface UploadFileOptions {
   readonly path: string;
   readonly disk: StorageDisk;
   readonly failStop: FailStop;
-  /** The checkpoint interval. It limits how much a client must resend if the node crashes during a part. */
+  /**
+   * The checkpoint interval. It limits how much a client must resend if the node crashes during a part, and how much is
+   * left to sync at the end of each part, while the client waits.
+   */
   readonly checkpointEveryBytes: number;
 }
 

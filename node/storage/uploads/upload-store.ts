@@ -111,7 +111,7 @@ export class UploadStore {
    * @throws {DepositoError} `storage-unreadable`
    */
   async open(uploadId: UploadId): Promise<UploadFile | undefined> {
-    const { disk, checkpointEveryBytes = 32 * 1024 * 1024 } = this.#options;
+    const { disk, checkpointEveryBytes = 8 * 1024 * 1024 } = this.#options;
     const path = this.#pathOf(uploadId);
     try {
       if ((await disk.sizeAt(path)) === undefined) return undefined;

@@ -5,9 +5,10 @@
 
 import type { IncomingHttpHeaders } from "node:http";
 import { ERRORS, type Locker, Metadata, Server } from "@tus/server";
+import type { Clock } from "../../../base/clock.ts";
 import { DepositoError, type ErrorCode, hasCode } from "../../../base/errors.ts";
 import { fileTag } from "../../../catalog/model/preconditions.ts";
-import { tooLarge } from "../../../service/deposit/body-reader.ts";
+import { pieceBytes, tooLarge } from "../../../service/deposit/body-reader.ts";
 import type { Grant } from "../../../service/request/grant.ts";
 import { checksumAlgorithms, type PartChecksum, type UploadState } from "../../../storage/uploads/upload-holder.ts";
 import { type Exchange, filePath } from "../../exchange.ts";
@@ -21,6 +22,7 @@ import { requireUtf8Metadata, uploadName } from "./upload-metadata.ts";
 const partType = "application/offset+octet-stream";
 /** After an early response, the deposit is aborted if the client does not send another request within this time. */
 const reconnectTimeoutMs = 60_000;
+const gatherMs = 20;
 
 export interface TusRequest {
   readonly exchange: Exchange;
@@ -51,7 +53,7 @@ export async function handleTus({ service, config }: ApiOptions, request: TusReq
   requireUtf8Metadata(headers["upload-metadata"]);
   const disconnect = new AbortController();
   const abort = () => disconnect.abort(new DepositoError("upload-aborted", "the client disconnected"));
-  const received = captureFailure(body);
+  const received = captureFailure(body, exchange.clock);
   const datastore = new TusStore({
     uploads: service.uploads,
     grant,
@@ -95,7 +97,7 @@ export async function handleTus({ service, config }: ApiOptions, request: TusReq
   if (tusResponse.status >= 400) throw new DepositoError("invalid-header", (await tusResponse.text()).trim());
   sendEmpty(exchange, tusResponse.status, {
     ...tusResponseHeaders(tusResponse),
-    ...uploadStateHeaders(datastore.state),
+    ...uploadStateHeaders(grant, datastore.state),
   });
 }
 
@@ -115,11 +117,11 @@ function parseChecksum(headers: IncomingHttpHeaders): PartChecksum | undefined {
  * Ends the body normally on an error, so that all bytes that arrived are kept; `failure` returns the error afterwards.
  * A timeout is reported as a conflict, which makes tus clients query the offset and resume. They never retry after 408.
  */
-function captureFailure(body: UploadBody): { bytes: AsyncIterable<Uint8Array>; failure: () => unknown } {
+function captureFailure(body: UploadBody, clock: Clock): { bytes: AsyncIterable<Uint8Array>; failure: () => unknown } {
   let failure: unknown;
   async function* bytes(): AsyncGenerator<Uint8Array> {
     try {
-      yield* body;
+      yield* gathered(body, clock);
     } catch (error) {
       failure = hasCode(error, "upload-timeout")
         ? new DepositoError("upload-conflict", `${error.message}: resume from the stored offset`)
@@ -127,6 +129,19 @@ function captureFailure(body: UploadBody): { bytes: AsyncIterable<Uint8Array>; f
     }
   }
   return { bytes: bytes(), failure: () => failure };
+}
+
+/**
+ * Joins the chunks of a large part on a fast line, because each costs a write. On a slow line they pass at once, or a
+ * node that they are forwarded to would time out.
+ */
+async function* gathered(body: UploadBody, clock: Clock): AsyncGenerator<Uint8Array> {
+  let untilMs = 0;
+  body.gather(() => (body.receivedBytes > pieceBytes.large && clock.monotonicMs() < untilMs ? pieceBytes.medium : 1));
+  for await (const chunk of body) {
+    yield chunk;
+    untilMs = clock.monotonicMs() + gatherMs;
+  }
 }
 
 /** Keeps only the tus headers. The package would build URLs from proxy headers, and fails if they are repeated. */
@@ -141,12 +156,14 @@ function tusResponseHeaders({ headers }: Response): Record<string, string> {
 }
 
 /** Returns the upload's expiry or, once the file is deposited, the headers that a `PUT` response would have. */
-function uploadStateHeaders(state: UploadState | undefined): Record<string, string | number> {
+function uploadStateHeaders(grant: Grant, state: UploadState | undefined): Record<string, string | number> {
   if (state === undefined) return {};
   const { end, expiresAt, metadata } = state;
   if (end?.type !== "deposited") return { "Upload-Expires": new Date(expiresAt).toUTCString() };
+  const name = uploadName(Metadata.parse(metadata));
   return {
-    "Content-Location": filePath(uploadName(Metadata.parse(metadata))),
+    "Content-Location": filePath(name),
+    "Deposito-May-Read": String(grant.mayAlso("get", name)),
     "Deposito-Outcome": end.outcome,
     "Deposito-Version": end.version,
     ETag: fileTag(end.sha256),

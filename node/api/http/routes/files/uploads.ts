@@ -85,6 +85,9 @@ const deposited = {
   "Deposito-Version": headerSchema("Once the file is deposited: the version of its record").optional(),
   ETag: headerSchema("Once the file is deposited: its entity tag").optional(),
   "Content-Location": headerSchema("Once the file is deposited: its path").optional(),
+  "Deposito-May-Read": headerSchema(
+    "Once the file is deposited: whether the caller may read it, true or false",
+  ).optional(),
 };
 /** Additional problems that the request carrying the last byte can return. */
 const depositProblems: readonly ProblemCode[] = [
