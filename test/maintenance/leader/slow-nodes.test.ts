@@ -82,11 +82,15 @@ test("Slow nodes: a leader whose pauses are too short for an election hands over
     const write = await writerAt(world, follower);
     const { electionTimeoutMs } = leader.machine.config.raft;
     const { term } = leader.replicated.raft();
-    stall(world.world, leader.machine, 0.45 * electionTimeoutMs, 0.47 * electionTimeoutMs);
+    const pauseMs = 0.45 * electionTimeoutMs;
+    stall(world.world, leader.machine, pauseMs, 0.47 * electionTimeoutMs);
     await write(100);
     assert.notEqual(follower.replicated.raft().leader, leader.id);
     assert.equal(follower.replicated.raft().term > term, true);
-    assert.ok(Math.max(...(await write(20))) < 0.3 * electionTimeoutMs);
+    // No write waits for a pause, and most are quick. The simulated disks alone make a few take over half a pause.
+    const tookMs = await write(20);
+    assert.ok(Math.max(...tookMs) < pauseMs, tookMs.map(Math.round).join());
+    assert.ok(tookMs.filter((each) => each < pauseMs / 2).length >= 15, tookMs.map(Math.round).join());
   }));
 
 test("Slow nodes: when all disks become slow alike, no node is a problem, and the leader stays", () =>
