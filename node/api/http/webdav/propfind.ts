@@ -1,6 +1,7 @@
 /** `PROPFIND`: the properties of a file or a folder, and the listing of a folder. */
 
 import { DepositoError } from "../../../base/errors.ts";
+import { Pacer } from "../../../base/flow/pacer.ts";
 import { bucketOf } from "../../../catalog/folders/folder.ts";
 import type { FileName } from "../../../catalog/model/names.ts";
 import { asListed, type ListedFile } from "../../../catalog/tables/listed-file.ts";
@@ -148,9 +149,11 @@ async function entriesOf(call: DavCall, page: ListPage, { folder, href, locksOf 
   const { grant } = call;
   const skippedBytes = Buffer.byteLength(folder);
   const entries: Entry[] = [];
+  // Each subfolder's marker is a read of its own, which may have to wait for the disk.
+  const pacer = grant.pacer ?? new Pacer(call.options.clock);
   // S3 allows a folder without a name, as in `a//b`. Its URL would be that of `a/`.
   for (const name of page.prefixes.filter((each) => each !== `${folder}/`)) {
-    if (grant.pacer) await grant.pacer.next();
+    await pacer.next();
     const bytes = Buffer.from(name);
     const rest = { bytes, from: skippedBytes, to: bytes.length };
     entries.push({ href, rest, ...folderFields(call, name), locks: grant.covers(name) ? locksOf(() => name) : [] });
