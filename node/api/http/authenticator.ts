@@ -25,7 +25,7 @@ import {
   type SessionTokens,
 } from "../admission/session-tokens.ts";
 import { idempotencyKeyOf } from "../headers/idempotency-key.ts";
-import { FailedSignIns } from "../observability/failed-sign-ins.ts";
+import { FailedSignIns, hasCredentials } from "../observability/failed-sign-ins.ts";
 import type { ApiOptions } from "../options.ts";
 import { isForgeable } from "./cors-policy.ts";
 import type { AuthRule } from "./route.ts";
@@ -201,9 +201,7 @@ export class Authenticator {
   /** Logs a failure, counts it against its address, sets `WWW-Authenticate`, and returns the error to throw. */
   async #handleFailure(error: unknown, request: Request, response: Response, rule: AuthRule): Promise<unknown> {
     if (!hasCode(error, "unauthenticated")) return error;
-    // Browsers and file managers ask without credentials first, and Windows does so for most requests. That is no guess,
-    // and neither is the `Bearer` without a token that Office sends.
-    if ((request.headers.authorization ?? "Bearer") !== "Bearer") {
+    if (hasCredentials(request)) {
       this.#failedSignIns.log(request, claimedIdOf(request), error.message);
       await this.#failures.count(request, response);
     }

@@ -37,6 +37,14 @@ export class FailedSignIns {
   }
 }
 
+/**
+ * Browsers and file managers ask without credentials first, and Windows does so for most requests. That is no attempt to
+ * sign in, and neither is the `Bearer` without a token that Office sends.
+ */
+export function hasCredentials({ headers }: Pick<Request, "headers">): boolean {
+  return (headers.authorization ?? "Bearer") !== "Bearer";
+}
+
 /** JSON leaves some control characters as they are, and a terminal would obey them. */
 export function printable(text: string | undefined): string | undefined {
   return text?.slice(0, maxTextLength).replaceAll(/[^ -~]/g, "?");

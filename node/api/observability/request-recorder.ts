@@ -12,7 +12,7 @@ import type { Service } from "../../service/service.ts";
 import type { Exchange, Requester } from "../exchange.ts";
 import { isoTime } from "../iso-time.ts";
 import type { ApiOptions } from "../options.ts";
-import { printable } from "./failed-sign-ins.ts";
+import { hasCredentials, printable } from "./failed-sign-ins.ts";
 import { accountRoute, isDenial, reasonOf, recordText, webdavRoute } from "./failure-reason.ts";
 import type { HttpMetrics } from "./http-metrics.ts";
 import type { RefusalLog } from "./refusal-log.ts";
@@ -166,9 +166,9 @@ export class RequestRecorder {
  * File managers ask without credentials first, and look for names such as `._a.txt` and `desktop.ini` in every folder.
  * Those answers are no failures, and would outnumber the real ones.
  */
-function isRoutineRefusal({ request: { method, headers }, response }: Exchange, status: number): boolean {
+function isRoutineRefusal({ request, response }: Exchange, status: number): boolean {
   if (status !== 401 && status !== 404) return false;
-  const isRoutine = status === 401 ? headers.authorization === undefined : method === "PROPFIND" || method === "HEAD";
+  const isRoutine = status === 401 ? !hasCredentials(request) : ["PROPFIND", "HEAD"].includes(request.method);
   return isRoutine && webdavRoute.test(response.locals.route);
 }
 
