@@ -24,5 +24,7 @@ test("WebDAV: davfs2 copies a tree there, renames it, copies it back, and shows 
 
   assert.deepEqual(await readTree(join(home, "back")), tree);
   assert.deepEqual(await storedTree(owner, "team/"), within(newName, tree));
+  // davfs2 creates each file empty, by locking its name.
+  assert.deepEqual(await Array.fromAsync(owner.versions.list()), []);
   assert.deepEqual(space.match(/\b\d+\b/g)?.map(Number), [quotaMiB, 40, quotaMiB - 40], space);
 });

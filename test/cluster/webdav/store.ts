@@ -14,7 +14,7 @@ export async function startStore(t: TestContext, options: Partial<ClusterOptions
   await cluster.waitConnected();
   const { credentials } = await cluster.registerClient();
   const owner = new DepositoClient({ endpoints: cluster.members.map(({ api }) => api), ...credentials });
-  await owner.createBucket("team");
+  await owner.createBucket("team", { trashDays: 30 });
   await owner.addUser({ ...user, rights: [{ prefix: "team/", actions: presetActions.write }] });
   return { cluster, owner, url: `${cluster.node(0).api}/dav/team/` };
 }
