@@ -21,9 +21,9 @@ export const connectPt: typeof connectEn = {
   name: "Nome para entrar",
   password: "A senha é a mesma que você usa aqui.",
   needsKey:
-    "Você usa login único, por isso não tem senha aqui. Entre com uma chave: o id dela é o nome, e o segredo é a senha. Para salvar arquivos, a chave precisa ter permissão de escrita.",
+    "Você usa login único, por isso não tem senha aqui. Entre com uma chave: o id dela é o nome, e o segredo é a senha. Para salvar arquivos, a chave precisa ter o direito de escrita.",
   createKey: "Criar uma chave em Acesso",
   underPath: "Estes endereços só funcionam se o proxy do servidor também encaminhar /dav/.",
   noFolder:
-    "Um gerenciador de arquivos precisa de uma pasta que você possa listar, e você não tem nenhuma. Peça essa permissão a um administrador.",
+    "Um gerenciador de arquivos precisa de uma pasta que você possa listar, e você não tem nenhuma. Peça esse direito a um administrador.",
 };
