@@ -7,7 +7,7 @@ import { Connection } from "../load/connection.ts";
 import type { Processes } from "../systems/processes.ts";
 import { digits, markdownTable } from "../table.ts";
 import { measureUsage } from "../usage.ts";
-import { authorization, bucket, type Contender, startDeposito } from "./servers.ts";
+import { authorization, bucket, type Contender, restartDeposito, startDeposito } from "./servers.ts";
 
 const [limitMib, maxWaitMs] = [256, 100];
 const pauseMs = 5;
@@ -33,12 +33,14 @@ export async function measureLongListings(
   processes: Processes,
   entries: number,
 ): Promise<{ readonly markdown: string; readonly excesses: readonly string[] }> {
-  const { webdav, owner } = await startDeposito(processes, { memoryLimit: `${limitMib}MiB` });
+  // Within the limit, the fill would spend much of its time on garbage collection.
+  const { owner } = await startDeposito(processes);
   await Promise.all([
     fill(owner, 10, (at) => `few/${at}`),
     fill(owner, entries, (at) => `files/photo-${at}.jpg`),
     fill(owner, entries, (at) => `folders/album-${at}/photo.jpg`),
   ]);
+  const { webdav } = await restartDeposito(processes, `${limitMib}MiB`);
   // The first request of a user hashes the password.
   await readListing(webdav, { title: "few", folder: "few" }, 10);
   const rows: string[][] = [];

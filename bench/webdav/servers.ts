@@ -6,7 +6,7 @@ import { DepositoClient } from "../../client/index.ts";
 import { freePorts } from "../../test/support/free-ports.ts";
 import { startServerProcess } from "../systems/deposito.ts";
 import { isInstalled, type Processes } from "../systems/processes.ts";
-import { fetchWhenReady, pageLimit, type Request, requestOf, type ServerSettings } from "../systems/system.ts";
+import { fetchWhenReady, pageLimit, type Request, requestOf } from "../systems/system.ts";
 
 /** One protocol of a running server. Names are relative to `bucket`. */
 export interface Contender {
@@ -25,7 +25,8 @@ export interface Contender {
 }
 
 export const bucket = "bench";
-const [user, password] = ["ana", randomUUID()];
+const checkout = join(import.meta.dirname, "..", "..");
+const [user, password, rootPassword] = ["ana", randomUUID(), randomUUID()];
 export const authorization = basic(user, password);
 
 function basic(name: string, secret: string): string {
@@ -33,15 +34,13 @@ function basic(name: string, secret: string): string {
 }
 
 /** Both protocols are those of one process, and of a user who has rights on the bucket only. */
-export async function startDeposito(
-  processes: Processes,
-  settings: ServerSettings = {},
-): Promise<{ readonly webdav: Contender; readonly httpApi: Contender; readonly owner: DepositoClient }> {
-  const { api, clientId, secret } = await startServerProcess(
-    join(import.meta.dirname, "..", ".."),
-    processes,
-    settings,
-  );
+interface Protocols {
+  readonly webdav: Contender;
+  readonly httpApi: Contender;
+}
+
+export async function startDeposito(processes: Processes): Promise<Protocols & { readonly owner: DepositoClient }> {
+  const { api, clientId, secret } = await startServerProcess(checkout, processes, { rootPassword });
   const headers = { authorization: basic(clientId, secret) };
   await fetchWhenReady(`${api}/dav/${bucket}`, { method: "MKCOL", headers });
   const rights = [{ prefix: `${bucket}/`, actions: ["get", "list", "put", "delete"] }];
@@ -50,7 +49,17 @@ export async function startDeposito(
     headers: { ...headers, "content-type": "application/json" },
     body: JSON.stringify({ name: user, password, rights }),
   });
-  const server = { remark: "checks a password, and syncs each write", url: api, pids: processes.pids };
+  return { ...protocolsOf(api, processes), owner: new DepositoClient({ endpoints: [api], clientId, secret }) };
+}
+
+export async function restartDeposito(processes: Processes, memoryLimit: string): Promise<Protocols> {
+  await processes.stop();
+  const { api } = await startServerProcess(checkout, processes, { rootPassword, memoryLimit });
+  return protocolsOf(api, processes);
+}
+
+function protocolsOf(api: string, { pids }: Processes): Protocols {
+  const server = { remark: "checks a password, and syncs each write", url: api, pids: pids.slice(-1) };
   const webdav = overWebdav({ ...server, name: "WebDAV" }, `/dav/${bucket}/`);
   const [files, records] = [`/v1/files/${bucket}/`, `/v1/records/${bucket}/`];
   // No write has an idempotency key, because WebDAV has none to pay for.
@@ -67,7 +76,7 @@ export async function startDeposito(
     list: (folder) =>
       requestOf("GET", `/v1/records?prefix=${bucket}/${folder}/&delimiter=/&limit=${pageLimit}`, { authorization }),
   };
-  return { webdav, httpApi, owner: new DepositoClient({ endpoints: [api], clientId, secret }) };
+  return { webdav, httpApi };
 }
 
 export async function startOthers(newProcesses: () => Processes): Promise<readonly Contender[]> {
