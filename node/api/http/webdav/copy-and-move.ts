@@ -152,7 +152,8 @@ async function requireReplaceable(call: DavCall, { isFolder, isDeep, from, exist
 
 function destinationOf({ exchange }: DavCall): string {
   const path = pathOfUrl(String(exchange.request.headers.destination));
-  if (path === undefined) throw new DepositoError("invalid-header", "Destination must be a URL below /dav/");
+  if (path === undefined)
+    throw new DepositoError("invalid-header", "Destination must be a URL below /dav/, without a query");
   return path;
 }
 

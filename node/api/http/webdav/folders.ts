@@ -79,7 +79,10 @@ export async function requireRemovable(call: DavCall, folder: FileName): Promise
   if (!grant.may("bucket", folder, details)) throw refusalOf(grant, "bucket", folder, undefined, details);
   // A file manager asks its user about the files, and shows nothing of what else would go.
   const { settings = {}, policy, publication, rules } = options.service.buckets.row(grant, folder) ?? {};
-  if (Object.keys(settings).length > 0 || (policy ?? publication ?? rules?.s3Versions) !== undefined)
+  if (
+    Object.keys(settings).length > 0 ||
+    (policy ?? publication ?? rules?.s3Versions ?? rules?.lifecycle) !== undefined
+  )
     throw new DepositoError(
       "forbidden",
       "this bucket has settings: delete or rename it in the console, or with deposito",
@@ -90,7 +93,15 @@ export async function requireRemovable(call: DavCall, folder: FileName): Promise
 
 /** Call `requireRemovable` first. */
 export async function removeFolder(call: DavCall, folder: FileName): Promise<void> {
-  await changeEach(call, folder, "deleted", (name) => ({ type: "remove", name, preconditions: unconditional }));
+  await changeEach(call, folder, "deleted", (name) => {
+    // No listing shows such a file, and programs delete a folder that looks empty without asking.
+    if (name.includes("//"))
+      throw new DepositoError(
+        "forbidden",
+        `WebDAV cannot show ${name}, which has two slashes in a row: delete the folder with deposito, or through S3`,
+      );
+    return { type: "remove", name, preconditions: unconditional };
+  });
   await endSharing(call, folder);
   await removeBucket(call, folder);
 }

@@ -2,6 +2,7 @@
 
 import { DepositoError } from "../../../base/errors.ts";
 import { maxAttributeLength } from "../../../catalog/model/limits.ts";
+import { isLocked } from "../../../catalog/model/locks.ts";
 import { recordTag } from "../../../catalog/model/preconditions.ts";
 import type { FileAttributes } from "../../../catalog/model/types.ts";
 import { requireAction } from "../../../service/request/permissions.ts";
@@ -65,6 +66,8 @@ function changesOf(body: XmlElement | undefined): readonly Change[] {
 async function store(call: DavCall, { name }: Resource, changes: readonly Change[]): Promise<string> {
   const { options, exchange, grant } = call;
   const found = options.service.findFile(grant, name);
+  // Explorer sets properties after every upload, so an error would fail each one in a bucket with a default retention.
+  if (found !== undefined && isLocked(found, options.clock.wallMs())) return "403 Forbidden";
   const attributes = attributesAfter(changes, found?.attributes, options.clock.wallMs());
   if (
     Object.entries(attributes.davProperties ?? {})

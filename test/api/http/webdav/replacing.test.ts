@@ -48,3 +48,10 @@ test("WebDAV replacing: a file replaces an empty folder, and a folder replaces a
   await dav.ok("MOVE", "docs/full", over("docs/b"));
   assert.deepEqual(await names(), ["docs/b/x", "docs/empty"]);
 });
+
+test("WebDAV replacing: a destination with a bare question mark does not replace the file before that mark", async () => {
+  const { dav, put } = await openDav();
+  await put("plain/why", "plain/draft");
+  assert.equal(await dav.status("MOVE", "plain/draft", { destination: "/dav/plain/why?.txt" }), 400);
+  assert.equal(await dav.read("plain/why"), "plain/why");
+});
