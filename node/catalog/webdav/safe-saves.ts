@@ -19,6 +19,8 @@ import { parentOf } from "./dav-locks.ts";
 
 /** From the first move to the deletion. */
 const maxSaveMs = 60_000;
+/** From the creation of the temporary file to its move, which includes the upload. */
+const maxDraftMs = 600_000;
 
 /** Deletes `backup` as the last step of a save. Returns false, and changes nothing, if the deletion is no such step. */
 export function finishSave(
@@ -43,5 +45,15 @@ export function finishSave(
   const replacement = { ...deletion, name, rules, time: { at: originOf(saved).at } };
   changeEvent(draft, move, undefined);
   retireVersion(draft, replacement, backup, asNoncurrent(replacement, beforeMove, "replaced"));
+  if (isFromDraft(draft, saved)) draft.changeFile(saved, { ...saved, movedFrom: undefined });
   return true;
+}
+
+/**
+ * Whether the file got its name from a temporary one, and so has no history elsewhere. It then counts as uploaded under
+ * this name. Otherwise the next rename of the document would take along only what came after this save.
+ */
+function isFromDraft(draft: Draft, { clientId, movedFrom }: FileRecord): boolean {
+  const move = movedFrom && readEvent(draft, clientId, movedFrom.name, { type: "moved", position: movedFrom.position });
+  return move?.type === "moved" && move.movedFrom === undefined && move.at - (move.namedAt ?? 0) <= maxDraftMs;
 }

@@ -33,8 +33,7 @@ export function pathOf({ target }: Exchange): string {
 
 /**
  * The path of a URL in a header; undefined if it is outside `/dav/`, or has a `?` that would cut a name short. The host
- * is not compared, because a proxy may have changed `Host`. GNOME and Windows send names that are not ASCII both with and
- * without percent-encoding.
+ * is not compared, because a proxy may have changed `Host`.
  */
 export function pathOfUrl(url: string): string | undefined {
   if (url.includes("?")) return undefined;

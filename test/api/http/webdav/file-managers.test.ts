@@ -151,6 +151,12 @@ for (const [program, { next, backup, ...rest }] of Object.entries(saves))
       [3, 2, 1],
     );
     assert.deepEqual(await trash(), ["docs/plan.docx 2", "docs/plan.docx 1"]);
+    await dav.ok("MOVE", "docs/plan.docx", to("docs/final.docx"));
+    const renamed = await Array.fromAsync(client.versions.entries("docs/final.docx", { followMoves: true }));
+    assert.deepEqual(
+      renamed.flatMap((entry) => ("size" in entry ? entry.size : [])),
+      [3, 2, 1],
+    );
     await client.versions.revertFolder({ prefix: "docs/", to: first });
     assert.equal(await dav.read("docs/plan.docx"), "1");
   });
