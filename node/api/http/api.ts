@@ -49,11 +49,10 @@ export function createApi(options: ApiOptions & PageOptions): Api {
   const authenticator = new Authenticator({ ...options, sessions });
   const shared = { httpMetrics, sessions, cursors: options.cursors ?? localSealedCursors() };
   const routeOptions = { ...options, ...shared, largeRequests: admission.largeRequests };
-  const routes = apiRoutes(routeOptions, streams, authenticator);
   // Express tries each path in turn. WebDAV's two come first, so that its requests do not pass a hundred others.
-  const mounted = [...webdavRoutes(routeOptions), ...routes];
+  const routes = [...webdavRoutes(routeOptions), ...apiRoutes(routeOptions, streams, authenticator)];
   const access = new ClientAccess({ ...options, admission });
-  const app = mountRoutes(mounted, { ...options, authenticator, access, problems, throttle: admission.transfers });
+  const app = mountRoutes(routes, { ...options, authenticator, access, problems, throttle: admission.transfers });
   const noRoute = () => new DepositoError("no-such-route", "there is no such route");
   const protocol = httpProtocol({ ...options, app, authenticator, problems, noRoute, s3Ports: options });
   const server = createApiServer({

@@ -179,6 +179,14 @@ const contract: readonly (readonly [string, string, Route["auth"]])[] = [
   ["get", "/console/{file}", "none"],
 ];
 
+/** The OpenAPI document cannot describe these. */
+const webdav: typeof contract = ["/dav/{name}", "/dav"].flatMap((path) => [
+  ["options", path, "none"],
+  ..."propfind get put delete mkcol copy move proppatch lock unlock"
+    .split(" ")
+    .map((method) => [method, path, "client"] as const),
+]);
+
 /** A layer of the Express router's internal stack. */
 interface RouterLayer {
   readonly handle: { readonly length: number };
@@ -188,6 +196,7 @@ interface RouterLayer {
 describe("the router", async () => {
   const { app, routes, http, service } = await startApi();
   const layers: readonly RouterLayer[] = (app as unknown as { router: { stack: RouterLayer[] } }).router.stack;
+  const stated = [...contract, ...webdav];
   const handlers = layers.flatMap((layer) => layer.route?.stack ?? []).filter(({ method }) => method !== undefined);
 
   test("contains only the declared routes and the error handler", () => {
@@ -202,11 +211,11 @@ describe("the router", async () => {
 
   test("has exactly the contract's routes with the contract's authentication rules", () => {
     const mounted = routes.map(({ method, path, auth }) => `${method} ${path} ${auth}`);
-    assert.deepEqual(new Set(mounted), new Set(contract.map((each) => each.join(" "))));
-    assert.equal(mounted.length, contract.length);
+    assert.deepEqual(new Set(mounted), new Set(stated.map((each) => each.join(" "))));
+    assert.equal(mounted.length, stated.length);
   });
 
-  for (const [method, path, auth] of contract) {
+  for (const [method, path, auth] of stated) {
     test(`${method.toUpperCase()} ${path} enforces its authentication rule (${auth}) before any other check`, async () => {
       const agent: Record<string, (path: string) => ReturnType<typeof http.get>> = http as never;
       const concrete = path.replace("{name}", "a%00").replace("{code}", "forbidden").replace("{id}", "n9");
@@ -214,7 +223,8 @@ describe("the router", async () => {
       const send = agent[path.endsWith("/events") ? "head" : method];
       const replies = [
         await send?.(concrete),
-        await send?.(concrete).set("Authorization", (await newClient(service)).basic),
+        // WebDAV would refuse a well-formed request for its top folder with 403 too.
+        await send?.(concrete).set({ Authorization: (await newClient(service)).basic, If: "(" }),
         await send?.(concrete).set("Authorization", `Bearer ${adminToken}`),
       ];
       const expected = {
@@ -269,7 +279,7 @@ describe("/openapi.json", async () => {
   test("documents every problem code", () => {
     const text = JSON.stringify(document.paths);
     const missing = problemCodes.filter((code) => !text.includes(`\`${code}\``));
-    assert.deepEqual(missing, []);
+    assert.deepEqual(missing.toSorted(), ["folder-not-found", "lock-not-found", "locked"], "only WebDAV has these");
   });
 
   test("documents the credentials that each route's authentication rule requires", () => {

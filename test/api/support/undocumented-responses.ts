@@ -12,7 +12,7 @@ const documents = new Map<string, ReturnType<typeof openApiDocument>["paths"]>()
 
 function pathsOf(routes: readonly Route[]): ReturnType<typeof openApiDocument>["paths"] {
   const key = routes.map(({ method, path, auth }) => `${method} ${path} ${auth}`).join();
-  const cached = documents.get(key) ?? openApiDocument(routes).paths;
+  const cached = documents.get(key) ?? openApiDocument(routes.filter(({ path }) => !path.startsWith("/dav"))).paths;
   documents.set(key, cached);
   return cached;
 }
