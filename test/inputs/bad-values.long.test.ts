@@ -4,9 +4,11 @@ import { examples } from "../support/long-form.ts";
 import { seededRandom } from "../support/seeded-random.ts";
 import { testSeed } from "../support/test-seed.ts";
 import { scenarios } from "./requests/all.ts";
+import { webdavScenarios } from "./requests/webdav.ts";
 import { Account } from "./support/account.ts";
 import { documentedRoutes } from "./support/api-document.ts";
 import { chooseCases } from "./support/cases.ts";
+import { headerIn } from "./support/raw-exchange.ts";
 import { type Case, RequestUnderTest } from "./support/request-under-test.ts";
 import { elementsInSource, fieldsInSource, s3Operations } from "./support/source-names.ts";
 import { maxStallMs, WatchedNode } from "./support/watched-node.ts";
@@ -33,10 +35,14 @@ test("Inputs: no bad value in any field, with any key, makes a node exit, fail o
   });
 
   const documented = await documentedRoutes(await Account.create(node));
+  const { response: capabilities } = await (await Account.create(node)).send({ route: "OPTIONS /dav/" }, "anonymous");
+  const webdav = String(headerIn(capabilities, "allow"))
+    .split(", ")
+    .map((method) => `${method} /dav/{name}`);
   const subjects: RequestUnderTest[] = [];
   await t.test("each valid request succeeds, and there is a sample for each header that the node reads", async () => {
     const failures: string[] = [];
-    for (const scenario of scenarios)
+    for (const scenario of [...scenarios, ...webdavScenarios])
       await RequestUnderTest.discover(node, scenario, documented).then(
         (subject) => subjects.push(subject),
         (error: Error) => failures.push(error.message),
@@ -47,8 +53,8 @@ test("Inputs: no bad value in any field, with any key, makes a node exit, fail o
   const fieldsOf = (some: readonly RequestUnderTest[]) => new Set(some.flatMap(({ fields }) => [...fields.keys()]));
   const ofRoute = (route: string) => subjects.filter((subject) => subject.route === route);
 
-  await t.test("each route and each S3 operation has a valid request", () => {
-    const missing = [...documented.keys(), ...s3Operations()].filter((route) => ofRoute(route).length === 0);
+  await t.test("each route, S3 operation and WebDAV method has a valid request", () => {
+    const missing = [...documented.keys(), ...s3Operations(), ...webdav].filter((route) => ofRoute(route).length === 0);
     assert.deepEqual(missing, []);
   });
 

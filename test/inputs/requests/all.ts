@@ -1,4 +1,4 @@
-/** Every valid request, in the order in which they must be sent to one node. */
+/** Every valid request but WebDAV's, which the last release lacks, in the order in which they must be sent to one node. */
 
 import { httpScenarios } from "./http.ts";
 import { bucketScenarios } from "./s3-buckets.ts";

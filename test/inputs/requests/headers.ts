@@ -81,6 +81,14 @@ export const headerSamples: Readonly<Record<string, string>> = {
   "deposito-source-mode": "0644",
   "deposito-source-modified-at": past,
 
+  depth: "0",
+  destination: "/dav/uniq",
+  if: `([${fileTag}]) (Not <DAV:no-lock>)`,
+  "lock-token": "<opaquelocktoken:0b6c2a3e-4a71-4a0e-9a53-0f6f4d1c2b7a>",
+  overwrite: "F",
+  timeout: "Second-60, Infinite",
+  "x-expected-entity-length": String(content.length),
+
   "tus-resumable": "1.0.0",
   "upload-checksum": `sha256 ${sha256}`,
   "upload-concat": "partial",

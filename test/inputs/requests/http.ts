@@ -266,6 +266,7 @@ const remotes = [
     () =>
       withJson(
         {
+          ...mirrorFields,
           ...remoteFields,
           rotateKey: optional(true),
           takeOver: optional(true),
@@ -290,7 +291,11 @@ const remotes = [
   route("POST /v1/cluster/remotes/{remote}/backups", remoteParams, noRemote),
   route("GET /v1/cluster/mirrors", undefined, operator),
   route("POST /v1/cluster/mirrors", () => withJson({ name: "offsite", ...mirrorFields }), noAddress),
-  route("PATCH /v1/cluster/mirrors/{mirror}", () => withJson(mirrorFields, mirrorParams()), noAddress),
+  route(
+    "PATCH /v1/cluster/mirrors/{mirror}",
+    () => withJson({ ...mirrorFields, takeOver: optional(true) }, mirrorParams()),
+    noAddress,
+  ),
   route("DELETE /v1/cluster/mirrors/{mirror}", mirrorParams, noRemote),
   route(
     "POST /v1/cluster/mirrors/{mirror}/promote",

@@ -34,6 +34,11 @@ export async function readBack(account: Account, change: RequestSpec): Promise<r
   await read(s3("GET /{bucket}/{key}", { ...object, headers: { "x-amz-checksum-mode": "ENABLED" } }));
   await read(s3("GET /{bucket}/{key}", page), "anonymous");
 
+  if (change.route.includes(" /dav/")) {
+    const folder = name.replace(/[^/]*$/, "");
+    await read({ route: "PROPFIND /dav/{name}", params: { name: folder }, headers: { depth: "1" } });
+  }
+
   const [subresource] = Object.keys(change.query ?? {});
   if (change.route.startsWith("s3 PUT") && change.query?.[subresource ?? ""] === "")
     await read(s3(`GET ${change.route.slice("s3 PUT ".length)}?${subresource}`, { params: change.params }));

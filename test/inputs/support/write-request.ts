@@ -77,7 +77,7 @@ export function protocolOf({ route }: RequestSpec): RawRequest["protocol"] {
 }
 
 export function isRead({ route }: RequestSpec): boolean {
-  return /^(?:s3 )?(?:GET|HEAD|OPTIONS) |^POST \/v1\/archive\/selection/.test(route);
+  return /^(?:s3 )?(?:GET|HEAD|OPTIONS|PROPFIND) |^POST \/v1\/archive\/selection/.test(route);
 }
 
 /** A call to STS, with its parameters in a form. */
