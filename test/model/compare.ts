@@ -27,6 +27,7 @@ import {
   type Name,
   names,
   type PublicFolder,
+  parentOf,
   publicNames,
   remoteName,
   type Step,
@@ -47,6 +48,7 @@ export class Comparison {
   readonly #model: Model;
   /** The state of each part of the model at its last comparison. */
   readonly #compared = new Map<string | number, string>();
+  readonly #used = new Set<Name>();
   #pastChecks = 0;
 
   constructor(server: Server, model: Model) {
@@ -86,7 +88,8 @@ export class Comparison {
       this.#compared.set(part, json);
       return readsAll || isChanged;
     };
-    const due = names.filter((name) => isDue(name, model.history(name)) || named.includes(name));
+    const used = this.#usedNames(named);
+    const due = used.filter((name) => isDue(name, model.history(name)) || named.includes(name));
     if (hasHttp) await this.#files();
     if (hasHttp) await this.#uploads();
     for (const bucket of buckets) await this.#s3Versions(bucket);
@@ -111,7 +114,13 @@ export class Comparison {
     if (hasHttp && isDue("rules", rules, s3Days, lifecycle, settings)) await this.#rules();
     const isExposureDue = isDue("exposure", published, settings);
     for (const folder of Object.keys(publicNames) as PublicFolder[])
-      await this.#anonymous(folder, isExposureDue ? names : due, isExposureDue || published[folder] !== undefined);
+      await this.#anonymous(folder, isExposureDue ? used : due, isExposureDue || published[folder] !== undefined);
+  }
+
+  /** The listings show a name that gets a file unasked, so one that has never been used needs no reads of its own. */
+  #usedNames(named: readonly unknown[]): readonly Name[] {
+    for (const name of names) if (named.includes(name) || this.#model.history(name).length > 0) this.#used.add(name);
+    return names.filter((name) => this.#used.has(name));
   }
 
   async #files(): Promise<void> {
@@ -163,7 +172,9 @@ export class Comparison {
     const listing = await s3Listing(this.#server, bucket);
     assertSame("bucket exists", bucket, listing !== undefined, model.exists(bucket));
     const listed = listing ?? [];
-    const entries = names.filter((name) => bucketOf(name) === bucket).flatMap((name) => model.s3Entries(name));
+    // S3 has no key for the bucket's own marker.
+    const keyed = names.filter((name) => bucketOf(name) === bucket && name !== `${bucket}/`);
+    const entries = keyed.flatMap((name) => model.s3Entries(name));
     for (const [at, entry] of entries.entries()) {
       const id = listed[at]?.id;
       const isNew = id !== "null" && model.s3Entries(entry.name).every((other) => other.id !== id);
@@ -262,7 +273,7 @@ export class Comparison {
   async #version(version: Version): Promise<void> {
     const { name, size, html, color, tag, retention, hold = false, number, encryption } = version;
     const { isS3Only } = this.#server;
-    if (version.s3 === undefined) {
+    if (version.s3 === undefined || parentOf(name) === "") {
       const response = await this.#server.send({
         api: "http",
         method: "GET",
@@ -409,7 +420,9 @@ export class Comparison {
       bytes: sum(versions.map(({ size }) => size)),
     });
     for (const { name, usage } of (await this.#json<BucketPage>("buckets")).buckets) {
-      const own = this.#model.versions().filter((version) => bucketOf(version.name) === name);
+      const own = this.#model
+        .versions()
+        .filter((version) => bucketOf(version.name) === name && version.name !== `${name}/`);
       const ended = own.filter(({ endedAt }) => endedAt !== undefined);
       assertSame(
         "bucket usage",
@@ -452,7 +465,8 @@ export class Comparison {
   async #anonymous(folder: PublicFolder, due: readonly Name[], lists: boolean): Promise<void> {
     const model = this.#model;
     const inside = names.filter((name) => name.startsWith(folder));
-    for (const name of inside.filter((each) => due.includes(each))) {
+    // A folder's marker has the URL of the folder.
+    for (const name of inside.filter((each) => due.includes(each) && each !== folder)) {
       const path = `${publicNames[folder]}/${name.slice(folder.length)}`;
       const response = await this.#s3(path, "anonymous", model.current(name)?.encryption);
       const expected = model.isPubliclyReadable(folder, name) ? bytesOf(Number(model.current(name)?.size)) : "refused";
@@ -460,7 +474,9 @@ export class Comparison {
     }
     if (!lists) return;
     const response = await this.#s3(`${publicNames[folder]}?list-type=2`, "anonymous");
-    const keys = inside.filter((name) => model.current(name) !== undefined).map((name) => name.slice(folder.length));
+    const keys = inside
+      .filter((name) => name !== folder && model.current(name) !== undefined)
+      .map((name) => name.slice(folder.length));
     const expected = model.publication(folder)?.list === true ? keys : "refused";
     assertSame(
       "anonymous list",

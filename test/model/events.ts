@@ -7,6 +7,7 @@ import type { Store } from "./store.ts";
 const writtenBy: Partial<Record<Operation, string>> = {
   s3Put: "Put",
   put: "Put",
+  davPut: "Put",
   completeUpload: "CompleteMultipartUpload",
   tag: "PutTagging",
   retain: "PutRetention",
@@ -20,6 +21,7 @@ const briefVacancy = /ObjectRemoved:Delete (\S+), (?=ObjectCreated:Copy \1(?:,|$
 export function compareEvents({ operation }: Step, store: Store, seen: readonly string[] | undefined): void {
   const eventNames = {
     written: `ObjectCreated:${writtenBy[operation] ?? "Copy"}`,
+    put: "ObjectCreated:Put",
     deleted: "ObjectRemoved:Delete",
     marked: "ObjectRemoved:DeleteMarkerCreated",
   };

@@ -12,9 +12,12 @@ import {
   type Ages,
   type BucketName,
   bucketOf,
+  type DavStep,
   dayMs,
   type Folder,
   folders,
+  isCompanionName,
+  isDavStep,
   maxUploads,
   type Name,
   names,
@@ -24,6 +27,7 @@ import {
 import {
   type Content,
   canAccess,
+  canBeScratch,
   type Entry,
   hasSameBytes,
   hasSameContent,
@@ -33,9 +37,14 @@ import {
   Store,
   type Version,
 } from "./store.ts";
+import { DavRequest, isDavUndefined } from "./webdav.ts";
 
 /** What the model learns from the response to a step. */
-export type Learned = RevertResponse & { readonly uploadId?: string | undefined; readonly etag?: string };
+export type Learned = RevertResponse & {
+  readonly uploadId?: string | undefined;
+  readonly etag?: string;
+  readonly lockToken?: string;
+};
 
 export class Model extends Store {
   /** The files after each step that changed one, the newest first. */
@@ -52,6 +61,7 @@ export class Model extends Store {
    * So is the room that more than `maxUploads` uploads take, and whether a restricted key may ask for a trash that exists.
    */
   isUndefined(step: Step): boolean {
+    if (isDavStep(step)) return isDavUndefined(this, step);
     if (step.operation === "createUpload") return this.unfinishedUploads().length === maxUploads;
     if (step.operation === "trash") return step.by !== undefined && this.#trashMs(step.bucket) >= step.days * dayMs;
     if (this.#mayReturnOverQuota(step)) return true;
@@ -76,9 +86,17 @@ export class Model extends Store {
   }
 
   takeSnapshot(): void {
+    // A companion that the trash has not kept counts as never having existed.
+    this.#forget(({ files }) =>
+      Object.entries(files).some(([name, { serial }]) => isCompanionName(name) && this.follow(serial) === undefined),
+    );
     const snapshot = snapshotOf(this);
     const isSame = JSON.stringify(snapshot.files) === JSON.stringify(this.#snapshots[0]?.files);
     if (!isSame) this.#snapshots.unshift(snapshot);
+  }
+
+  #forget(isGone: (snapshot: Snapshot) => boolean): void {
+    this.#snapshots.splice(0, Infinity, ...this.#snapshots.filter((each) => !isGone(each)));
   }
 
   /**
@@ -95,10 +113,11 @@ export class Model extends Store {
       this.usedBytes(!mayEvict) + this.partBytes() - (endangersUndo ? (this.upload(step.name)?.size ?? 0) : 0);
     this.#outcome = "ok";
     this.actor = by;
+    this.isWebdav = isDavStep(step);
     try {
-      authorize(this, step, by);
+      this.#authorize(step, by);
       this.#checkCount(step);
-      this.withinBucketQuotas(() => this.#change(step, by, response));
+      this.withinBucketQuotas(() => this.#dispatch(step, by, response));
       this.#noteEdits(before.entries);
       forgetRecreatedBuckets(this);
       const refusal = refusalOfPeriods(step, before, this.state);
@@ -109,8 +128,8 @@ export class Model extends Store {
         this.state,
         this.state.entries.filter(({ endedAt }) => endedAt !== undefined),
       );
-      const isOfUpload = ["createUpload", "uploadPart", "abortUpload"].includes(step.operation);
-      if (by === "adder" && "name" in step && !isOfUpload) this.#refuseChange(before.entries);
+      const writesNoFile = ["createUpload", "uploadPart", "abortUpload", "davGet"].includes(step.operation);
+      if (by === "adder" && "name" in step && !writesNoFile) this.#refuseChange(before.entries);
       refuseIf(this.usedBytes(!mayEvict) + this.partBytes() > Math.max(usedBytes, this.state.quota), "quota");
       const erases =
         step.operation.startsWith("purge") || (step.operation === "s3Delete" && step.version !== undefined);
@@ -172,7 +191,20 @@ export class Model extends Store {
     refuseIf(this.state.entries[0]?.serial === before[0]?.serial, "idle");
   }
 
-  #change(step: Step, by: Actor, response: Learned | undefined): void {
+  /** `webdav.ts` checks each path that its steps touch. */
+  #authorize(step: Step, by: Actor): void {
+    if (!isDavStep(step)) authorize(this, step, by);
+  }
+
+  #dispatch(step: Step, by: Actor, response: Learned | undefined): void {
+    if (!isDavStep(step)) return this.#change(step, by, response);
+    new DavRequest(this, step, {
+      change: (each) => this.#dispatch(each, by, undefined),
+      forgetSince: (ms) => this.#forget(({ at }) => at >= ms),
+    }).apply(response?.lockToken);
+  }
+
+  #change(step: Exclude<Step, DavStep>, by: Actor, response: Learned | undefined): void {
     const { state } = this;
     switch (step.operation) {
       case "s3Put":
@@ -631,6 +663,7 @@ export class Model extends Store {
     const content = { ...file, isPublic, retention: undefined, hold: undefined };
     const version = this.addVersion(to, content, false, this.countAfterMove(file, to));
     version.movedFrom = { name: file.name, serial: file.serial };
+    version.isScratch = file.isScratch && canBeScratch(to, file.size);
     if (pointer !== undefined) pointer.to = version.serial;
   }
 
@@ -697,8 +730,14 @@ export class Model extends Store {
 
   #deleteBucket(bucket: BucketName, by: Actor): void {
     this.#existing(bucket, by);
-    const isInUse = this.state.entries.some(({ name, s3 }) => bucketOf(name) === bucket && s3 !== undefined);
-    refuseIf(isInUse, "bucket not empty");
+    const marker = `${bucket}/` as const;
+    const listed = this.state.entries.filter(({ name, s3 }) => bucketOf(name) === bucket && s3 !== undefined);
+    refuseIf(
+      listed.some(({ name }) => name !== marker),
+      "bucket not empty",
+    );
+    const markerFile = this.current(marker);
+    if (markerFile !== undefined) this.destroy(markerFile);
     rememberBucket(this, bucket);
     this.#unpublish(`${bucket}/`);
     this.state.buckets[bucket] = {};

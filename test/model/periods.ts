@@ -138,8 +138,7 @@ function sets(step: Step, folder: Folder, kind: keyof Ages): boolean {
 /** Why the step, which has changed the settings from `before` to `after`, must be refused. */
 export function refusalOfPeriods(step: Step, before: Settings, after: Settings): string | undefined {
   const isAccepted =
-    step.operation === "deleteBucket" ||
-    step.operation === "rename" ||
+    ["deleteBucket", "davDeleteFolder", "rename", "davMoveFolder"].includes(step.operation) ||
     (step.operation === "rule" && step.accept === true);
   for (const folder of folders) {
     for (const kind of ["deleteAfterDays", "endUploadsAfterDays"] as const) {

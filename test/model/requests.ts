@@ -3,8 +3,8 @@ import { createHash } from "node:crypto";
 import { type DatedRule, withDate } from "./filtered-rules.ts";
 import { ageKinds } from "./periods.ts";
 import type { Request } from "./server.ts";
-import { bytesOf, dayMs, type Encryption, type Name, publicNames, type Step } from "./steps.ts";
-import { type Entry } from "./store.ts";
+import { bytesOf, type DavStep, dayMs, type Encryption, type Name, publicNames, type Step } from "./steps.ts";
+import type { Content, Entry } from "./store.ts";
 
 type KnownEntry = Pick<Entry, "kind" | "s3" | "id" | "number"> & Encrypted;
 type Encrypted = { readonly encryption?: Encryption | undefined };
@@ -19,7 +19,8 @@ export interface Known {
   snapshot(back: number): { readonly at: number };
 }
 
-export const typeOf = (html: boolean | undefined): string => (html === true ? "text/html" : "text/plain");
+export const typeOf = (html: Content["html"] | undefined): string =>
+  html === "unset" ? "application/octet-stream" : html === true ? "text/html" : "text/plain";
 export const iso = (ms: number): string => new Date(ms).toISOString();
 export const idOf = (entry: KnownEntry | undefined): string => (entry?.s3 === "id" ? String(entry.id) : "null");
 
@@ -93,7 +94,7 @@ function filteredRuleXml({ folder, deletes, days, date, keeps, tag, larger, smal
 
 /** `lifecycle` is the configuration that `lifecycleAgain` has read. */
 export function requestFor(
-  step: Exclude<Step, { operation: "wait" }>,
+  step: Exclude<Step, DavStep | { operation: "wait" }>,
   model: Known,
   clientId: string,
   lifecycle = "",

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { returnBucket } from "./deleted-buckets.ts";
 import { type Actor, bucketOf, type Name, names, type Step } from "./steps.ts";
-import { canAccess, Refusal, refuseIf, type Store, type Version } from "./store.ts";
+import { canAccess, canBeScratch, Refusal, refuseIf, type Store, type Version } from "./store.ts";
 
 export interface Snapshot {
   readonly at: number;
@@ -100,6 +100,7 @@ function applyChanges(store: Store, changes: readonly Change[], isInside: (name:
     else {
       const version = store.addVersion(name, content, true, pointer && store.countAfterMove(content, name));
       version.movedFrom = movedFrom;
+      version.isScratch = pointer !== undefined && content.isScratch && canBeScratch(name, content.size);
       if (pointer !== undefined) pointer.to = version.serial;
     }
   }

@@ -12,7 +12,9 @@ import type { RevertResponse } from "./revert.ts";
 import type { Request, Response, Server } from "./server.ts";
 import { describe, type Failure, shrink } from "./shrink.ts";
 import { SideEffects } from "./side-effects.ts";
-import { type Operation, type Step, sequence } from "./steps.ts";
+import { bytesOf, type DavStep, isDavStep, type Operation, type Step, sequence } from "./steps.ts";
+import { davListing } from "./webdav.ts";
+import { davRequestFor, readDavListing } from "./webdav-requests.ts";
 
 /** How often each outcome occurred: `move: ok`, `move: locked`. */
 export type Outcomes = Map<string, number>;
@@ -52,7 +54,7 @@ export async function run(
           ? undefined
           : {
               by: step.by ?? "owner",
-              ...withLeadingSlashes(requestFor(step, model, server.clientId, read?.text), model),
+              ...requestOf(step, model, server, read?.text),
             };
       const checkSideEffects = await sideEffects?.before(step, request);
       const response = request && (await server.send(request));
@@ -79,6 +81,16 @@ export async function run(
   }
 }
 
+function requestOf(
+  step: Exclude<Step, { operation: "wait" }>,
+  model: Model,
+  server: Server,
+  lifecycle?: string,
+): Request {
+  if (isDavStep(step)) return davRequestFor(step, model.state.davLocks);
+  return withLeadingSlashes(requestFor(step, model, server.clientId, lifecycle), model);
+}
+
 /** In a bucket with MinIO's keys, the slashes must make no difference. */
 function withLeadingSlashes(request: Request, model: Model): Request {
   if (request.api !== "s3") return request;
@@ -98,12 +110,27 @@ function apply(step: Step, { status, text, headers }: Response, model: Model): s
   const learn = () =>
     isRevert
       ? (JSON.parse(text) as RevertResponse)
-      : { uploadId: textOf(text, "UploadId"), etag: String(headers["etag"]) };
+      : {
+          uploadId: textOf(text, "UploadId"),
+          etag: String(headers["etag"]),
+          lockToken: String(headers["lock-token"]).slice(1, -1),
+        };
+  // The model does not predict every folder move that is too risky. The checks of side effects notice one that was.
+  const isRisky = text.includes("consent-required") || text.includes("rules would stay behind");
+  if (step.operation === "davMoveFolder" && isRisky) return "too risky";
   const reason = model.apply(step, isAccepted ? learn() : undefined);
+  if (isAccepted && isDavStep(step) && reason === "ok") compareDavRead(step, text, model);
   const isRefused = (status >= 400 && status < 500) || status === 507;
   if ((isAccepted && ["ok", "idle"].includes(reason)) || (isRefused && reason !== "ok")) return reason;
   if (status >= 500 && !isRefused) throw new Violation(`${step.operation} fails with ${status}`, text);
   throw new Difference(`${step.operation} returned ${status}, but the model expects ${reason}`, text);
+}
+
+function compareDavRead(step: DavStep, text: string, model: Model): void {
+  if (step.operation === "davGet")
+    assert.ok(text === bytesOf(Number(model.current(step.name)?.size)), "davGet returns other bytes");
+  if (step.operation === "davList")
+    assert.deepEqual(readDavListing(text), davListing(model, step.by ?? "owner", step.folder));
 }
 
 export interface Seeds extends RunOptions {
@@ -129,6 +156,11 @@ const optionalFields = [
   "bypass",
   "lock",
   "retain",
+  "tokens",
+  "keeps",
+  "replaces",
+  "shared",
+  "shallow",
 ];
 
 /** Runs a sequence of 40 steps for each seed. @throws with the shrunk steps of the first one that fails */

@@ -6,7 +6,7 @@ import { startNodes } from "./server.ts";
 import { type Name, operations } from "./steps.ts";
 
 // DEPOSITO_MODEL_SEEDS=1001-2000 runs other sequences, so that processes can share a range.
-const [first = 1, last = first] = (process.env["DEPOSITO_MODEL_SEEDS"] ?? `1-${examples(5, 200)}`)
+const [first = 1, last = first] = (process.env["DEPOSITO_MODEL_SEEDS"] ?? `1-${examples(4, 200)}`)
   .split("-")
   .map(Number);
 const readAllEvery = Number(process.env["DEPOSITO_MODEL_READ_ALL_EVERY"] ?? 20);
@@ -50,6 +50,8 @@ test(`Model: a node agrees with the reference model on the sequences ${first} to
     "earlier expiry",
     "versioning without versions",
     "upload aborted",
+    "WebDAV lock",
+    "no such folder",
   ])
     assert.ok(
       seen.some((outcome) => outcome.endsWith(`: ${reason}`)),

@@ -39,6 +39,8 @@ interface View {
 const foreverDays = 36_500;
 const periodKinds = { file: "deleteAfterDays", version: "keepVersionsDays", upload: "endUploadsAfterDays" } as const;
 const restores = ({ operation }: Step) => ["restore", "revertFile", "revertFolder"].includes(operation);
+const moveOperations: readonly string[] = ["move", "davMove", "davMoveFolder"];
+const moves = ({ operation }: Step) => moveOperations.includes(operation);
 const without = <T extends { readonly id: string }>(all: readonly T[], others: readonly T[]) =>
   all.filter(({ id }) => others.every((other) => other.id !== id));
 
@@ -48,11 +50,24 @@ function requireNone(problem: string, { operation }: Step, found: readonly { rea
 
 /** Whether the step asks to put other bytes, or none, under this name. */
 function writes(step: Step, name: string): boolean {
-  if (step.operation === "revertFolder") return name.startsWith(step.folder);
-  if (step.operation === "move") return name === step.name || name === step.to;
-  if ("to" in step) return name === step.to;
-  const isWrite = restores(step) || ["put", "s3Put", "completeUpload", "delete", "s3Delete"].includes(step.operation);
+  if (step.operation === "revertFolder" || step.operation === "davDeleteFolder") return name.startsWith(step.folder);
+  if (step.operation === "davCopyFolder" || step.operation === "davMoveFolder")
+    return name.startsWith(step.into) || (moves(step) && name.startsWith(step.from));
+  if (step.operation === "deleteBucket") return name === `${step.bucket}/`;
+  if ("to" in step) return name === step.to || (moves(step) && name === step.name);
+  const isWrite =
+    restores(step) ||
+    ["put", "s3Put", "davPut", "completeUpload", "delete", "s3Delete", "davDelete"].includes(step.operation);
   return isWrite && "name" in step && name === step.name;
+}
+
+const destinationOf = (step: Step) => ("to" in step ? step.to : "into" in step ? step.into : "");
+
+/** The name that a move asks to give this one. */
+function movedName(step: Step, name: string): string | undefined {
+  if (step.operation === "davMoveFolder")
+    return name.startsWith(step.from) ? step.into + name.slice(step.from.length) : undefined;
+  return moves(step) && "to" in step && name === step.name ? step.to : undefined;
 }
 
 /** The periods that the step sets, by folder. */
@@ -123,7 +138,7 @@ export class SideEffects {
     const exposed = [];
     for (const [folder, publicName] of Object.entries(publicNames)) {
       const read = (path: string) => server.send({ api: "s3", method: "GET", path: `/${path}`, by: "anonymous" });
-      const inside = records.filter(({ name }) => name.startsWith(folder));
+      const inside = records.filter(({ name, size }) => name.startsWith(folder) && size > 0);
       if ((await read(`${publicName}?list-type=2`)).status === 200)
         exposed.push({ id: `/${publicName}`, name: folder });
       for (const { name } of inside) {
@@ -220,7 +235,7 @@ export class SideEffects {
       // A file without a public ACL is public by its place, which the step has named.
       const hasAcl = typeof acl === "object" && acl.text.includes("AllUsers");
       const hasConsent = this.#consents.some((each) => each.name === name && (each.size ?? size) === size);
-      const carriesAcl = restores(asked) || ["move", "s3Delete", "completeUpload"].includes(operation);
+      const carriesAcl = restores(asked) || [...moveOperations, "s3Delete", "completeUpload"].includes(operation);
       const isAclAsked = hasConsent && (isUnblocked || carriesAcl || (isOwner && "public" in asked));
       if (!(isUnblocked || isNamed) || (hasAcl && !isAclAsked && !(await this.#isPublicPlace(name))))
         unasked.push(item);
@@ -246,7 +261,7 @@ export class SideEffects {
       const meant = stored.filter((each) => each.name === name && (each.kind === "file" || "version" in step));
       this.#consents.push(...(step.operation === "createUpload" ? [{ name }] : meant));
     }
-    if (step.operation !== "move" && !restores(step)) return;
+    if (!moves(step) && !restores(step)) return;
     const hasConsent = ({ size }: Stored) => this.#consents.some((each) => (each.size ?? size) === size);
     this.#consents.push(
       ...stored.filter((each) => each.kind === "file" && writes(step, each.name) && hasConsent(each)),
@@ -275,8 +290,7 @@ function isDueByFilter(configured: AllRules["folders"], { asked, now }: Change, 
     filtered.some(({ deletes, afterDays = 0, onDate, largerThanBytes = -1, smallerThanBytes = Infinity }) => {
       if (item.kind === "upload" || item.size <= largerThanBytes || item.size >= smallerThanBytes) return false;
       // What a step brings under a date that has passed is deleted at once.
-      if (isPast(onDate) && (restores(asked) || (asked.operation === "move" && asked.to.startsWith(folder))))
-        return true;
+      if (isPast(onDate) && (restores(asked) || (moves(asked) && destinationOf(asked).startsWith(folder)))) return true;
       const isOld = onDate === undefined ? item.since + afterDays * dayMs <= at : isPast(onDate);
       const isReached = deletes === "files" ? item.kind === "file" : item.kind === "version" && mayReachVersion;
       return isOld && isReached && item.name.startsWith(folder);
@@ -303,12 +317,15 @@ function names(change: Change, item: Stored): boolean {
   if (asked.operation === "purgeVersions") return kind === "version" && name.startsWith(asked.folder);
   // As in `mayPurge`, the histories reach beyond the folder.
   if (asked.operation === "purgeFolder") return kind === "version";
-  if (asked.operation === "deleteBucket") return kind === "upload" && name.startsWith(`${asked.bucket}/`);
+  // Apart from uploads, only the bucket's empty marker goes with it.
+  if (asked.operation === "deleteBucket")
+    return (kind === "upload" || item.size === 0) && name.startsWith(`${asked.bucket}/`);
   if (asked.operation === "purgeFile") return kind === "version" && mayPurge(asked, name);
   if (asked.operation === "s3Delete" && "version" in asked) return kind !== "upload" && name === asked.name;
   // A move onto a file with the same bytes leaves one of the two.
-  if (asked.operation === "move" && kind === "file" && name === asked.name)
-    return change.after.stored.some((each) => each.kind === kind && each.name === asked.to && each.size === item.size);
+  const to = kind === "file" ? movedName(asked, name) : undefined;
+  if (to !== undefined)
+    return change.after.stored.some((each) => each.kind === kind && each.name === to && each.size === item.size);
   if (kind !== "upload") return replaces(change, item);
   return (asked.operation === "abortUpload" || asked.operation === "completeUpload") && name === asked.name;
 }

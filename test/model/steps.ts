@@ -4,7 +4,23 @@
 import * as fc from "fast-check";
 
 export const buckets = ["alpha", "beta"] as const;
-export const names = ["alpha/a", "alpha/d/b", "alpha/d/c", "beta/a"] as const;
+/** In the order of a listing. A name that ends with `/` is the marker that keeps an empty folder. */
+export const names = [
+  "alpha/",
+  "alpha/a",
+  "alpha/d/",
+  "alpha/d/._a",
+  "alpha/d/b",
+  "alpha/d/c",
+  "beta/",
+  "beta/a",
+  "beta/d/",
+  "beta/d/._a",
+  "beta/d/b",
+  "beta/d/c",
+] as const;
+/** Sequences without WebDAV use only these. */
+const plainNames = ["alpha/a", "alpha/d/b", "alpha/d/c", "beta/a"] as const;
 export const folders = ["", "alpha/", "alpha/d/", "beta/", "beta/d/"] as const;
 /** The renames after which every subfolder is one of `folders` again. */
 const renames = [
@@ -52,6 +68,10 @@ export type Mode = "GOVERNANCE" | "COMPLIANCE";
 export function bucketOf(path: string): BucketName {
   return path.split("/")[0] as BucketName;
 }
+
+/** `a/b/` for both `a/b/c` and `a/b/c/`. */
+export const parentOf = (path: string): string => path.replace(/[^/]*\/?$/, "");
+export const isCompanionName = (name: string): boolean => name.includes("/._");
 
 export interface Period {
   readonly mode: Mode;
@@ -107,7 +127,31 @@ type Attributes = {
   encryption?: Encryption;
 };
 
-interface Operations {
+type Subfolder = "alpha/d/" | "beta/d/";
+
+/** `tokens` sends the tokens of all locks so far. A lock's steps mean the newest that was taken on `path`. */
+type DavOperations = {
+  [K in keyof DavFields]: DavFields[K] & { tokens?: true };
+};
+
+interface DavFields {
+  davGet: { name: Name };
+  davList: { folder: Folder };
+  davPut: { name: Name; size: number };
+  davDelete: { name: Name };
+  /** `keeps` forbids replacing a file, and `replaces` allows replacing a folder. */
+  davCopy: { name: Name; to: Name; keeps?: true };
+  davMove: DavFields["davCopy"];
+  davMakeFolder: { folder: Exclude<Folder, ""> };
+  davDeleteFolder: { folder: Exclude<Folder, ""> };
+  davCopyFolder: { from: Subfolder; into: Subfolder; replaces?: true };
+  davMoveFolder: DavFields["davCopyFolder"];
+  davLock: { path: Name; seconds?: number; shared?: true; shallow?: true };
+  davRenew: { path: Name; seconds?: number };
+  davUnlock: { path: Name };
+}
+
+interface Operations extends DavOperations {
   s3Put: Upload & Attributes;
   /** `color` replaces the metadata, `replicas` sets the storage class, and `checksum` asks for one. */
   s3Copy: Target & {
@@ -184,6 +228,10 @@ export type Step<V extends Operation = Operation> = {
   [K in V]: Readonly<{ operation: K; by?: Actor } & Operations[K]>;
 }[V];
 
+export type DavStep = Step<keyof DavOperations>;
+const isDav = (operation: Operation) => operation.startsWith("dav");
+export const isDavStep = (step: Step): step is DavStep => isDav(step.operation);
+
 /** Generates `value` in one of `times` cases, and undefined otherwise. */
 function sometimes<T>(times: number, value: fc.Arbitrary<T>): fc.Arbitrary<T | undefined> {
   return fc.oneof({ arbitrary: fc.constant(undefined), weight: times - 1 }, { arbitrary: value, weight: 1 });
@@ -191,12 +239,12 @@ function sometimes<T>(times: number, value: fc.Arbitrary<T>): fc.Arbitrary<T | u
 
 const one = fc.constantFrom;
 const flag = (times: number) => sometimes(times, fc.constant(true));
-const name = one(...names, "alpha/a", "alpha/d/b");
+const plainName = one(...plainNames, "alpha/a", "alpha/d/b");
+const davName = fc.oneof({ arbitrary: plainName, weight: 3 }, one("alpha/d/._a", "alpha/d/._a", "beta/d/b"));
 const bucket = one(...buckets, "alpha");
 const folder = one("", "alpha/", "alpha/d/", "beta/", "alpha/");
 const publicFolder = one("alpha/", "alpha/d/", "beta/");
 const version = one(0, 0, 1, 1, 2, 3);
-const target = { name, version: sometimes(2, version) };
 const word = one("red", "blue");
 const periodFields = { mode: one("GOVERNANCE", "COMPLIANCE"), days: one(1, 3) };
 const period = fc.record(periodFields);
@@ -259,14 +307,47 @@ const topics = [
   "uploads",
   "encryption",
 ] as const;
-type Topic = (typeof topics)[number];
+type Topic = (typeof topics)[number] | "webdav";
 type Fields = Record<string, fc.Arbitrary<unknown>>;
 /** An operation's steps are drawn from each of its lists of fields equally often. */
 type Kind = readonly [weight: number, topic: Topic | "files", fields: Fields, ...more: readonly Fields[]];
 /** A body above 64 KiB is streamed. As a part or as ciphertext, it then has a CRC for its digest. */
 const size = one(1000, 2000, 3000, 4000, 67_000);
 
+const lockPath = one("alpha/d/b", "alpha/d/b", "alpha/a", "alpha/d/", "alpha/d/", "alpha/", "beta/d/");
+/** Steps are a second apart. */
+const seconds = one(undefined, 3, 8, 100_000);
+
+function davKinds(): Record<keyof DavOperations, Kind> {
+  const [name, tokens] = [davName, flag(2)];
+  const transfer = { name, to: name, keeps: flag(4), tokens };
+  const between = (from: Subfolder, into: Subfolder) => ({
+    from: one(from),
+    into: one(into),
+    replaces: flag(2),
+    tokens,
+  });
+  const folderTransfers = [between("alpha/d/", "beta/d/"), between("beta/d/", "alpha/d/")] as const;
+  return {
+    davGet: [2, "webdav", { name }],
+    davList: [4, "webdav", { folder: one(...folders, "alpha/d/") }],
+    davPut: [14, "webdav", { name, size: fc.oneof(size, size, one(0)), tokens }],
+    davDelete: [6, "webdav", { name, tokens }],
+    davCopy: [4, "webdav", transfer],
+    davMove: [7, "webdav", transfer],
+    davMakeFolder: [4, "webdav", { folder: one("alpha/d/", "alpha/d/", "beta/d/", "alpha/", "beta/"), tokens }],
+    davDeleteFolder: [3, "webdav", { folder: one("alpha/d/", "alpha/d/", "beta/d/", "alpha/", "beta/"), tokens }],
+    davCopyFolder: [4, "webdav", ...folderTransfers],
+    davMoveFolder: [5, "webdav", ...folderTransfers],
+    davLock: [7, "webdav", { path: lockPath, seconds, shared: flag(3), shallow: flag(3), tokens }],
+    davRenew: [2, "webdav", { path: lockPath, seconds }],
+    davUnlock: [3, "webdav", { path: lockPath }],
+  };
+}
+
 function kinds(has: (topic: Topic) => boolean, hasRemote = false): Record<Operation, Kind> {
+  const name = has("webdav") ? davName : plainName;
+  const target = { name, version: sometimes(2, version) };
   const replicas = hasRemote ? one(1, 1, 2, 3, nodeCount + 1) : one(1, 2, 3);
   const upload = { name, html: flag(5), replicas: sometimes(hasRemote ? 3 : 5, replicas) };
   const encryptionRule = { arbitrary: fc.record({ encryption: fc.oneof(one(null), serverEncryption) }), weight: 3 };
@@ -355,10 +436,13 @@ function kinds(has: (topic: Topic) => boolean, hasRemote = false): Record<Operat
     storeEncryption: [1, "encryption", { encryption: sometimes(2, serverEncryption) }],
     bucketQuota: [3, "quota", { bucket, bytes: one(undefined, 3000, 6000, 9000) }],
     wait: [3, "files", { hours: one(7, 25, 49) }],
+    ...davKinds(),
   };
 }
 
 export const operations = Object.keys(kinds(() => true)) as readonly Operation[];
+/** For servers that lack WebDAV. */
+export const operationsWithoutDav = operations.filter((operation) => !isDav(operation));
 
 /** How an upload goes on: after how many other steps it gets its part and its end, and how it ends. */
 interface Sequel {
@@ -378,12 +462,29 @@ const sequel: fc.Arbitrary<Sequel> = fc.record({
   }),
 });
 
-/** Spreads the further requests of each upload over the steps that follow it. By chance alone, few would be completed. */
+/** How an office program saves the file that the step has stored. */
+function saveByRenaming({ name, by, tokens }: Step<"davPut">, newSize: number): readonly Step[] {
+  const [temporary, backup] = ["alpha/a", "alpha/d/c"] as const;
+  const steps = [
+    { operation: "davPut", name: temporary, size: newSize },
+    { operation: "davMove", name, to: backup },
+    { operation: "davMove", name: temporary, to: name },
+    { operation: "davDelete", name: backup },
+  ] as const;
+  return steps.map((step) => ({ ...step, ...(by && { by }), ...(tokens && { tokens }) }));
+}
+
+/** Spreads the further requests of each upload or save over the steps that follow it. By chance alone, few would be completed. */
 function withSequels(steps: readonly Step[], sequels: readonly Sequel[]): readonly Step[] {
   const all = [...steps];
   for (const [at, step] of [...steps.entries()].toReversed()) {
-    if (step.operation !== "createUpload") continue;
     const { size: partSize, partAfter, endAfter, ends } = sequels[at] as Sequel;
+    if (step.operation === "davPut" && step.name === "alpha/d/b" && ends.length > 1) {
+      const [removal, ...renaming] = saveByRenaming(step, partSize).toReversed() as [Step, ...Step[]];
+      all.splice(at + 1 + partAfter, 0, removal);
+      all.splice(at + 1, 0, ...renaming.toReversed());
+    }
+    if (step.operation !== "createUpload") continue;
     const same = { name: step.name, ...(step.by && { by: step.by }) };
     all.splice(at + 1 + partAfter + endAfter, 0, ...ends.map((operation) => ({ operation, ...same })));
     all.splice(at + 1 + partAfter, 0, { operation: "uploadPart", size: partSize, ...same });
@@ -403,6 +504,13 @@ const exemption = [
   },
 ];
 
+/** WebDAV refuses a file without its folder, and most of its steps need a file. */
+const stock = [
+  { operation: one("davMakeFolder"), folder: one("alpha/d/", "alpha/d/", "beta/d/") },
+  { operation: one("put", "s3Put"), name: one("alpha/d/b"), size },
+  { operation: one("davPut"), name: one("alpha/a", "alpha/d/._a", "alpha/d/._a"), size },
+];
+
 /** Generates steps of the allowed operations. The first few create buckets, enable versioning and name the remote. */
 export function sequence(
   length: number,
@@ -410,8 +518,10 @@ export function sequence(
   hasRemote = false,
 ): fc.Arbitrary<readonly Step[]> {
   const by = sometimes(5, one("folder", "folder", "several", "several", "adder", "adder", "anonymous"));
-  return fc.tuple(...topics.map(() => one(true, true, false))).chain((drawn) => {
-    const has = (topic: Topic | "files") => topic === "files" || drawn[topics.indexOf(topic)] === true;
+  const offered: readonly Topic[] = allowed.some(isDav) ? [...topics, "webdav"] : topics;
+  const isDrawn = (topic: Topic) => (topic === "webdav" ? one(true, false) : one(true, true, false));
+  return fc.tuple(...offered.map(isDrawn)).chain((drawn) => {
+    const has = (topic: Topic | "files") => topic === "files" || drawn[offered.indexOf(topic)] === true;
     const choices = Object.entries(kinds(has, hasRemote))
       .filter(([operation, [, topic]]) => has(topic) && allowed.includes(operation as Operation))
       .map(([operation, [weight, , ...variants]]) => ({
@@ -428,6 +538,7 @@ export function sequence(
       },
       { operation: one("createBucket"), bucket: one("alpha"), lock: has("locks") ? flag(2) : one(undefined) },
       { operation: one("createBucket"), bucket: one("beta"), lock: has("locks") ? flag(2) : one(undefined) },
+      ...(has("webdav") ? stock : []),
       ...(has("history") ? [{ operation: one("trash"), bucket: one(...buckets), days: one(1, 30) }] : []),
       ...(has("versions") ? [{ operation: one("versioning"), bucket, status: one("Enabled") }] : []),
       ...(has("quota") ? [{ operation: one("bucketQuota"), bucket, bytes: one(undefined, 6000, 9000) }] : []),

@@ -18,6 +18,7 @@ import {
   type Folder,
   folders,
   idleUploadsDays,
+  isCompanionName,
   keyFolders,
   type Mode,
   type Name,
@@ -33,7 +34,8 @@ const defaultReplicas = 2;
 /** The fields that a copy or a move carries over. */
 export interface Content {
   size: number;
-  html: boolean;
+  /** `unset` for an empty file that WebDAV has created without a content type. */
+  html: boolean | "unset";
   color?: string | undefined;
   tag?: string | undefined;
   /** What the ETag is made of, if the content was uploaded via S3. */
@@ -73,6 +75,18 @@ export interface Version extends EntryBase, Content {
   depositedAt: number;
   ended?: "replaced" | "deleted" | undefined;
   deletedBy?: Actor | undefined;
+  /** An empty file or a companion that WebDAV has stored. The trash keeps it only if it is empty, and was deleted. */
+  isScratch?: boolean | undefined;
+}
+
+export interface DavLock {
+  /** Learned from the response that created it. */
+  readonly token: string;
+  readonly root: Name;
+  readonly by: Actor;
+  readonly isShared: true | undefined;
+  readonly isDeep: boolean;
+  until: number;
 }
 
 type ReplicaCounts = Pick<Version, "replicas" | "requestedReplicas">;
@@ -142,6 +156,10 @@ export function hasSameBytes(file: Version | undefined, { size, encryption }: Co
   return file?.size === size && file.encryption === encryption;
 }
 
+export const canBeScratch = (name: Name, size: number): boolean => size === 0 || isCompanionName(name);
+export const isCompanion = (file: Version | undefined): boolean =>
+  file?.isScratch === true && isCompanionName(file.name);
+
 export function canAccess(by: Actor, path: string): boolean {
   return keyFolders[by]?.some((folder) => path.startsWith(folder)) ?? true;
 }
@@ -150,6 +168,8 @@ export class Store {
   now = 0;
   /** Who makes the present changes. Undefined during maintenance. */
   protected actor: Actor | undefined;
+  /** Whether the present changes come through WebDAV. */
+  protected isWebdav = false;
   #serial = 0;
   /** When each upload last had a part or a completion in flight, by its id. Even a refused one counts. */
   readonly uploadsActiveAt = new Map<string, number>();
@@ -173,7 +193,9 @@ export class Store {
     /** The deletions that only the undo history shows. They have no entries here, but they separate a name's files. */
     deletions: [] as Pick<Entry, "name" | "serial">[],
     /** The events that have not been compared yet, the oldest first. */
-    events: [] as { readonly name: Name; readonly kind: "written" | "deleted" | "marked" }[],
+    events: [] as { readonly name: Name; readonly kind: "written" | "put" | "deleted" | "marked" }[],
+    /** Also those that have ended, the oldest first. */
+    davLocks: [] as DavLock[],
   };
 
   next(): number {
@@ -448,6 +470,7 @@ export class Store {
       ...fields,
       modifiedAt: now,
       depositedAt: now,
+      isScratch: this.isWebdav && canBeScratch(name, size),
     };
     this.state.entries.unshift(version);
     this.state.events.push({ name, kind: "written" });
@@ -458,9 +481,11 @@ export class Store {
   remove(name: Name, preservesBytes = false, move?: "copied" | "moved"): void {
     if (this.bucket(name).versioned) this.state.events.push({ name, kind: "marked" });
     else if (this.current(name) !== undefined) this.state.events.push({ name, kind: "deleted" });
+    const leavesTrace = preservesBytes || !isCompanion(this.current(name));
     const marker = this.#endCurrent(name, "deleted", preservesBytes);
     if (this.bucket(name).versioned) this.state.entries.unshift({ kind: "marker", ...marker, move, endedAt: this.now });
-    else if (move === undefined && this.keepsUndo(name)) this.state.deletions.push({ name, serial: marker.serial });
+    else if (move === undefined && leavesTrace && this.keepsUndo(name))
+      this.state.deletions.push({ name, serial: marker.serial });
   }
 
   /** Takes a version out of its history, which keeps a pointer to the entry `to`. */
@@ -514,7 +539,12 @@ export class Store {
     }
     // A rule of 0 days keeps nothing, so the quota is free at once.
     if (before !== undefined && this.keepMs(before) === 0 && !this.isLocked(before)) this.destroy(before);
+    if (!preservesBytes && !versioned) this.#dropScratch(before);
     return { serial: this.next(), name, since: this.now, author: this.actor, s3 };
+  }
+
+  #dropScratch(file: Version | undefined): void {
+    if (file?.isScratch && (file.ended === "replaced" || isCompanion(file))) this.destroy(file);
   }
 
   /**

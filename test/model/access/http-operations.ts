@@ -26,9 +26,11 @@ import {
   ownerOnly,
   publishes,
   type Rule,
+  seesRecord,
   verdictOf,
   writesTarget,
 } from "./operation.ts";
+import { davOperations } from "./webdav-operations.ts";
 
 /** Consent must give no right, so the model checks these requests like any other. */
 const consenting = (request: Request): Request => ({
@@ -77,12 +79,6 @@ const editsRecord = all(onName("put"), enough(onName("get")));
 /** A move onto the same name changes nothing. */
 const moves: Rule = (abilities, context) =>
   context.name === context.to ? "open" : all(onName("get", "delete"), writesTarget)(abilities, context);
-const seesRecord: Rule = (abilities, context) =>
-  onName("get")(abilities, context) === "allowed"
-    ? "allowed"
-    : abilities.may("list", context.name)
-      ? "open"
-      : "refused";
 
 function archiveOf({ to, marker }: Context): Request {
   const bytes = marker("bytes");
@@ -379,4 +375,5 @@ const accounts = {
   dropUser: refused(({ otherUser }) => http("DELETE", `users/${otherUser}`)),
 } satisfies Record<string, Operation>;
 
-export const httpOperations = { ...files, ...batches, ...history, ...settings, ...accounts };
+/** All that use the HTTP API's port and sign-in. */
+export const httpOperations = { ...files, ...davOperations, ...batches, ...history, ...settings, ...accounts };

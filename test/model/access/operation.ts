@@ -129,6 +129,13 @@ export const onBucket = on(({ bucket }) => `${bucket}/`);
 export const writesTarget: Rule = (abilities, context) =>
   onTarget(context.view.get("file", context.to) === undefined ? "add" : "put")(abilities, context);
 
+export const seesRecord: Rule = (abilities, context) =>
+  onName("get")(abilities, context) === "allowed"
+    ? "allowed"
+    : abilities.may("list", context.name)
+      ? "open"
+      : "refused";
+
 export const listsInFolder: Rule = ({ mayWithin }, { folder }) => verdictOf(mayWithin("list", folder));
 
 /** Deleting a bucket also removes its rules, its publication, its history and the uploads of other keys. */

@@ -14,7 +14,8 @@ export function routeOf({ api, method, path }: Pick<Request, "api" | "method" | 
 export async function routesForKeys(): Promise<readonly string[]> {
   const nodes = await startNodes();
   await nodes.close();
-  const http = nodes.httpRoutes.filter(({ auth }) => auth === "client" || auth === "either");
+  // `/dav` is another spelling of `/dav/`.
+  const http = nodes.httpRoutes.filter(({ auth, path }) => (auth === "client" || auth === "either") && path !== "/dav");
   const adminCalls = globSync(join(import.meta.dirname, "../../../node/api/s3/admin/*.ts")).flatMap((file) =>
     Array.from(readFileSync(file, "utf8").matchAll(/"([A-Z]+ [\w/-]+)": /g), ([, call]) => `admin ${call}`),
   );

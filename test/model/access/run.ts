@@ -63,6 +63,8 @@ const longestLifeMs = 600_001_000;
 const isAccepted = ({ status, text }: Response, refusal?: RegExp) => status < 300 && refusal?.test(text) !== true;
 const everythingIn = ({ headers, text }: Response) => `${JSON.stringify(headers)} ${text}`;
 
+const usesAllFiles = ({ operation, allFiles }: FileStep) => allFiles === true && !(operation in httpOperations);
+
 function onlyReading(abilities: Abilities, name: Name): Abilities {
   const may: Abilities["may"] = (action, path) => action === "get" && path === name && abilities.may(action, path);
   return { may, mayWithin: (action, path) => name.startsWith(path) && may(action, name), hasDocument: true };
@@ -309,6 +311,7 @@ class Sequence {
     const { request, response } = await this.#send(operation, context);
     if (!isAccepted(response)) return;
     if (isDeposit) this.#whereabouts.place(JSON.stringify(request), context.to);
+    if (step.operation === "davSetProperty") this.#whereabouts.place(JSON.stringify(request), context.name);
     this.#keep(step, context, response, "");
   }
 
@@ -320,7 +323,7 @@ class Sequence {
     const api = what in httpOperations ? "http" : "s3";
     const { credentials, isValid, limit, token, via } = await this.#keyring.proofOf(by, step.via, api);
     const context = this.#contextOf(step, before, credentials);
-    const listed = operation.hasPrefix && !step.allFiles && context.folder !== "" ? context.folder : undefined;
+    const listed = operation.hasPrefix && !usesAllFiles(step) && context.folder !== "" ? context.folder : undefined;
     const whole = isValid ? this.#accounts.abilities(by, listed, limit?.rights, token) : noAbilities;
     const abilities = limit?.link === undefined ? whole : onlyReading(whole, limit.link);
     const ruled = isValid ? operation.rule(abilities, context) : "refused";
@@ -376,7 +379,7 @@ class Sequence {
       return [...this.#accounts.allowedPrefixes(by, token), ...denied.map(({ prefix }) => prefix)];
     }
     // As at Amazon, a `Deny` does not hide a bucket's name.
-    if (what === "listBuckets" || what === "buckets") return this.#accounts.allowedBuckets(by, token);
+    if (["listBuckets", "buckets", "davList"].includes(what)) return this.#accounts.allowedBuckets(by, token);
     // A user's own links name folders on which the user may have no right any more.
     if (what === "folderLinks") return this.#folderLinks.foldersOf(by);
     if (what === "get policy") return this.#accounts.prefixesNamedFor(by);

@@ -22,6 +22,8 @@ test("Access: a user with every action can use every operation that is not the o
     "deleteBucket",
     "makeBucket",
     "removeBucket",
+    "davMakeBucket",
+    "davDeleteFolder",
     "createPublicBucket",
     "suspendVersioning",
   ];

@@ -6,10 +6,12 @@ import { Violation } from "../findings.ts";
 import { s3Listing, uploadListing } from "../listings.ts";
 import { adminPath } from "../requests.ts";
 import type { Request, Response, Server } from "../server.ts";
-import { buckets, folders, names, wordOf } from "./markers.ts";
+import { parentOf } from "../steps.ts";
+import { dav, davEntries } from "../webdav-requests.ts";
+import { buckets, contentIn, folders, names, wordOf } from "./markers.ts";
 
 export type FactKind =
-  /** The bytes, description and replica count that a name has now. */
+  /** The bytes, description, replica count and WebDAV properties that a name has now. */
   | "file"
   /** Bytes that are kept under a name, in any version. */
   | "stored"
@@ -69,6 +71,7 @@ const lockHeaders = ["mode", "retain-until-date", "legal-hold"].map((name) => `x
 export async function readView(server: Server): Promise<View> {
   const view = new View();
   await readFiles(server, view);
+  await readProperties(server, view);
   for (const bucket of buckets) await readBucket(server, view, bucket);
   for (const { name, id } of await uploadListing(server)) view.add("upload", name, id, "");
   const rules = await json<AllRules>(server, "rules");
@@ -129,6 +132,13 @@ export async function readFiles(server: Pick<Server, "send">, view: View): Promi
     view.add("stored", name, bytes, bytes);
     view.versionNumbers.set(name, [...(view.versionNumbers.get(name) ?? []), version]);
   }
+}
+
+async function readProperties(server: Server, view: View): Promise<void> {
+  for (const folder of new Set(names.filter((name) => view.get("file", name) !== undefined).map(parentOf)))
+    for (const [name, xml] of davEntries((await server.send(dav("PROPFIND", folder, { depth: "1" }))).text))
+      for (const marker of contentIn(xml))
+        view.add("file", name, "", String(view.get("file", name)?.value).replace(" ", ` ${marker} `));
 }
 
 async function readBucket(server: Server, view: View, bucket: string): Promise<void> {

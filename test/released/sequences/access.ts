@@ -10,6 +10,7 @@ import { operationNamed } from "../../model/access/operations.ts";
 import { stepsOfSeed } from "../../model/access/run.ts";
 import { type FileStep, opening, type Tour, tour } from "../../model/access/steps.ts";
 import { readFiles, View } from "../../model/access/view.ts";
+import { davOperations } from "../../model/access/webdav-operations.ts";
 import { s3Listing } from "../../model/listings.ts";
 import { http, iso, s3 } from "../../model/requests.ts";
 import type { Credentials } from "../../model/server.ts";
@@ -123,6 +124,8 @@ class AccessPlayer {
 
   async act(step: FileStep, { number, nowMs }: Turn): Promise<Exchange | undefined> {
     const operation = operationNamed(step.operation);
+    // The release has no WebDAV.
+    if (step.operation in davOperations) return undefined;
     // The owner would lock itself out.
     if (step.by === undefined && step.operation === "newSecret") return undefined;
     const view = await this.#viewFor(step);

@@ -8,7 +8,15 @@ import { maxKeptNewest } from "../../../node/catalog/tables/filtered-rules.ts";
 import { s3Listing, text } from "../../model/listings.ts";
 import { http, type Known, type KnownUpload, requestFor, s3 } from "../../model/requests.ts";
 import { type Credentials, type Request, restrictedKeys } from "../../model/server.ts";
-import { bucketOf, buckets, type Name, operations, type Step, sequence } from "../../model/steps.ts";
+import {
+  bucketOf,
+  buckets,
+  isDavStep,
+  type Name,
+  operationsWithoutDav,
+  type Step,
+  sequence,
+} from "../../model/steps.ts";
 import { canAccess } from "../../model/store.ts";
 import { succeeded } from "../answers.ts";
 import type { Player, Reads, Sequence } from "./compare.ts";
@@ -26,7 +34,7 @@ const settings = [
 ];
 
 export async function fileSequence(seed: number): Promise<Sequence<Step>> {
-  const samples = await fc.sample(fc.noBias(sequence(length, operations)), { seed, numRuns: 1 });
+  const samples = await fc.sample(fc.noBias(sequence(length, operationsWithoutDav)), { seed, numRuns: 1 });
   const steps = samples.flat().map(withoutExpiryByCount);
   const setUpCount = steps.findIndex((step) => "name" in step);
   // These two kinds of encryption hide a file's digests behind a random key.
@@ -101,7 +109,7 @@ async function start(side: Side): Promise<Player<Step>> {
   const changedAt: number[] = [];
 
   return async (step, { number, nowMs }) => {
-    if (step.operation === "wait" || startsBackgroundWork(step, number)) return undefined;
+    if (step.operation === "wait" || isDavStep(step) || startsBackgroundWork(step, number)) return undefined;
     const read =
       step.operation === "lifecycleAgain" ? await side.send(s3("GET", `${step.bucket}?lifecycle`)) : undefined;
     if (read?.status === 404) return undefined;
