@@ -62,3 +62,17 @@ test("Model: a lock holds back other keys until it expires, and a moved folder's
     "davMoveFolder: name in use": 1,
   });
 });
+
+test("Model: a revert does not delete a saved file whose earlier content has been evicted", async () => {
+  const steps: readonly Step[] = [
+    ...makeFolders,
+    put("alpha/d/b", 1000),
+    put("alpha/a", 2000),
+    move("alpha/d/b", "alpha/d/c"),
+    move("alpha/a", "alpha/d/b"),
+    remove("alpha/d/c"),
+    { operation: "quota", bytes: 2500 },
+    { operation: "revertFile", name: "alpha/d/b", back: 1 },
+  ];
+  assert.deepEqual(await refusalsOf(steps), {});
+});

@@ -214,7 +214,7 @@ export class DavRequest {
     store.erase(file);
     store.state.entries = store.state.entries.map((entry) => (entry === move ? old : entry));
     if (old.isScratch) store.destroy(old);
-    this.#hooks.forgetSince(old.isScratch ? since : Number(move.endedAt));
+    this.#hooks.forgetSince(Number(move.endedAt));
   }
 
   #isSave({ name }: Version, original: Name, movedAt: number): boolean {

@@ -45,7 +45,8 @@ export function finishSave(
   const replacement = { ...deletion, name, rules, time: { at: originOf(saved).at } };
   changeEvent(draft, move, undefined);
   retireVersion(draft, replacement, backup, asNoncurrent(replacement, beforeMove, "replaced"));
-  if (isFromDraft(draft, saved)) draft.changeFile(saved, { ...saved, movedFrom: undefined });
+  // Once the old content is evicted, only `namedAt` tells a revert that the name had a file, and must not be emptied.
+  draft.changeFile(saved, { ...saved, namedAt, ...(isFromDraft(draft, saved) && { movedFrom: undefined }) });
   return true;
 }
 
