@@ -64,6 +64,8 @@ interface EntryBase extends Pick<Aging, "kept"> {
   /** S3's id and the HTTP API's number are opaque. They are learned when the entry is first listed, and must never change. */
   id?: string | undefined;
   number?: number | undefined;
+  /** Since when the name has had a file without a break. */
+  namedAt?: number | undefined;
   /** The entry of another name that a move or a revert took this version from. */
   movedFrom?: Pick<EntryBase, "name" | "serial"> | undefined;
 }
@@ -466,6 +468,7 @@ export class Store {
     };
     const version: Version = {
       kind: "version",
+      namedAt: this.current(name)?.namedAt ?? now,
       ...this.#endCurrent(name, "replaced", preservesBytes),
       ...fields,
       modifiedAt: now,
@@ -510,6 +513,7 @@ export class Store {
       to: 0,
       toName,
       movedFrom,
+      namedAt: version.namedAt,
     };
     this.state.entries = this.state.entries.map((entry) => (entry === version ? moved : entry));
     return moved;

@@ -35,6 +35,7 @@ test("Model: a save through WebDAV keeps the file's history, and scratch files s
     { operation: "restore", name: "alpha/d/b", version: 1 },
     move("alpha/d/b", "alpha/d/._a"),
     remove("alpha/d/._a"),
+    { operation: "purgeFile", name: "alpha/d/._a" },
   ];
   assert.deepEqual(await refusalsOf(steps), {});
 });

@@ -27,6 +27,7 @@ export interface DavHooks {
 
 const maxLockSeconds = 3600;
 const maxSaveMs = 60_000;
+const maxDraftMs = 600_000;
 const defaultTrashDays = 30;
 
 const isBucket = (folder: string) => parentOf(folder) === "";
@@ -212,9 +213,17 @@ export class DavRequest {
     const old: Version = { ...file, serial, name, since, author, number, movedFrom, modifiedAt: since };
     Object.assign(old, { s3: undefined, endedAt: saved.since, ended: "replaced" });
     store.erase(file);
+    saved.namedAt = move.namedAt;
+    if (this.#isFromDraft(saved)) saved.movedFrom = undefined;
     store.state.entries = store.state.entries.map((entry) => (entry === move ? old : entry));
     if (old.isScratch) store.destroy(old);
     this.#hooks.forgetSince(Number(move.endedAt));
+  }
+
+  /** A file that had a temporary name for a short time counts as uploaded under its present one. */
+  #isFromDraft({ movedFrom }: Version): boolean {
+    const move = this.#store.state.entries.find(({ serial }) => serial === movedFrom?.serial);
+    return move?.kind === "moved" && !move.movedFrom && Number(move.endedAt) - Number(move.namedAt) <= maxDraftMs;
   }
 
   #isSave({ name }: Version, original: Name, movedAt: number): boolean {
