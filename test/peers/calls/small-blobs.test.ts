@@ -62,7 +62,10 @@ test("storeSmall: blobs that must spare the undo history say so, and share no ca
   };
   await Promise.all([false, true, true, false].map(store));
   const calls = mock.calls.map(({ arguments: [blobs] }) => blobs.map(({ sparesUndo }) => sparesUndo));
-  assert.deepEqual(calls, [[false], [true, true], [false]]);
+  assert.deepEqual(calls, [
+    [false, false],
+    [true, true],
+  ]);
 });
 
 test("storeSmall: aborting calls to the peer fails in-flight and queued blobs, and the queued ones are not sent", async () => {
