@@ -8,7 +8,7 @@
  */
 import { Violation } from "../findings.ts";
 import { type Abilities, type Action, actions, type Holder, users } from "./accounts.ts";
-import { contentIn, names, pathsIn } from "./markers.ts";
+import { contentIn, pathsIn } from "./markers.ts";
 import type { Fact, View } from "./view.ts";
 
 /** Knows under which names each content marker has been. The history of a name keeps what was moved away from it. */
@@ -68,7 +68,7 @@ export function checkIdentities(what: string, body: string, abilities: Abilities
 /** Removes the author fields of each entry whose file is in a folder that the caller may configure. */
 function withoutAllowedAuthors(body: string, { may }: Abilities): string {
   function keep(this: { readonly name?: unknown }, field: string, value: unknown): unknown {
-    const file = names.find((name) => name === this.name);
+    const file = typeof this.name === "string" ? this.name : undefined;
     const isAllowedAuthor = authorFields.includes(field) && file && may("configure", file.replace(/[^/]+$/, ""));
     return isAllowedAuthor ? undefined : value;
   }

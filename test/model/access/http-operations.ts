@@ -171,7 +171,13 @@ const files = {
   find: listing(({ folder }) => `records?prefix=${folder}&name=*&minSize=0&lacksReplicas=false`),
   filteredUsage: get(({ folder }) => `usage?prefix=${folder}&lacksReplicas=false`, listsInFolder),
   usage: get(({ folder }) => `usage?prefix=${folder}`, listsInFolder),
-  unsafeFiles: { ...listing(() => "cluster/unsafe-files"), rule: enough(listsInFolder) },
+  unsafeFiles: {
+    ...listing(() => "cluster/unsafe-files"),
+    rule: enough(listsInFolder),
+    // Only an administrator gets the earlier versions too.
+    commonPart: (text) =>
+      JSON.stringify((JSON.parse(text) as { files: { earlier?: true }[] }).files.filter(({ earlier }) => !earlier)),
+  },
 } satisfies Record<string, Operation>;
 
 const batches = {

@@ -52,6 +52,8 @@ export interface Operation {
   /** For a listing: it has a file of the owner's listing if and only if the key has all of these actions for it. */
   readonly shows?: readonly Action[];
   readonly showsVersions?: true;
+  /** The part of an accepted listing that does not depend on who administers the client. By default, all of it. */
+  readonly commonPart?: (text: string) => string;
   /** Set for a listing of S3, which a policy allows or refuses whole. */
   readonly hasPrefix?: true;
   /** The status if the rule refuses, where another one would mislead a program. */

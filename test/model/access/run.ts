@@ -403,7 +403,10 @@ class Sequence {
   async #checkListing(what: string, abilities: Abilities, context: Context, response: Response): Promise<void> {
     const operation = operationNamed(what);
     const { response: ofOwner } = await this.#send(operation, { ...context, credentials: this.#nodes.owner });
-    const filesIn = ({ text }: Response) => names.filter((name) => pathsIn(text).includes(name));
+    const filesIn = (each: Response) => {
+      const paths = pathsIn(isAccepted(each) ? (operation.commonPart?.(each.text) ?? each.text) : each.text);
+      return names.filter((name) => paths.includes(name));
+    };
     const { may } = (operation.showsVersions && abilities.ofVersions) || abilities;
     const expected = filesIn(ofOwner).filter((name) => operation.shows?.every((action) => may(action, name)));
     const isExcused = !isAccepted(response) && operation.rule(abilities, context) !== "allowed";
