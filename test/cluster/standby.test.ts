@@ -294,8 +294,8 @@ test("Standby: a move there and back under load loses no acknowledged write and 
   // The history keeps the first point, which has this file.
   await first.client.remove("early");
   const promote = async (on: Machine, from: string, to: string) => {
-    // This only spares the promotion its wait of 150 s.
-    await on.operator.remotes.set(from, { takeOver: true });
+    // This only spares the promotion its wait of 150 s, which it has for each of the two stores.
+    for (const name of [from, to]) await on.operator.remotes.set(name, { takeOver: true });
     const { code, stderr } = await on.run(["remote", "promote", to, "--standby"]);
     assert.equal(code, 0, stderr);
   };
