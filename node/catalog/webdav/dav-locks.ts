@@ -93,9 +93,10 @@ export function refuseLockedName(
   isMembership: boolean,
 ): Refusal | undefined {
   const { clientId, at } = claim;
+  const isFolderLocked = isMembership && readDavLocks(view, clientId, parentOf(name), at).length > 0;
   return (
     refuseUnlessHeld(locksOver(view, clientId, name, at), claim) ??
-    (isMembership ? refuseUnlessHeld(locksOver(view, clientId, parentOf(name), at), claim) : undefined)
+    (isFolderLocked ? refuseUnlessHeld(locksOver(view, clientId, parentOf(name), at), claim) : undefined)
   );
 }
 

@@ -41,9 +41,10 @@ export function refuseByDavLocks(
     return undefined;
   const { clientId, name } = command;
   const claim = { clientId, holder: key?.keyId ?? clientId, tokens: command.lockTokens, at: expiryTime(command) };
+  if (command.type === "remove") return refuseLockedName(view, claim, name, true);
   const written = (command.type === "edit" ? command.newName : undefined) ?? name;
   return (
-    (command.type === "remove" || written !== name ? refuseLockedName(view, claim, name, true) : undefined) ??
+    (written !== name ? refuseLockedName(view, claim, name, true) : undefined) ??
     refuseLockedName(view, claim, written, readFile(view, clientId, written) === undefined)
   );
 }

@@ -31,8 +31,8 @@ export function finishSave(
   if (backup.movedFrom === undefined) return false;
   const { clientId, client, time } = deletion;
   const { name, position } = backup.movedFrom;
-  const move = readEvent(draft, clientId, name, { type: "moved", position });
   const saved = readFile(draft, clientId, name);
+  const move = saved && readEvent(draft, clientId, name, { type: "moved", position });
   if (move?.type !== "moved" || saved === undefined || time.at - move.at > maxSaveMs) return false;
   // macOS puts the old content into a new folder, such as `plan.txt.sb-1a2b/`.
   if (parentOf(backup.name) !== parentOf(name) && !backup.name.startsWith(`${name}.sb-`)) return false;

@@ -53,7 +53,8 @@ export async function resolve(call: DavCall, path: string): Promise<Resource> {
   if (path === "") return { kind: "folder", name: "" as FileName, hasSlash: true };
   const hasSlash = path.endsWith("/");
   const given = parseFileName(hasSlash ? path.slice(0, -1) : path);
-  if (given.split("/").includes("")) throw new DepositoError("invalid-name", "the path has two slashes in a row");
+  if (given.includes("//") || given.endsWith("/"))
+    throw new DepositoError("invalid-name", "the path has two slashes in a row");
   const found = await lookUp(call, given, hasSlash);
   return found.kind !== "missing" || isAscii(given) ? found : await lookUp(call, await respell(call, given), hasSlash);
 }

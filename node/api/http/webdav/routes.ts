@@ -38,13 +38,13 @@ export function webdavRoutes(options: RouteOptions): readonly Route[] {
     ) =>
       clientRoute(`webdav-${method}`, method, path, actions).transfer(
         doc,
-        (call) => handle({ ...call, options }),
+        ({ exchange, grant }) => handle({ options, exchange, grant }),
         flags,
       );
     const optimistic = (method: Route["method"], doc: RouteDoc, handle: typeof put) =>
       optimisticRoute(`webdav-${method}`, method, path, writes).transfer(
         doc,
-        (call) => handle({ ...call, options }),
+        ({ exchange, grant, confirm }) => handle({ options, exchange, grant, confirm }),
         flags,
       );
     return [
