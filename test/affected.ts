@@ -55,7 +55,12 @@ export const suitesByPath: Readonly<Record<string, readonly string[]>> = {
   "node/maintenance/{remote,remote-backup,mirror}/**": backups,
   "node/service/**": [...meaning, "{cli,client}/**", "bench/counts*", "cluster/{rules,versions,events,batch}.*"],
   "node/service/{deposit,placement,read,multipart,uploads}/**": ["cluster/*{upload,request}*", ...disks, ...faults],
-  "node/service/{cluster,health,notifications}/**": [...members, ...faults, "server/**", "monitoring.*"],
+  "node/service/{cluster,health,file-health,jobs,notifications}/**": [
+    ...members,
+    ...faults,
+    "server/**",
+    "monitoring.*",
+  ],
   "node/service/{access,policy}/**": [...s3Programs, "minio-import/**", "cluster/root-key.*"],
   "node/{api,s3-format}/**": [...requests, ...s3Programs],
   "node/api/{*,!(s3)/**}": ["{cli,client,console}/**", "cluster/{nginx,metrics,library-*,*upload*,*request*}.*"],

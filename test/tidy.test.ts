@@ -4,7 +4,7 @@ import { join, posix, relative } from "node:path";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { allFilesBucket as clientBucket } from "../client/base/bucket-names.ts";
-import { allFilesBucket } from "../node/service/folders/object-names.ts";
+import { allFilesBucket } from "../node/catalog/model/object-names.ts";
 
 // Rules about the source that the linters cannot express, one test for each.
 
@@ -41,6 +41,13 @@ function findings(pattern: RegExp, isChosen: (path: string) => boolean): string[
   );
 }
 
+/** The paths of the project's files that this file imports: statically, dynamically, or only for their types. */
+function importsOf({ path, lines }: SourceFile): string[] {
+  return [...lines.join("\n").matchAll(/(?:from |import |import\(\s*)"(\.[^"]+)"/g)].map(([, target]) =>
+    posix.join(posix.dirname(path), target!),
+  );
+}
+
 test("Tidy: the source files are found", () => {
   assert.ok(
     sources.some(({ path }) => path.startsWith("node/raft/")),
@@ -59,10 +66,6 @@ test("Tidy: no folder of the product holds more than 30 files", () => {
 });
 
 test("Tidy: no import runs in a circle, even if it is dynamic, which the linter does not follow", () => {
-  const importsOf = ({ path, lines }: SourceFile) =>
-    [...lines.join("\n").matchAll(/(?:from |import |import\(\s*)"(\.[^"]+)"/g)].map(([, target]) =>
-      posix.join(posix.dirname(path), target!),
-    );
   const unvisited = new Map(sources.map((file) => [file.path, importsOf(file)]));
   const cyclesFrom = (path: string, trail: readonly string[]): string[] => {
     if (trail.includes(path)) return [[...trail.slice(trail.indexOf(path)), path].join(" → ")];
@@ -74,6 +77,25 @@ test("Tidy: no import runs in a circle, even if it is dynamic, which the linter 
     sources.flatMap(({ path }) => cyclesFrom(path, [])),
     [],
   );
+});
+
+test("Tidy: a folder of the service imports only from those that its README lists before it", () => {
+  const service = "node/service/";
+  const readme = readFileSync(join(root, service, "README.md"), "utf8");
+  const folders = [...readme.matchAll(/^\| `([\w-]+)\/` \|/gm)].map(([, name]) => name!);
+  const order = [...folders, "service.ts", "create-service.ts"];
+  const placeOf = (path: string) => {
+    const name = path.slice(service.length).split("/")[0]!;
+    return name === "options.ts" || name === "types.ts" ? "request" : name;
+  };
+  const files = sources.filter(({ path }) => path.startsWith(service));
+  assert.deepEqual(order.toSorted(), [...new Set(files.map(({ path }) => placeOf(path)))].sort());
+  const againstOrder = files.flatMap((file) =>
+    importsOf(file)
+      .filter((path) => path.startsWith(service) && order.indexOf(placeOf(path)) > order.indexOf(placeOf(file.path)))
+      .map((path) => `${file.path} → ${path}`),
+  );
+  assert.deepEqual(againstOrder, []);
 });
 
 test("Tidy: a feature level is a number only in the table of features", () => {

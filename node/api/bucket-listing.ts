@@ -3,7 +3,7 @@
 import { isBucketName } from "../../client/base/bucket-names.ts";
 import type { ClientId } from "../base/ids.ts";
 import type { WallMs } from "../catalog/model/types.ts";
-import type { BucketUsage } from "../service/folders/bucket-usage.ts";
+import type { BucketUsage } from "../service/read/bucket-usage.ts";
 import type { Grant } from "../service/request/grant.ts";
 import type { Service } from "../service/service.ts";
 

@@ -4,7 +4,7 @@ import type { Folder } from "../catalog/folders/folder.ts";
 import type { PublicName } from "../catalog/model/names.ts";
 import type { PublicationSettings } from "../catalog/tables/publications.ts";
 import { formatBucketPolicy } from "../s3-format/bucket/bucket-policy.ts";
-import { type PolicyChange, policyInEffect } from "../service/folders/bucket-policies.ts";
+import { type PolicyChange, policyInEffect } from "../service/policy/policy-change.ts";
 
 /** The text of the policy in effect. A bucket that was published without a policy gets one that says the same. */
 export function policyOfBucket(bucket: string, row: Folder | undefined): string | undefined {

@@ -4,7 +4,7 @@ import { bucketExists } from "../api/s3/exchange.ts";
 import { DepositoError, hasCode } from "../base/errors.ts";
 import type { Logger } from "../base/telemetry/logger.ts";
 import type { PublicName } from "../catalog/model/names.ts";
-import { prefixOf } from "../service/folders/object-names.ts";
+import { prefixOf } from "../catalog/model/object-names.ts";
 import type { Grant } from "../service/request/grant.ts";
 import type { Service } from "../service/service.ts";
 import { isTemporary } from "../startup/prepare-service.ts";

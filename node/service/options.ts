@@ -1,14 +1,13 @@
 /** The dependencies and settings that the node passes to `createService`. Each operation picks those it needs. */
 
 import type { OperatorKey } from "../encryption/operator-key.ts";
+import type { SealedSecrets } from "../encryption/sealed-secrets.ts";
 import type { ListView } from "../maintenance/health/listed-members.ts";
 import type { MaintenanceOptions } from "../maintenance/options.ts";
 import type { CopiedDirectory } from "../storage/copied-directory.ts";
 import { type SavedCounts } from "../storage/saved-counts.ts";
 import type { CatalogSnapshot } from "../storage/types.ts";
 import type { UploadStore } from "../storage/uploads/upload-store.ts";
-import type { SealedSecrets } from "./access/sealed-secrets.ts";
-import type { PostEvent } from "./events/post-event.ts";
 import type { ProviderRules } from "./policy/provider-rules.ts";
 import type { AuditLine } from "./request/audit-changes.ts";
 import type { Grant } from "./request/grant.ts";
@@ -46,3 +45,21 @@ export interface ServiceOptions extends MaintenanceOptions {
   /** Undefined if no node in the configuration serves S3. */
   readonly sealedSecrets?: SealedSecrets | undefined;
 }
+
+/** The request that a node makes to a webhook, or to a target of notifications. */
+export interface EventPost {
+  readonly url: string;
+  readonly token: string | undefined;
+  readonly body: string;
+  /** Default: POST. */
+  readonly method?: "GET";
+}
+
+/**
+ * Follows no redirect. Rejects if the connection fails, and with the signal's reason as soon as that aborts. `text` is
+ * the start of a refusal's body.
+ */
+export type PostEvent = (
+  post: EventPost,
+  signal: AbortSignal,
+) => Promise<{ readonly status: number; readonly text?: string | undefined }>;

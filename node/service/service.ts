@@ -24,19 +24,21 @@ import type { GuessLimit, Sender } from "./access/guess-limit.ts";
 import type { PolicyOperations } from "./access/policies.ts";
 import type { UserOperations } from "./access/users.ts";
 import type { BatchOperations } from "./batch/types.ts";
+import type { ClusterEvent } from "./cluster/cluster-events.ts";
 import type { Monitoring } from "./cluster/monitoring.ts";
 import type { ClusterOperations } from "./cluster/operations.ts";
 import type { Subscribe } from "./events/listen.ts";
 import type { WebhookOperations } from "./events/webhooks.ts";
-import type { BucketUsage, BucketUsageRequest } from "./folders/bucket-usage.ts";
 import type { BucketOperations } from "./folders/buckets.ts";
 import type { FolderMoves } from "./folders/folder-moves.ts";
 import type { PublicationOperations } from "./folders/publications.ts";
 import type { RuleOperations } from "./folders/rules.ts";
 import type { HealthOperations } from "./health/operations.ts";
 import type { StopAnnouncement, StopForecast } from "./health/server-stop.ts";
+import type { ClusterStatus } from "./health/types.ts";
 import type { MultipartOperations } from "./multipart/operations.ts";
 import type { NotificationOperations } from "./notifications/notifier.ts";
+import type { BucketUsage, BucketUsageRequest } from "./read/bucket-usage.ts";
 import type { ListPage, ListRequest, UsagePage } from "./read/list-types.ts";
 import type { BackupStatus, RemoteOperations } from "./remotes/types.ts";
 import type { DepositRequest, EditRequest, FileOperations } from "./request/file-requests.ts";
@@ -45,8 +47,6 @@ import type { ClusterRequests } from "./request-log/cluster-requests.ts";
 import type { SpaceOperations } from "./space/operations.ts";
 import type { SpaceLeft } from "./space/space-left.ts";
 import type {
-  ClusterEvent,
-  ClusterStatus,
   DepositResult,
   EditPlan,
   OptimisticGrant,

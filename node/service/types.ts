@@ -1,20 +1,16 @@
 /**
- * The request and result types of the `Service` operations: the context that every write carries, the results of file
- * operations, and the cluster status with its events.
+ * The request and result types of the `Service` operations: the context that every write carries, and the results of
+ * file operations.
  */
 
 import type { OnAbort } from "../base/flow/semaphore.ts";
-import type { BlobId, NodeId, Version } from "../base/ids.ts";
+import type { NodeId, Version } from "../base/ids.ts";
 import type { Preconditions } from "../catalog/commands/command-types.ts";
 import type { FileName } from "../catalog/model/names.ts";
 import type { DeleteMarker, DepositOutcome, FileRecord, Imported } from "../catalog/model/types.ts";
 import type { Replication } from "../consensus/types.ts";
 import type { FileKey } from "../encryption/file-key.ts";
 import type { FileState } from "../maintenance/health/file-state.ts";
-import type { FilesAtRisk } from "../maintenance/health/risk-counter.ts";
-import type { Facts, Membership, NodeCondition, NodeReplicas, NodeState, ReplicaTotals } from "./health/facts.ts";
-import type { HealthProblem } from "./health/problems/types.ts";
-import type { FileHealth } from "./health/types.ts";
 import type { Grant } from "./request/grant.ts";
 import type { RequestIdempotency } from "./request/idempotency.ts";
 
@@ -51,11 +47,6 @@ export interface RequestContext {
  * repeatedly, when bytes arrive or the remote answers that it has lost them.
  */
 export type OnRemoteRead = () => () => void;
-
-export interface VerifiedFile {
-  readonly record: FileRecord;
-  readonly health: FileHealth;
-}
 
 export interface DepositResult {
   readonly outcome: DepositOutcome;
@@ -129,27 +120,6 @@ export interface PlannedSpace {
   readonly roomAfterBytes: number | undefined;
 }
 
-/** The progress of a membership change. */
-export interface NodeMembership {
-  readonly node: NodeId;
-  readonly membership: Membership | "removed";
-}
-
-/** A change in the cluster, as this node sees it. */
-export type ClusterEvent =
-  /** How many of the wanted replicas the cluster lacks. */
-  | ({ readonly type: "repair" } & Omit<ReplicaTotals, "wanted" | "present"> & Omit<FilesAtRisk, "colocated">)
-  /** The progress of moving replicas off a node that is being drained or is away. */
-  | {
-      readonly type: "emptying";
-      readonly node: NodeId;
-      readonly condition: NodeCondition;
-      readonly replicas: NodeReplicas;
-    }
-  | { readonly type: "leader"; readonly leader: NodeId | undefined; readonly term: number }
-  | { readonly type: "node"; readonly node: NodeId; readonly state: NodeState }
-  | { readonly type: "member"; readonly node: NodeId; readonly membership: Membership | "removed" };
-
 /** The replication progress of one of a client's files. */
 export interface ReplicaEvent {
   readonly type: "file";
@@ -161,44 +131,8 @@ export interface ReplicaEvent {
   readonly state: FileState;
 }
 
-export interface ClusterStatus extends Facts {
-  /** Worst first. */
-  readonly problems: readonly HealthProblem[];
-  /** Describes a known problem that only an operator can fix, and how to fix it. */
-  readonly trouble: string | undefined;
-}
-
-export interface UnsafeFile extends FileHealth {
-  readonly record: FileRecord;
-}
-
-/** One page of a scan that reads a limited number of records. It may be short or empty and still have a `next`. */
-export interface UnsafePage<Cursor> {
-  readonly files: readonly UnsafeFile[];
-  /** The last record that was read; undefined at the end. */
-  readonly next: Cursor | undefined;
-}
-
-export interface PageRequest<Cursor> {
-  readonly after: Cursor | undefined;
-  readonly limit: number;
-  /** Whether the client has disconnected. */
-  readonly isAborted: () => boolean;
-}
-
 /** A position in the list of all files, which is sorted by client and then by name. */
 export type FileCursor = Pick<FileRecord, "clientId" | "name">;
-
-export interface UnsafeFilesRequest extends PageRequest<FileCursor> {
-  /** Undefined selects the files of all clients, for operators. */
-  readonly grant: Grant | undefined;
-  /** Undefined selects every state except `safe`. */
-  readonly state: Exclude<FileState, "safe"> | undefined;
-}
-
-export interface HeldFilesRequest extends PageRequest<BlobId> {
-  readonly node: NodeId;
-}
 
 /** The options for replacing a client's secret. */
 export interface SetSecretOptions extends Pick<Partial<RequestContext>, "isAborted"> {

@@ -13,7 +13,7 @@ import { currentLevel } from "../catalog/model/level.ts";
 import { defaultTuning, type ReplicationObserver, type ReplicationTuning } from "../consensus/options.ts";
 import type { RemoteTuning } from "../maintenance/remote-tuning.ts";
 import { createHttpPost } from "../service/events/http-post.ts";
-import type { PostEvent } from "../service/events/post-event.ts";
+import type { PostEvent } from "../service/options.ts";
 import { type SegmentTuning, segmentTuningFor } from "../storage/blobs/segments/segment-tuning.ts";
 import type { StorageTuning } from "../storage/disk/storage-context.ts";
 import type { StorageDisk } from "../storage/disk/storage-disk.ts";

@@ -8,6 +8,7 @@ import { encodeContinuationToken } from "../../node/api/s3/request/pagination.ts
 import { deriveKeys } from "../../node/base/sealing.ts";
 import { parseFileName } from "../../node/catalog/model/names.ts";
 import { OperatorKey } from "../../node/encryption/operator-key.ts";
+import { SealedSecrets } from "../../node/encryption/sealed-secrets.ts";
 import { secretKeysOf } from "../../node/encryption/secret-keys.ts";
 import { newKeyring } from "../../node/remote/format/keyring.ts";
 import { RemoteSecrets, remoteSecretsPurpose } from "../../node/remote/secrets.ts";
@@ -15,7 +16,6 @@ import type { RemoteCredentials } from "../../node/remote/types.ts";
 import { slowHash } from "../../node/service/access/chosen-secrets.ts";
 import * as derived from "../../node/service/access/derived-credentials.ts";
 import { SealedCursors } from "../../node/service/access/sealed-cursors.ts";
-import { SealedSecrets } from "../../node/service/access/sealed-secrets.ts";
 import { carryClaims } from "../../node/service/policy/claims.ts";
 import { authorityOf, providerDigestOf } from "../../node/service/policy/provider-rules.ts";
 import type { SessionLimits } from "../../node/service/policy/session-limits.ts";

@@ -8,7 +8,7 @@ import { describe, test } from "node:test";
 import { DepositoClient, OperatorClient } from "../../client/index.ts";
 import { refuseWeakening } from "../../node/catalog/apply/destruction-guards.ts";
 import { refuseByLock } from "../../node/catalog/model/locks.ts";
-import { LockedFiles } from "../../node/service/versions/locked-files.ts";
+import { LockedFiles } from "../../node/service/request/locked-files.ts";
 import { adminToken, startApi } from "../api/support/running-api.ts";
 import { count, deposit, nodes, TestCatalog } from "../catalog/support/fixture.ts";
 import { Pins } from "./support/pins.ts";

@@ -6,7 +6,7 @@ import { modifiedAtOf } from "../../catalog/model/record-updates.ts";
 import { sizeOf } from "../../catalog/model/seal.ts";
 import type { FileRecord } from "../../catalog/model/types.ts";
 import { asListed } from "../../catalog/tables/listed-file.ts";
-import type { HealthView } from "../../service/health/types.ts";
+import type { HealthView } from "../../service/file-health/types.ts";
 import type { FileFilter } from "../../service/read/list-types.ts";
 
 /**

@@ -3,9 +3,9 @@
 import { escapeUnprintable, unicodeEscape } from "../../../client/display/invisible-characters.ts";
 import { problemListLabels } from "../../../client/display/problem-list.ts";
 import type { HealthProblemJson } from "../../../client/wire/health.ts";
-import type { EventPost } from "../../service/events/post-event.ts";
 import type { Target } from "../../service/notifications/target.ts";
 import type { Notice } from "../../service/notifications/types.ts";
+import type { EventPost } from "../../service/options.ts";
 import { problemsJson } from "../http/routes/cluster/problems-json.ts";
 
 /** Below ntfy's 4,096 bytes, Slack's 3,000 characters in a block and Discord's 2,000, with room for what surrounds the text. */

@@ -1,8 +1,9 @@
 /** Delivers one notification, by mail or over HTTP. */
 
 import type { Clock } from "../../base/clock.ts";
-import { type PostEvent, postInTime } from "../../service/events/post-event.ts";
+import { postInTime } from "../../service/events/post-event.ts";
 import type { NotificationOptions } from "../../service/notifications/types.ts";
+import { type PostEvent } from "../../service/options.ts";
 import { sendMail } from "./mail.ts";
 import { messageOf, requestOf } from "./message.ts";
 import { quoteAnswer } from "./quote-answer.ts";

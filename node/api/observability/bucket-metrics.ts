@@ -1,7 +1,7 @@
 /** The metrics of buckets. Their labels are clients' names, so they are not in the registry that everyone may read. */
 
 import { createMetrics, meterOf } from "../../base/telemetry/metrics.ts";
-import type { BucketUsage } from "../../service/folders/bucket-usage.ts";
+import type { BucketUsage } from "../../service/read/bucket-usage.ts";
 
 /** Clients can create any number of buckets, and each series costs the monitoring system memory. */
 export const maxBucketsInMetrics = 1000;

@@ -9,7 +9,7 @@ import type { FileAttributes, FileRecord } from "../../catalog/model/types.ts";
 import { majority } from "../../raft/quorum.ts";
 import { escapeXml } from "../../s3-format/xml/writer.ts";
 import { forecastNow } from "../../service/health/forecast.ts";
-import type { ClusterStatus } from "../../service/types.ts";
+import type { ClusterStatus } from "../../service/health/types.ts";
 import type { Exchange } from "../exchange.ts";
 import type { S3Options } from "./exchange.ts";
 import { sendEmpty } from "./response/send.ts";

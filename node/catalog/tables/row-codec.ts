@@ -395,7 +395,7 @@ export function holdersOf(value: unknown): readonly Holder[] {
   return holders;
 }
 
-/** Decodes a secret sealed by `service/access/sealed-secrets.ts`. Only nodes with the cluster's secret can open it. */
+/** Decodes a secret sealed by `encryption/sealed-secrets.ts`. Only nodes with the cluster's secret can open it. */
 export function sealedSecretOf(value: unknown): Uint8Array {
   if (!Buffer.isBuffer(value) || value.length > maxSealedSecretBytes) throw malformed("a sealed secret", value);
   return value;

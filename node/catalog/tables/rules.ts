@@ -215,6 +215,11 @@ function sharedPeriodMs(row: Rules): number | undefined {
   return row.trashMs === undefined ? ownS3VersionsMs(row) : undefined;
 }
 
+/** How long a file that is replaced or deleted now can be restored. With versioning, it becomes an S3 version. */
+export function restorableMsOf({ s3Versions, s3VersionsMs = 0, trashMs = 0 }: FileRules): number {
+  return s3Versions === "enabled" ? s3VersionsMs : trashMs;
+}
+
 /** The period that the folder gives its trash. */
 export function trashPeriodMs(rules: Rules): number | undefined {
   return rules.trashMs === "inherited" ? undefined : (rules.trashMs ?? sharedPeriodMs(rules));

@@ -5,8 +5,8 @@
 
 import { maxPolicyBytes } from "../../catalog/model/limits.ts";
 import { parseBucketPolicy } from "../../s3-format/bucket/bucket-policy.ts";
-import { changeOfPolicy, type PolicyChange } from "../../service/folders/bucket-policies.ts";
 import { readBucketPolicy } from "../../service/policy/bucket-policy.ts";
+import { changeOfPolicy, type PolicyChange } from "../../service/policy/policy-change.ts";
 import type { ReportProblem } from "../problems.ts";
 import { Refusal } from "./system-files.ts";
 

@@ -9,6 +9,7 @@ import {
   type SubjectEntries,
 } from "../../catalog/folders/bucket-policies.ts";
 import { currentLevel } from "../../catalog/model/level.ts";
+import { prefixOf } from "../../catalog/model/object-names.ts";
 import type { ServerSealKind } from "../../catalog/model/types.ts";
 import type { DefaultRetention, S3Versions } from "../../catalog/tables/rules.ts";
 import { quotaDocument } from "../../s3-format/admin/quota.ts";
@@ -20,11 +21,10 @@ import { parseLifecycleRules } from "../../s3-format/lifecycle/parse-rules.ts";
 import { parseStrictJson } from "../../s3-format/strict-json.ts";
 import { parseTagSet, type Tags, taggingDocument } from "../../s3-format/tagging.ts";
 import { parseXml } from "../../s3-format/xml/reader.ts";
-import { indexRefusal, type PolicyChange } from "../../service/folders/bucket-policies.ts";
 import type { LifecycleConfiguration } from "../../service/folders/lifecycle/configuration.ts";
 import { withConfiguration } from "../../service/folders/lifecycle/folder-rules.ts";
 import { checkRulesSize } from "../../service/folders/limits.ts";
-import { prefixOf } from "../../service/folders/object-names.ts";
+import { indexRefusal, type PolicyChange } from "../../service/policy/policy-change.ts";
 import type { Volume } from "../format/types.ts";
 import type { ProblemKind, ReportProblem } from "../problems.ts";
 import { type BucketMetadata, readBucketMetadata } from "./bucket-metadata.ts";

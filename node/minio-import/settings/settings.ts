@@ -6,12 +6,12 @@
 import { hasCode } from "../../base/errors.ts";
 import type { BucketSettings } from "../../catalog/folders/folder.ts";
 import type { PublicName } from "../../catalog/model/names.ts";
+import { prefixOf } from "../../catalog/model/object-names.ts";
 import type { Variables } from "../../server/settings/variables.ts";
 import type { WantedWebhook } from "../../server/settings/webhook-variables.ts";
 import { documentAllowing } from "../../service/access/policies.ts";
 import { expiryInPast } from "../../service/access/service-accounts.ts";
 import { withConfiguration } from "../../service/folders/lifecycle/folder-rules.ts";
-import { prefixOf } from "../../service/folders/object-names.ts";
 import type { Grant } from "../../service/request/grant.ts";
 import type { Service } from "../../service/service.ts";
 import type { Volume } from "../format/types.ts";

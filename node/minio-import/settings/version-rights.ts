@@ -3,9 +3,9 @@
 import { hash } from "node:crypto";
 import { systemClock } from "../../base/clock.ts";
 import { bucketOf } from "../../catalog/folders/folder.ts";
+import { prefixOf } from "../../catalog/model/object-names.ts";
 import { builtInRights } from "../../catalog/tables/policies.ts";
 import { documentAllowing } from "../../service/access/policies.ts";
-import { prefixOf } from "../../service/folders/object-names.ts";
 import { Access } from "../../service/policy/access.ts";
 import { Principal } from "../../service/policy/principal.ts";
 import { type Source, statementsOf } from "../../service/policy/read-principal.ts";

@@ -1,7 +1,7 @@
 /** Checks an object's key. */
 
 import { type FileName, parseFileName } from "../../catalog/model/names.ts";
-import { type ObjectName, prefixOf } from "../../service/folders/object-names.ts";
+import { type ObjectName, prefixOf } from "../../catalog/model/object-names.ts";
 import { S3Error } from "../errors.ts";
 
 const maxKeyBytes = 1024;

@@ -2,8 +2,8 @@
 
 import { bucketExists } from "../../api/s3/exchange.ts";
 import { invariant } from "../../base/invariant.ts";
+import { prefixOf } from "../../catalog/model/object-names.ts";
 import { releaseMemoryWhenIdle } from "../../process/release-memory.ts";
-import { prefixOf } from "../../service/folders/object-names.ts";
 import type { Service } from "../../service/service.ts";
 import { systemEnvironment } from "../../startup/environment.ts";
 import type { LendFlags } from "../flags.ts";

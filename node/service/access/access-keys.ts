@@ -31,6 +31,7 @@ import { documentOfFolders, foldersOfDocument, type PolicyFolders } from "../pol
 import { readPrincipal } from "../policy/read-principal.ts";
 import { storedPolicy } from "../policy/stored-policy.ts";
 import { type RightExceptions, summaryOf } from "../policy/summary.ts";
+import { maxPageBytes, type Page, type PageRequest, pageOf, searchFor } from "../read/pages.ts";
 import { usage } from "../read/usage.ts";
 import type { ChangeListener } from "../request/audit-changes.ts";
 import { type Grant, hashSecret } from "../request/grant.ts";
@@ -50,7 +51,6 @@ import {
   normalizeFolders,
   secretFields,
 } from "./new-key.ts";
-import { maxPageBytes, type Page, type PageRequest, pageOf, searchFor } from "./pages.ts";
 import { expiryOfKey, requireRoomForExternal } from "./people.ts";
 import { type RemoveClientContext, removeClient } from "./remove-client.ts";
 import { ensureRootKey, type RootCredentials } from "./root-key.ts";

@@ -14,7 +14,7 @@ import type { Sha256 } from "../../base/ids.ts";
 import { memoryBudgets } from "../../base/memory-budgets.ts";
 import { unlessKeyMissing } from "../../base/sealing.ts";
 import type { AccessKey, KeyId } from "../../catalog/tables/access-keys.ts";
-import type { SealedSecrets } from "./sealed-secrets.ts";
+import type { SealedSecrets } from "../../encryption/sealed-secrets.ts";
 
 /** Stored hashes depend on these parameters, so they must never change. */
 const cost = { N: 2 ** 15, r: 8, p: 1, maxmem: 64 * 1024 * 1024 };

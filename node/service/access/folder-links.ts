@@ -23,6 +23,7 @@ import {
 } from "../../catalog/tables/access-keys.ts";
 import { fileRange } from "../../catalog/tables/keys.ts";
 import type { ServiceOptions } from "../options.ts";
+import { type Page, type PageRequest, pageOf, searchFor } from "../read/pages.ts";
 import { type Consent, requireConsent } from "../request/consent.ts";
 import { type Grant, hashSecret } from "../request/grant.ts";
 import { checkNewBucket } from "../request/implied-actions.ts";
@@ -36,7 +37,6 @@ import { consequencesOfLink } from "./links/link-exposure.ts";
 import { endLinks, linksUnder } from "./links/link-reach.ts";
 import { AccessLists, type ListingOptions } from "./lists.ts";
 import type { KeySecretOptions } from "./new-key.ts";
-import { type Page, type PageRequest, pageOf, searchFor } from "./pages.ts";
 import { parentNameOf } from "./service-accounts.ts";
 
 type LinkKind = LinkKey["link"]["kind"];

@@ -8,6 +8,7 @@ import { type AccessKey, publicIdOf, readAccessKey } from "../../catalog/tables/
 import { groupNameRule, isGroupName, readGroup, type StoredGroup } from "../../catalog/tables/groups.ts";
 import { maxAttachedPolicies } from "../../catalog/tables/policies.ts";
 import type { ServiceOptions } from "../options.ts";
+import { type Page, type PageRequest, pageOf, searchFor } from "../read/pages.ts";
 import type { Grant } from "../request/grant.ts";
 import { requireFullAccess } from "../request/permissions.ts";
 import { proposeOnce, proposeSetting, type SettingContext } from "../request/propose-once.ts";
@@ -15,7 +16,6 @@ import { requireManagesAdministrators } from "./administrators.ts";
 import { logLastingKeys } from "./lasting-keys.ts";
 import { accessLimits, hasReached } from "./limits.ts";
 import { AccessLists, type ListingOptions } from "./lists.ts";
-import { type Page, type PageRequest, pageOf, searchFor } from "./pages.ts";
 import { checkPolicyName } from "./policies.ts";
 import { requireDone, requireUser, wasDone } from "./users.ts";
 

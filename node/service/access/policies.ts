@@ -10,7 +10,6 @@ import type { CatalogView, WallMs } from "../../catalog/model/types.ts";
 import { readRootKey } from "../../catalog/tables/access-keys.ts";
 import { builtInRights, isPolicyName, policyNameRule, readPolicy } from "../../catalog/tables/policies.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
-import { type FolderPage, type FoldersQuery, listFolders } from "../folders/folder-list.ts";
 import type { ServiceOptions } from "../options.ts";
 import { bindStatement } from "../policy/bind-statement.ts";
 import { closesFolders, foldersOfDocument } from "../policy/folder-policy.ts";
@@ -19,12 +18,13 @@ import { Principal } from "../policy/principal.ts";
 import { isSameDocument } from "../policy/same-document.ts";
 import { requireHarmless, storedPolicy, withoutPrincipals } from "../policy/stored-policy.ts";
 import { summaryOfPolicy } from "../policy/summary.ts";
+import { type FolderPage, type FoldersQuery, listFolders } from "../read/folder-list.ts";
+import { type Page, type PageRequest, pageOf, searchFor } from "../read/pages.ts";
 import type { Grant } from "../request/grant.ts";
 import { requireFullAccess } from "../request/permissions.ts";
 import { proposeSetting, type SettingContext } from "../request/propose-once.ts";
 import { accessLimits, hasReached } from "./limits.ts";
 import { AccessLists, type ListingOptions } from "./lists.ts";
-import { type Page, type PageRequest, pageOf, searchFor } from "./pages.ts";
 
 export interface Policy {
   readonly name: string;

@@ -18,9 +18,9 @@ import { eventOfRow } from "../../catalog/versions/history-entries.ts";
 import { type ThrottledCatalog, throttledScan } from "../../maintenance/holder/throttled-scan.ts";
 import type { ServiceOptions } from "../options.ts";
 import type { ChangeListener } from "../request/audit-changes.ts";
+import { LockedFiles } from "../request/locked-files.ts";
 import { proposeAudited } from "../request/propose.ts";
 import type { RequestContext } from "../types.ts";
-import { LockedFiles } from "../versions/locked-files.ts";
 import { clientNotFound, editClient } from "./client-admin.ts";
 
 export interface RemoveClientContext extends Pick<RequestContext, "isAborted"> {

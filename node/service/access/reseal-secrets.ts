@@ -15,10 +15,10 @@ import { readRemote, readRemotes } from "../../catalog/remotes/read-remotes.ts";
 import { type KeyId, readAccessKey } from "../../catalog/tables/access-keys.ts";
 import { accessKeyRange, parseAccessKeyKey } from "../../catalog/tables/keys.ts";
 import { readStoreSettings } from "../../catalog/tables/store-settings.ts";
+import type { SealedRow } from "../../encryption/sealed-secrets.ts";
 import type { SealedRemoteSecrets } from "../../remote/secrets.ts";
 import type { ServiceOptions } from "../options.ts";
 import { listClients } from "./client-admin.ts";
-import type { SealedRow } from "./sealed-secrets.ts";
 
 type Options = Pick<ServiceOptions, "replication" | "sealedSecrets" | "remotes" | "logger" | "jobs">;
 

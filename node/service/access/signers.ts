@@ -10,11 +10,11 @@ import type { ClientId, Sha256 } from "../../base/ids.ts";
 import type { Logger } from "../../base/telemetry/logger.ts";
 import type { AccessKey } from "../../catalog/tables/access-keys.ts";
 import type { Replication } from "../../consensus/types.ts";
+import type { SealedSecrets } from "../../encryption/sealed-secrets.ts";
 import type { ServiceOptions } from "../options.ts";
 import { Grant, readSecretRow } from "../request/grant.ts";
 import type { SharedBarrier } from "../request/shared-barrier.ts";
 import type { Signer } from "../types.ts";
-import type { SealedSecrets } from "./sealed-secrets.ts";
 
 export interface SignersOptions extends Pick<ServiceOptions, "openid"> {
   readonly replication: Pick<Replication, "catalog" | "propose">;

@@ -17,6 +17,7 @@ import { maxAttachedPolicies } from "../../catalog/tables/policies.ts";
 import type { ServiceOptions } from "../options.ts";
 import { readPrincipal } from "../policy/read-principal.ts";
 import { type RightExceptions, summaryOf } from "../policy/summary.ts";
+import { type Page, type PageRequest, pageOf, searchFor } from "../read/pages.ts";
 import type { Consent } from "../request/consent.ts";
 import type { Grant } from "../request/grant.ts";
 import { forbidden, requireFullAccess } from "../request/permissions.ts";
@@ -34,7 +35,6 @@ import {
 } from "./lasting-keys.ts";
 import { AccessLists, type ListingOptions } from "./lists.ts";
 import { type KeySecretOptions, passwordFields } from "./new-key.ts";
-import { type Page, type PageRequest, pageOf, searchFor } from "./pages.ts";
 import { type ExternalSignIn, limitsOfSignIn, signInExternal, type Vouched } from "./people.ts";
 import { checkPolicyName } from "./policies.ts";
 import { serviceAccountOperations } from "./service-accounts.ts";

@@ -5,9 +5,27 @@
 
 import { type Clock, repeatEvery } from "../../base/clock.ts";
 import { DepositoError } from "../../base/errors.ts";
+import type { NodeId } from "../../base/ids.ts";
 import { Listeners } from "../../base/listeners.ts";
 import type { Replication } from "../../consensus/types.ts";
-import type { ClusterEvent, ClusterStatus } from "../types.ts";
+import type { FilesAtRisk } from "../../maintenance/health/risk-counter.ts";
+import type { Membership, NodeCondition, NodeReplicas, NodeState, ReplicaTotals } from "../health/facts.ts";
+import type { ClusterStatus } from "../health/types.ts";
+
+/** A change in the cluster, as this node sees it. */
+export type ClusterEvent =
+  /** How many of the wanted replicas the cluster lacks. */
+  | ({ readonly type: "repair" } & Omit<ReplicaTotals, "wanted" | "present"> & Omit<FilesAtRisk, "colocated">)
+  /** The progress of moving replicas off a node that is being drained or is away. */
+  | {
+      readonly type: "emptying";
+      readonly node: NodeId;
+      readonly condition: NodeCondition;
+      readonly replicas: NodeReplicas;
+    }
+  | { readonly type: "leader"; readonly leader: NodeId | undefined; readonly term: number }
+  | { readonly type: "node"; readonly node: NodeId; readonly state: NodeState }
+  | { readonly type: "member"; readonly node: NodeId; readonly membership: Membership | "removed" };
 
 export interface ClusterEventsOptions {
   readonly replication: Pick<Replication, "onClusterChange">;

@@ -28,6 +28,7 @@ import { clientOfRow, readLevel } from "../../catalog/tables/read-rows.ts";
 import { highestCommonLevel } from "../../maintenance/leader/cluster-level.ts";
 import { votersAfterChange } from "../../maintenance/leader/role-planner.ts";
 import type { Hello } from "../../peers/calls/hello.ts";
+import type { Membership } from "../health/facts.ts";
 import { membershipOf } from "../health/gather-facts.ts";
 import type { ServiceOptions } from "../options.ts";
 import { requireNoFolderRemote } from "../remotes/second-machine.ts";
@@ -38,8 +39,13 @@ import {
   memberChangeIdempotency,
   proposeOnce,
 } from "../request/propose-once.ts";
-import type { NodeMembership } from "../types.ts";
 import { type RemovalOptions, removalConsequences } from "./removal-consequences.ts";
+
+/** The progress of a membership change. */
+export interface NodeMembership {
+  readonly node: NodeId;
+  readonly membership: Membership | "removed";
+}
 
 const clientsPerRead = 256;
 

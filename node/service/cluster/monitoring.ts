@@ -8,9 +8,10 @@ import { usableBytesOf } from "../../maintenance/disk/capacity.ts";
 import type { NodeStatus } from "../../peers/streams/node-status.ts";
 import type { Signers } from "../access/signers.ts";
 import { type WebhookFigures, webhookFigures } from "../events/webhook-metrics.ts";
+import type { ClusterStatus } from "../health/types.ts";
 import type { ServiceOptions } from "../options.ts";
-import type { ClusterStatus, Signer } from "../types.ts";
-import { askPeer } from "./ask-peer.ts";
+import { askPeer } from "../request/ask-peer.ts";
+import type { Signer } from "../types.ts";
 
 export interface Space {
   readonly totalBytes: number;

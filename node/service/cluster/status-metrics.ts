@@ -4,8 +4,8 @@ import { DepositoError } from "../../base/errors.ts";
 import { type Metrics, meterOf } from "../../base/telemetry/metrics.ts";
 import { countMachines } from "../../maintenance/health/machine-layout.ts";
 import type { BlobTally } from "../../storage/set-aside.ts";
-import type { ClusterStatus } from "../types.ts";
-import { mirrorsOf, registerRemoteMetrics } from "./remote-status.ts";
+import type { ClusterStatus } from "../health/types.ts";
+import { mirrorsOf, registerRemoteMetrics } from "../remotes/remote-status.ts";
 
 const problemLabels = ["code", "severity", "subject", "own"] as const;
 

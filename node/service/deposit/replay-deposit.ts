@@ -23,7 +23,6 @@ import type { ServiceOptions } from "../options.ts";
 import type { DepositRequest } from "../request/file-requests.ts";
 import { idempotencyKeyReused } from "../request/idempotency.ts";
 import { type StoredSuccess } from "../request/run-change.ts";
-import type { Service } from "../service.ts";
 import type { DepositResult } from "../types.ts";
 import { type BodyReader, maxBufferedBodyBytes } from "./body-reader.ts";
 import { encryptionOf } from "./choose-encryption.ts";
@@ -66,7 +65,7 @@ export async function replayDeposit(
 /** Implements `Service.storedDeposit`. */
 export async function storedDeposit(
   options: ProbeOptions,
-  { idempotency }: Parameters<Service["storedDeposit"]>[0],
+  { idempotency }: Pick<DepositRequest, "idempotency">,
 ): Promise<DepositResult | undefined> {
   const stored = idempotency?.storedResponse(options.replication.catalog);
   if (stored?.type !== "deposited" || (await needsBytesAgain(options, stored.record))) return undefined;

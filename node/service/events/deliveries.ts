@@ -10,9 +10,13 @@ import type { Webhook } from "../../catalog/events/webhook-types.ts";
 import { hasHadWebhooks, pauseOf, readWebhooks } from "../../catalog/events/webhooks.ts";
 import { outboxRange, parseOutboxKey, wholeOutboxRange } from "../../catalog/tables/event-keys.ts";
 import type { CopiedDirectory } from "../../storage/copied-directory.ts";
-import { mayHaveHeartbeat } from "../notifications/stored-targets.ts";
-import type { NotifierOptions } from "../notifications/types.ts";
+import type { ServiceOptions } from "../options.ts";
 import { Delivery, pageRows } from "./delivery.ts";
+
+interface Options extends ServiceOptions {
+  /** Whether a copy of this store must record that the heartbeat is not its own. */
+  readonly mayHaveHeartbeat: () => boolean;
+}
 
 /**
  * How long a follower on a copied directory waits. If the leader is a copy too, it pauses the webhooks within this
@@ -22,7 +26,7 @@ const followMs = 10_000;
 const reportDropsMs = 30_000;
 
 export class Deliveries {
-  readonly #options: NotifierOptions;
+  readonly #options: Options;
   readonly #running = new Map<LogIndex, Delivery>();
   readonly #closing = new AbortController();
   /** What `#tend` has reported of each webhook's dropped events. */
@@ -33,7 +37,7 @@ export class Deliveries {
   #copyCheck: Job | undefined;
   #followed: { readonly term: number; readonly untilMs: number } | undefined;
 
-  constructor(options: NotifierOptions) {
+  constructor(options: Options) {
     this.#options = options;
   }
 
@@ -148,7 +152,7 @@ export class Deliveries {
     await unlessAborted(signal, replication.barrier());
     const { role, term } = replication.raft();
     const active = readWebhooks(replication.catalog).filter(({ pausedFor }) => pausedFor === undefined);
-    const mayBeat = mayHaveHeartbeat(this.#options);
+    const mayBeat = this.#options.mayHaveHeartbeat();
     if (role === "leader" && mayBeat)
       await unlessAborted(signal, replication.propose({ type: "set-store", heartbeatOwner: "none", isByConfig: true }));
     if (role !== "leader" && (active.length > 0 || mayBeat)) {

@@ -18,8 +18,9 @@ import { outboxKey, outboxRange } from "../../catalog/tables/event-keys.ts";
 import { readMeta } from "../../catalog/tables/meta.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
 import type { ServiceOptions } from "../options.ts";
+import { type EventPost } from "../options.ts";
 import { webhookBody } from "./minio-record.ts";
-import { type EventPost, postInTime } from "./post-event.ts";
+import { postInTime } from "./post-event.ts";
 import { restMs } from "./send-pace.ts";
 import { type Attempt, SendQueue } from "./send-queue.ts";
 

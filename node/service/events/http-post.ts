@@ -4,7 +4,7 @@ import type { Agent } from "undici";
 import { lazyPackage } from "../../base/lazy-package.ts";
 import { createTrustContext } from "../../base/outbound/authorities.ts";
 import { version } from "../../base/version.ts";
-import type { PostEvent } from "./post-event.ts";
+import type { PostEvent } from "../options.ts";
 
 const undici = lazyPackage<{ readonly Agent: typeof Agent }>("undici");
 /** A body is read so that the connection can be used again, and a longer one closes it. */

@@ -9,7 +9,7 @@ import { currentEventsOf } from "../../catalog/events/file-events.ts";
 import { isHidden } from "../../catalog/model/names.ts";
 import { readFile } from "../../catalog/tables/read-rows.ts";
 import { isValid } from "../access/authentication.ts";
-import { healthOf } from "../health/file-health.ts";
+import { healthOf } from "../file-health/file-health.ts";
 import type { ServiceOptions } from "../options.ts";
 import type { Grant } from "../request/grant.ts";
 import { scanScope } from "../request/scan-scope.ts";

@@ -1,20 +1,7 @@
 /** The one request that a node makes to a webhook. HTTP is behind `PostEvent`, so that the simulator can replace it. */
 
 import type { Clock } from "../../base/clock.ts";
-
-export interface EventPost {
-  readonly url: string;
-  readonly token: string | undefined;
-  readonly body: string;
-  /** Default: POST. */
-  readonly method?: "GET";
-}
-
-/** Follows no redirect. Rejects if the connection fails, and with the signal's reason as soon as that aborts. */
-export type PostEvent = (
-  post: EventPost,
-  signal: AbortSignal,
-) => Promise<Pick<Answer, "text"> & { readonly status: number }>;
+import type { EventPost, PostEvent } from "../options.ts";
 
 export interface Answer {
   /** Undefined if the target did not respond. */

@@ -10,7 +10,7 @@ import { defaultBacklogLimit, pauseOf, readWebhooks, webhookArn } from "../../ca
 import { readRootKey } from "../../catalog/tables/access-keys.ts";
 import { outboxRange } from "../../catalog/tables/event-keys.ts";
 import { readClient } from "../../catalog/tables/read-rows.ts";
-import { jobsOfNode, type NodeJobs } from "../cluster/cluster-jobs.ts";
+import { jobsOfNode, type NodeJobs } from "../jobs/cluster-jobs.ts";
 import type { ServiceOptions } from "../options.ts";
 import { jobNameOf, targetOf } from "./delivery.ts";
 import { postInTime } from "./post-event.ts";

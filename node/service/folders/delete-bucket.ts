@@ -7,6 +7,7 @@ import { DepositoError } from "../../base/errors.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import { foldersIn } from "../../catalog/folders/read-folders.ts";
 import { sizeOf } from "../../catalog/model/seal.ts";
+import { refuseGuardedTrash } from "../access/lasting-denials.ts";
 import { endLinksUnder } from "../access/links/link-reach.ts";
 import { uploadsTo } from "../multipart/find-uploads.ts";
 import { list } from "../read/list.ts";
@@ -14,7 +15,6 @@ import type { Grant } from "../request/grant.ts";
 import { requireConfigure, requireFullAccess } from "../request/permissions.ts";
 import { proposeOnce, proposeSetting } from "../request/propose-once.ts";
 import { listS3Versions, type S3VersionsCursor, type S3VersionsPage } from "../versions/s3-list.ts";
-import { refuseGuardedTrash } from "./lasting-denials.ts";
 import type { DeleteBucketContext, FolderOptions } from "./options.ts";
 
 /** A retry is needed only if a file or setting arrived during the previous attempt and the bucket is still empty. */

@@ -26,9 +26,9 @@ import {
   rulesFor,
   trashPeriodMs,
 } from "../../catalog/tables/rules.ts";
+import { leavesPolicy, refuseUnguardedRename } from "../access/lasting-denials.ts";
 import { uploadsTo } from "../multipart/find-uploads.ts";
 import type { Grant } from "../request/grant.ts";
-import { leavesPolicy, refuseUnguardedRename } from "./lasting-denials.ts";
 import { separateLifecycle } from "./lifecycle/folder-rules.ts";
 import type { FolderOptions } from "./options.ts";
 

@@ -15,7 +15,10 @@ import type { FileRecord } from "../../catalog/model/types.ts";
 import { fileRange } from "../../catalog/tables/keys.ts";
 import { type Publication, parsePublicName } from "../../catalog/tables/publications.ts";
 import { consequencesOfPublication } from "../access/links/link-exposure.ts";
+import { accessWithin, type PublicReport, reportOf, withoutClosed } from "../access/public-report.ts";
 import { uploadsTo } from "../multipart/find-uploads.ts";
+import { type PolicyChange, policyChange } from "../policy/policy-change.ts";
+import { type FolderPage, type FoldersQuery, listFolders } from "../read/folder-list.ts";
 import { type Consent, requireConsent } from "../request/consent.ts";
 import { Grant } from "../request/grant.ts";
 import { checkNewBucket } from "../request/implied-actions.ts";
@@ -25,9 +28,7 @@ import { proposeSetting, type SettingContext } from "../request/propose-once.ts"
 import type { SharedBarrier } from "../request/shared-barrier.ts";
 import { HistoryReader } from "../versions/history-reader.ts";
 import { historySourceOf } from "../versions/options.ts";
-import { type PolicyChange, policyChange } from "./bucket-policies.ts";
-import { accessWithin, type Exposure, exposuresOf, type PublicReport, reportOf, withoutClosed } from "./exposure.ts";
-import { type FolderPage, type FoldersQuery, listFolders } from "./folder-list.ts";
+import { type Exposure, exposuresOf } from "./exposure.ts";
 import { checkFolderLimit } from "./limits.ts";
 import type { FolderOptions } from "./options.ts";
 

@@ -9,12 +9,11 @@ import { cappedReplicaCount, defaultCountOf, dueReplicaCount } from "../../catal
 import { replicaByRule } from "../../catalog/remotes/follow-rule.ts";
 import { readRemote } from "../../catalog/remotes/read-remotes.ts";
 import type { FilteredRule } from "../../catalog/tables/filtered-rules.ts";
-import { defaultReplicaCount, type FileRules } from "../../catalog/tables/rules.ts";
+import { defaultReplicaCount, type FileRules, restorableMsOf } from "../../catalog/tables/rules.ts";
+import { listFolders } from "../read/folder-list.ts";
 import type { Grant } from "../request/grant.ts";
 import { refusalOf } from "../request/permissions.ts";
-import { listFolders } from "./folder-list.ts";
 import type { FolderOptions } from "./options.ts";
-import { restorableMsOf } from "./trash.ts";
 
 export interface PeriodSummary {
   readonly periodMs: number;

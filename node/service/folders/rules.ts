@@ -34,6 +34,7 @@ import {
   patchRules,
   type Rules,
   type RulesChange,
+  restorableMsOf,
   rulesDigest,
   rulesFor,
   storedChange,
@@ -42,6 +43,7 @@ import { readStoreSettings } from "../../catalog/tables/store-settings.ts";
 import { reserveRefusal } from "../../maintenance/disk/capacity.ts";
 import { parseCount } from "../placement/replica-count.ts";
 import { roomFor } from "../placement/undo-reserve.ts";
+import { type FoldersQuery, listFolders } from "../read/folder-list.ts";
 import type { Grant } from "../request/grant.ts";
 import { checkNewBucket, checkTrashPeriod } from "../request/implied-actions.ts";
 import { missingRight } from "../request/missing-right.ts";
@@ -49,14 +51,13 @@ import { requireConfigure } from "../request/permissions.ts";
 import { proposeOnce, proposeSetting, type SettingContext } from "../request/propose-once.ts";
 import type { NamedFile } from "../versions/s3-find.ts";
 import { guardLifecycle, throwWithoutClosed } from "./closed-folders.ts";
-import { type FoldersQuery, listFolders } from "./folder-list.ts";
 import { checkFolderLimit, checkRulesSize } from "./limits.ts";
 import { moveRules, type RulesAccess, type RulesMoveRequest, type RulesMoveResult } from "./move-rules.ts";
 import { confirmationBy, confirmOptOut, hasUnconfirmedOptOut } from "./opt-outs.ts";
 import type { FolderOptions } from "./options.ts";
 import { planRules, type RulesPlan } from "./rules-plan.ts";
 import { summarizeRules } from "./rules-summary.ts";
-import { restorableMsOf, withSeparateTrash, withTrash } from "./trash.ts";
+import { withSeparateTrash, withTrash } from "./trash.ts";
 
 export interface RulesContext extends SettingContext {
   /** Another rule may take over and delete files or unfinished uploads earlier. */

@@ -5,14 +5,10 @@ import {
   inheritRules,
   ownS3VersionsMs,
   patchRules,
+  restorableMsOf,
   withOwnRules,
 } from "../../catalog/tables/rules.ts";
 import { configuredActions } from "./lifecycle/folder-rules.ts";
-
-/** How long a file that is replaced or deleted now can be restored. With versioning, it becomes an S3 version. */
-export function restorableMsOf({ s3Versions, s3VersionsMs = 0, trashMs = 0 }: FileRules): number {
-  return s3Versions === "enabled" ? s3VersionsMs : trashMs;
-}
 
 /** Returns the bucket's rules with a trash of at least `atLeastMs`. `inForce` includes the inherited rules. */
 export function withTrash(

@@ -17,13 +17,13 @@ import type { RiskCounter } from "../../maintenance/health/risk-counter.ts";
 import { findSlowScrub } from "../../maintenance/scrub-progress.ts";
 import type { NodeStatus } from "../../peers/streams/node-status.ts";
 import type { Configuration } from "../../raft/types.ts";
-import { remoteStatus } from "../cluster/remote-status.ts";
+import { currentNodes } from "../file-health/file-health.ts";
 import type { ServiceOptions } from "../options.ts";
 import { type NodeChoiceOptions, writableNodes } from "../placement/choose-nodes.ts";
 import { findShortages, recentRefusals } from "../placement/refused-deposits.ts";
+import { remoteStatus } from "../remotes/remote-status.ts";
 import type { Facts, FollowerProgress, Membership, NodeCondition, NodeState, ReplicaTotals } from "./facts.ts";
 import { failureCostOf } from "./failure-cost.ts";
-import { currentNodes } from "./file-health.ts";
 import type { Quorums } from "./forecast.ts";
 import { peerListFacts } from "./peer-list.ts";
 

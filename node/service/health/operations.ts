@@ -5,15 +5,15 @@ import type { NodeId } from "../../base/ids.ts";
 import type { FileRecord } from "../../catalog/model/types.ts";
 import type { RiskCounter } from "../../maintenance/health/risk-counter.ts";
 import type { ReplicaMaintenance } from "../../maintenance/replica-maintenance.ts";
+import { currentHealthView, healthOf } from "../file-health/file-health.ts";
+import type { HeldFilesRequest, UnsafeFilesRequest } from "../file-health/types.ts";
+import { heldFiles, unsafeFiles } from "../file-health/unsafe-files.ts";
+import { verify } from "../file-health/verify.ts";
+import { whenReplicated } from "../file-health/when-replicated.ts";
 import type { ServiceOptions } from "../options.ts";
-import type { HeldFilesRequest, UnsafeFilesRequest } from "../types.ts";
-import { currentHealthView, healthOf } from "./file-health.ts";
 import { forecast } from "./forecast.ts";
 import { currentQuorums } from "./gather-facts.ts";
-import { heldFiles, unsafeFiles } from "./unsafe-files.ts";
-import { verify } from "./verify.ts";
 import { type WhatIfRequest, whatIf } from "./what-if.ts";
-import { whenReplicated } from "./when-replicated.ts";
 
 export type HealthOperations = ReturnType<typeof healthOperations>;
 

@@ -11,10 +11,10 @@ import { taskRange } from "../../catalog/tables/keys.ts";
 import { readFileByBlob, taskOfRow } from "../../catalog/tables/read-rows.ts";
 import type { RiskCounter } from "../../maintenance/health/risk-counter.ts";
 import { chooseVoters } from "../../maintenance/leader/role-planner.ts";
+import { currentReplicaState } from "../file-health/file-health.ts";
 import type { ServiceOptions } from "../options.ts";
-import type { ClusterStatus } from "../types.ts";
-import { currentReplicaState } from "./file-health.ts";
 import { forecast, type Harm, harmOfStop, isMajorityUp } from "./forecast.ts";
+import type { ClusterStatus } from "./types.ts";
 
 type StopOptions = Pick<ServiceOptions, "self" | "replication" | "gossip">;
 

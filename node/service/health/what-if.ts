@@ -29,11 +29,11 @@ import {
   riskByCondition,
 } from "../../maintenance/health/risk-counter.ts";
 import { throttledScan } from "../../maintenance/holder/throttled-scan.ts";
+import { currentNodes } from "../file-health/file-health.ts";
 import type { ServiceOptions } from "../options.ts";
 import type { NodeChoiceOptions } from "../placement/choose-nodes.ts";
 import type { Grant } from "../request/grant.ts";
 import { scanScope } from "../request/scan-scope.ts";
-import { currentNodes } from "./file-health.ts";
 import { type Forecast, forecast, type Harm, harmOfStop } from "./forecast.ts";
 import { currentQuorums } from "./gather-facts.ts";
 import { isLostWith } from "./store-machine.ts";

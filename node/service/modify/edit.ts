@@ -17,7 +17,8 @@ import type { FileRecord, Outcome } from "../../catalog/model/types.ts";
 import { readFile, readLevel } from "../../catalog/tables/read-rows.ts";
 import { type CopyPlan, discardCopies } from "../deposit/copies.ts";
 import { withCurrentHolders } from "../deposit/replay-deposit.ts";
-import { currentReplicaState } from "../health/file-health.ts";
+import { currentReplicaState } from "../file-health/file-health.ts";
+import { refuseUndecryptableSource } from "../file-health/undecryptable-source.ts";
 import type { ServiceOptions } from "../options.ts";
 import {
   type CountChange,
@@ -38,7 +39,6 @@ import { redactEntityTag, redactQuotaError, restrictEdit } from "../request/perm
 import { readRecord } from "../request/read-record.ts";
 import { requireRetagging } from "../request/retagging.ts";
 import { proposeChange, type ReadConsistency, runChange, type StoredSuccess } from "../request/run-change.ts";
-import { refuseUndecryptableSource } from "../request/undecryptable-source.ts";
 import type { EditPlan } from "../types.ts";
 import { fileToCopy, makeCopy, planCopy } from "./move-copy.ts";
 

@@ -28,17 +28,17 @@ import {
   withUploadOutcome,
 } from "../../catalog/model/multipart-names.ts";
 import { type FileName, parseFileName } from "../../catalog/model/names.ts";
+import { type ObjectName, prefixOf } from "../../catalog/model/object-names.ts";
 import { recordTag } from "../../catalog/model/preconditions.ts";
 import { sizeOf } from "../../catalog/model/seal.ts";
 import type { Checksum, FileRecord, Seal } from "../../catalog/model/types.ts";
-import { type ObjectName, prefixOf } from "../folders/object-names.ts";
 import type { DepositRequest } from "../request/file-requests.ts";
 import type { Grant } from "../request/grant.ts";
 import { requireDeposit } from "../request/permissions.ts";
-import type { Service } from "../service.ts";
 import type { RequestContext, Retrieval } from "../types.ts";
 import type { UploadEntry, UploadListRequest, UploadPage } from "./list-uploads.ts";
 import { NoSuchUploadError } from "./no-such-upload.ts";
+import type { UploadService } from "./upload-service.ts";
 
 /**
  * An unfinished upload: the target object's name and metadata. It is stored as JSON, so its keys must not be renamed.
@@ -73,7 +73,7 @@ const removalsPerBatch = 256;
 
 /** The service and the request context through which one client's uploads are accessed. */
 export interface ClientUploads {
-  readonly service: Service;
+  readonly service: UploadService;
   readonly context: Pick<RequestContext, "isAborted" | "onAbort" | "hasUnreadBytes" | "grant">;
 }
 

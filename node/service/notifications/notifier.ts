@@ -14,7 +14,7 @@ import type { TargetState } from "../../storage/notified-file.ts";
 import { setStoreSettings } from "../cluster/store-settings.ts";
 import { forecastNow } from "../health/forecast.ts";
 import { lookEveryMs } from "../health/problem-tracker.ts";
-import type { ClusterStatus } from "../types.ts";
+import type { ClusterStatus } from "../health/types.ts";
 import { findNews, noObservations, observe } from "./news.ts";
 import { changeStoredTargets, heartbeatPause, readStoredTargets } from "./stored-targets.ts";
 import { maxTargets, parseTarget, type Target } from "./target.ts";

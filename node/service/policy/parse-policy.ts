@@ -6,7 +6,7 @@ import { DepositoError } from "../../base/errors.ts";
 import { PatternSet } from "../../base/pattern-set.ts";
 import { settingsErrorMap } from "../../base/settings-errors.ts";
 import { maxNameBytes } from "../../catalog/model/names.ts";
-import { allFilesBucket } from "../folders/object-names.ts";
+import { allFilesBucket } from "../../catalog/model/object-names.ts";
 import {
   adminActions,
   createKeyAction,

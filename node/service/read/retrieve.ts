@@ -24,7 +24,7 @@ import { isRemoteLoss, type RemoteBlob, readRemoteReplica, remoteBlobOf } from "
 import { reportLoss } from "../../peers/rpc/serve-calls.ts";
 import { blockBytes } from "../../storage/blobs/blob-format.ts";
 import type { LostReplica } from "../../storage/local-holder.ts";
-import { currentNodes, currentReplicaState } from "../health/file-health.ts";
+import { currentNodes, currentReplicaState } from "../file-health/file-health.ts";
 import type { ServiceOptions } from "../options.ts";
 import type { Grant } from "../request/grant.ts";
 import { readRecord } from "../request/read-record.ts";

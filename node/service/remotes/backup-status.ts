@@ -17,11 +17,11 @@ import { readClusterKeys } from "../../catalog/tables/cluster-keys.ts";
 import { readClient } from "../../catalog/tables/read-rows.ts";
 import { currentFileTotals } from "../../catalog/tables/totals.ts";
 import { currentRemotes, currentUntil, type RemoteView } from "../../maintenance/health/remote-state.ts";
-import { type RemoteStatus, remoteStatus } from "../cluster/remote-status.ts";
-import { bucketTotalsFor } from "../folders/bucket-usage.ts";
 import type { ServiceOptions } from "../options.ts";
+import { bucketTotalsFor } from "../read/bucket-usage.ts";
 import type { Grant } from "../request/grant.ts";
 import { listsWhole } from "../request/scan-scope.ts";
+import { type RemoteStatus, remoteStatus } from "./remote-status.ts";
 import type { BackupStatus } from "./types.ts";
 
 type Options = Pick<ServiceOptions, "replication" | "gossip" | "clock">;

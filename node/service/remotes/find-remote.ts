@@ -6,7 +6,7 @@ import type { CatalogView } from "../../catalog/model/types.ts";
 import { mirrorAsRemote, readMirrors } from "../../catalog/remotes/mirrors.ts";
 import { isDetaching } from "../../catalog/remotes/protection.ts";
 import { readRemotes, readRemoteTotals } from "../../catalog/remotes/read-remotes.ts";
-import { describeHistory } from "../cluster/remote-status.ts";
+import { describeHistory } from "./remote-status.ts";
 import type { RemoteSummary, Store, StoreContext } from "./types.ts";
 
 export function listStores(catalog: CatalogView, { onlyMirrors }: StoreContext = {}): readonly Store[] {

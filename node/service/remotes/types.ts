@@ -9,9 +9,9 @@ import type { PrunedPage, PruneRequest } from "../../maintenance/remote/prune.ts
 import type { VerifiedPage } from "../../maintenance/remote/verify-remote.ts";
 import type { KeepReason } from "../../maintenance/remote-backup/retention.ts";
 import type { Deletion, RemoteCredentials } from "../../remote/types.ts";
-import type { History } from "../cluster/remote-status.ts";
 import type { Consequence } from "../request/consent.ts";
 import type { MembershipContext } from "../request/propose-once.ts";
+import type { History } from "./remote-status.ts";
 
 export type RemoteName = Pick<RemoteRecord, "id" | "name" | "state">;
 export type RemotePlace = Pick<RemoteRecord, "url" | "bucket" | "prefix">;

@@ -13,8 +13,8 @@ import type {
   RequestTotals,
 } from "../../base/telemetry/request-record.ts";
 import type { KeyUseRecorder } from "../access/key-use-recorder.ts";
-import { askPeer } from "../cluster/ask-peer.ts";
 import type { ServiceOptions } from "../options.ts";
+import { askPeer } from "../request/ask-peer.ts";
 import type { Grant } from "../request/grant.ts";
 import { requireFullAccess } from "../request/permissions.ts";
 import { activityMinutes, minuteMs } from "./activity.ts";

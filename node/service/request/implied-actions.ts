@@ -12,7 +12,7 @@ import type { CatalogView, FileRecord } from "../../catalog/model/types.ts";
 import { matchingRules } from "../../catalog/tables/filtered-rules.ts";
 import { fileRange } from "../../catalog/tables/keys.ts";
 import type { FileRules } from "../../catalog/tables/rules.ts";
-import { restorableMsOf } from "../folders/trash.ts";
+import { restorableMsOf } from "../../catalog/tables/rules.ts";
 import type { ServiceOptions } from "../options.ts";
 import type { Details } from "../policy/access.ts";
 import type { S3Action } from "../policy/actions.ts";

@@ -1,8 +1,8 @@
 /** Aborts the unfinished S3 multipart uploads to a folder, whoever started them. */
 
 import { uploadName } from "../../catalog/model/multipart-names.ts";
+import { allFilesBucket } from "../../catalog/model/object-names.ts";
 import { sizeOf } from "../../catalog/model/seal.ts";
-import { allFilesBucket } from "../folders/object-names.ts";
 import type { UploadEntry } from "../multipart/list-uploads.ts";
 import { NoSuchUploadError } from "../multipart/no-such-upload.ts";
 import {
@@ -13,8 +13,8 @@ import {
   maxParts,
   pageOfUploads,
 } from "../multipart/upload-store.ts";
+import { type CleanupResult, type CleanupScope, requireOnWhole } from "../request/cleanup.ts";
 import { forbidden } from "../request/permissions.ts";
-import { type CleanupResult, type CleanupScope, requireOnWhole } from "./cleanup.ts";
 
 const uploadsPerStep = 100;
 

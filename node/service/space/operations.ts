@@ -8,11 +8,11 @@ import { rangePages } from "../../catalog/tables/range-pages.ts";
 import { readClient } from "../../catalog/tables/read-rows.ts";
 import { usableBytesOf } from "../../maintenance/disk/capacity.ts";
 import type { NodeStatus } from "../../peers/streams/node-status.ts";
-import { bucketTotalsFor } from "../folders/bucket-usage.ts";
 import type { ServiceOptions } from "../options.ts";
+import { bucketTotalsFor } from "../read/bucket-usage.ts";
+import type { Moment } from "../request/cleanup.ts";
 import type { Grant } from "../request/grant.ts";
 import { lackOf } from "../request/missing-right.ts";
-import type { Moment } from "./cleanup.ts";
 
 type Options = Pick<ServiceOptions, "replication" | "gossip" | "clock" | "limits">;
 export type SpaceOperations = ReturnType<typeof spaceOperations>;

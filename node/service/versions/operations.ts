@@ -4,8 +4,8 @@
  */
 
 import { retrievalOf } from "../read/retrieve.ts";
+import type { CleanupScope } from "../request/cleanup.ts";
 import type { Grant } from "../request/grant.ts";
-import type { CleanupScope } from "../space/cleanup.ts";
 import { authorFilter } from "./authors.ts";
 import { listPast, type PastRequest } from "./list-past.ts";
 import { listVersions, readVersion, type VersionRef, type VersionsRequest } from "./list-versions.ts";

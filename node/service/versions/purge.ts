@@ -17,15 +17,15 @@ import { type HistoryEntry, isS3Version } from "../../catalog/versions/history-e
 import { readVersionAt } from "../../catalog/versions/read-history.ts";
 import type { BatchIdempotency } from "../request/batch-idempotency.ts";
 import { BatchProposer } from "../request/batch-proposer.ts";
+import { type CleanupResult, type CleanupScope, requireOnWhole } from "../request/cleanup.ts";
+import { LockedFiles } from "../request/locked-files.ts";
 import { requireAction, requireThroughout } from "../request/permissions.ts";
 import { proposeAllAs } from "../request/propose.ts";
 import { fileNotFound } from "../request/read-record.ts";
 import { type ScanScope, scanScope } from "../request/scan-scope.ts";
-import { type CleanupResult, type CleanupScope, requireOnWhole } from "../space/cleanup.ts";
 import type { RequestContext } from "../types.ts";
 import { type FileHistory, type OwnEntries, readFileHistory, readFolderHistories } from "./file-history.ts";
 import { HistoryReader, type HistoryScope, refOf } from "./history-reader.ts";
-import { LockedFiles } from "./locked-files.ts";
 import { MoveChains } from "./move-chains.ts";
 import { historySourceOf, type VersionOptions } from "./options.ts";
 

@@ -16,9 +16,9 @@ import {
   trashPeriodMs,
   withVersionsKept,
 } from "../../catalog/tables/rules.ts";
-import { checkPolicyLimit } from "../folders/bucket-policies.ts";
-import { losesDenial } from "../folders/lasting-denials.ts";
+import { losesDenial } from "../access/lasting-denials.ts";
 import type { ServiceOptions } from "../options.ts";
+import { checkPolicyLimit } from "../policy/policy-change.ts";
 import type { Grant } from "../request/grant.ts";
 import { checkNewBucket } from "../request/implied-actions.ts";
 import { proposeSetting } from "../request/propose-once.ts";

@@ -12,7 +12,7 @@ import { fileKey } from "../../../node/catalog/tables/keys.ts";
 import { listedFile } from "../../../node/catalog/tables/listed-file.ts";
 import { encodeFile } from "../../../node/catalog/tables/row-codec.ts";
 import type { ClusterView } from "../../../node/maintenance/health/file-state.ts";
-import { healthViewOf } from "../../../node/service/health/file-health.ts";
+import { healthViewOf } from "../../../node/service/file-health/file-health.ts";
 import { anyFile, anyMembers } from "../../catalog/support/arbitraries.ts";
 import { testKeys } from "../../support/test-keys.ts";
 

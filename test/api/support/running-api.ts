@@ -18,8 +18,9 @@ import { createMetrics } from "../../../node/base/telemetry/metrics.ts";
 import type { NodeEndpoint } from "../../../node/service/cluster/node-endpoint.ts";
 import { RequestLatencies } from "../../../node/service/cluster/request-latencies.ts";
 import type { TrafficSample } from "../../../node/service/cluster/traffic-history.ts";
+import type { ClusterStatus } from "../../../node/service/health/types.ts";
 import type { Service } from "../../../node/service/service.ts";
-import type { ClusterStatus, Retrieval } from "../../../node/service/types.ts";
+import type { Retrieval } from "../../../node/service/types.ts";
 import { simulatedLocation } from "../../storage/test-disks.ts";
 import {
   collect,

@@ -11,7 +11,7 @@ import { readRemotes } from "../../../node/catalog/remotes/read-remotes.ts";
 import { readMeta } from "../../../node/catalog/tables/meta.ts";
 import { type BackupCover, readBackupObject, writeBackupObject } from "../../../node/remote/backups/backup-object.ts";
 import { defaultPoint, readStoredPoints } from "../../../node/remote/backups/stored-points.ts";
-import { mirrorStatus } from "../../../node/service/cluster/mirror-status.ts";
+import { mirrorStatus } from "../../../node/service/remotes/mirror-status.ts";
 import { MemoryMarkLog } from "../../remote/support/ownership.ts";
 import { createTestRemotes } from "../../remote/support/test-remotes.ts";
 import { restoreCatalog } from "../../simulator/points/restore-point.ts";

@@ -24,9 +24,9 @@ import type { RegisterClientContext } from "../../../node/service/access/authent
 import * as members from "../../../node/service/cluster/members.ts";
 import type { RemovalOptions } from "../../../node/service/cluster/removal-consequences.ts";
 import { setStoreSettings } from "../../../node/service/cluster/store-settings.ts";
-import { policyChange } from "../../../node/service/folders/bucket-policies.ts";
 import { limitVersions } from "../../../node/service/folders/versioning-steps.ts";
 import type { ServiceOptions } from "../../../node/service/options.ts";
+import { policyChange } from "../../../node/service/policy/policy-change.ts";
 import { remoteOperations } from "../../../node/service/remotes/operations.ts";
 import { BatchIdempotency } from "../../../node/service/request/batch-idempotency.ts";
 import type { RequestIdempotency } from "../../../node/service/request/idempotency.ts";

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { TickLimiter } from "../../../node/base/flow/tick-limiter.ts";
-import { renamesOutOfDenials } from "../../../node/service/folders/lasting-denials.ts";
+import { renamesOutOfDenials } from "../../../node/service/access/lasting-denials.ts";
 import { openWithUser } from "../../api/s3/support/users.ts";
 import { useCheapKeyDerivation } from "../../support/cheap-key-derivation.ts";
 import { pretendCount } from "../../support/pretend-count.ts";

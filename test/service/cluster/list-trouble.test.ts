@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { logIndex, type NodeId, writeSequence } from "../../../node/base/ids.ts";
 import type { MemberRecord } from "../../../node/catalog/model/types.ts";
-import { listTrouble } from "../../../node/service/cluster/list-trouble.ts";
+import { listTrouble } from "../../../node/service/health/list-trouble.ts";
 import { peerListFacts } from "../../../node/service/health/peer-list.ts";
 import { member } from "../../consensus/support/node-disk.ts";
 import { nodeStatus } from "../../support/node-status.ts";

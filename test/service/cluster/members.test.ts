@@ -8,7 +8,7 @@ import { blankHello } from "../../../node/consensus/membership/founding.ts";
 import type { Gossip } from "../../../node/consensus/types.ts";
 import { sourcesOf } from "../../../node/maintenance/read-sources.ts";
 import type { Hello, Roster } from "../../../node/peers/calls/hello.ts";
-import type { ClusterEvent } from "../../../node/service/types.ts";
+import type { ClusterEvent } from "../../../node/service/cluster/cluster-events.ts";
 import { InProcessCluster, someBytes } from "../../support/in-process-cluster.ts";
 
 const [n1, n2, n3, n4] = ["n1", "n2", "n3", "n4"] as NodeId[] as [NodeId, NodeId, NodeId, NodeId];

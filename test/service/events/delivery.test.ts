@@ -8,7 +8,7 @@ import { wholeOutboxRange } from "../../../node/catalog/tables/event-keys.ts";
 import { bucketPoliciesRange } from "../../../node/catalog/tables/keys.ts";
 import { RemoteSecrets } from "../../../node/remote/secrets.ts";
 import { minioRecord } from "../../../node/service/events/minio-record.ts";
-import type { PostEvent } from "../../../node/service/events/post-event.ts";
+import type { PostEvent } from "../../../node/service/options.ts";
 import { InProcessCluster } from "../../support/in-process-cluster.ts";
 import { InProcessPeers } from "../../support/in-process-peers.ts";
 import { testKeys } from "../../support/test-keys.ts";

@@ -4,10 +4,10 @@ import { problemText, stepText } from "../../../client/display/problems/texts.ts
 import { problemsJson } from "../../../node/api/http/routes/cluster/problems-json.ts";
 import { parseNodeId } from "../../../node/base/ids.ts";
 import { decodeStatus, encodeStatus, type NodeStatus } from "../../../node/peers/streams/node-status.ts";
-import { mirrorStatus } from "../../../node/service/cluster/mirror-status.ts";
-import type { RemoteStatus } from "../../../node/service/cluster/remote-status.ts";
 import type { Facts } from "../../../node/service/health/facts.ts";
 import { findProblems } from "../../../node/service/health/problems/table.ts";
+import { mirrorStatus } from "../../../node/service/remotes/mirror-status.ts";
+import type { RemoteStatus } from "../../../node/service/remotes/remote-status.ts";
 import { InProcessCluster } from "../../support/in-process-cluster.ts";
 import { nodeStatus } from "../../support/node-status.ts";
 

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { logIndex, type NodeId, newBlobId, parseBlobId, writeSequence } from "../../../node/base/ids.ts";
 import type { Holder } from "../../../node/catalog/model/types.ts";
-import { healthOf } from "../../../node/service/health/file-health.ts";
+import { healthOf } from "../../../node/service/file-health/file-health.ts";
 import { InProcessCluster } from "../../support/in-process-cluster.ts";
 
 test("Placement: a replica's verification time comes from its holder's scrub, and a missing replica has none", async () => {

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { problemText, stepText } from "../../../client/display/problems/texts.ts";
-import type { RemoteStatus } from "../../../node/service/cluster/remote-status.ts";
 import type { Facts } from "../../../node/service/health/facts.ts";
 import { fileProblems } from "../../../node/service/health/problems/files.ts";
 import { keyProblems } from "../../../node/service/health/problems/keys.ts";
 import { remoteProblems } from "../../../node/service/health/problems/remotes.ts";
+import type { RemoteStatus } from "../../../node/service/remotes/remote-status.ts";
 import { InProcessCluster, someBytes } from "../../support/in-process-cluster.ts";
 
 /** One line for each problem: its code, its number of files or its subject, and its steps. All must have texts. */

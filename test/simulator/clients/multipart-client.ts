@@ -8,12 +8,12 @@ import { hash } from "node:crypto";
 import { DepositoError, type ErrorCode } from "../../../node/base/errors.ts";
 import { type NodeId, newBlobId } from "../../../node/base/ids.ts";
 import { type FileName, parseFileName } from "../../../node/catalog/model/names.ts";
+import { allFilesBucket } from "../../../node/catalog/model/object-names.ts";
 import { sizeOf } from "../../../node/catalog/model/seal.ts";
 import { type FileRecord, type SealKind, sealKinds } from "../../../node/catalog/model/types.ts";
 import { shownS3Tag, shownSha256 } from "../../../node/encryption/digests.ts";
 import { FileKey } from "../../../node/encryption/file-key.ts";
 import type { FileEncryption } from "../../../node/encryption/types.ts";
-import { allFilesBucket } from "../../../node/service/folders/object-names.ts";
 import { completeAndRemove } from "../../../node/service/multipart/complete.ts";
 import { NoSuchUploadError } from "../../../node/service/multipart/no-such-upload.ts";
 import {
@@ -260,7 +260,7 @@ class MultipartClient {
 
   /** Calls after a random delay, and retries through other nodes like an SDK. Returns undefined if no try succeeds. */
   async #call<T>(
-    work: (uploads: ClientUploads) => Promise<T>,
+    work: (uploads: ClientUploads & { readonly service: Service }) => Promise<T>,
     firstNode?: NodeId,
     client = this.#client,
   ): Promise<T | undefined> {

@@ -57,7 +57,7 @@ export const mirrorMutants: readonly Mutant[] = [
     foundBy: ["StatusIsTrue"],
     edits: [
       {
-        file: "service/cluster/mirror-status.ts",
+        file: "service/remotes/mirror-status.ts",
         from: "record.isForeign ?? record.isOutranked",
         to: "record.isForeign",
       },

@@ -1,6 +1,6 @@
 /** A webhook's receiver that is at times dead, slow or refusing. A request that was sent outlives its sender. */
 
-import type { EventPost } from "../../../node/service/events/post-event.ts";
+import type { EventPost } from "../../../node/service/options.ts";
 import type { Coverage } from "../coverage.ts";
 import { receiverFaultNames } from "../faults/fault-names.ts";
 import type { SeededRandom } from "../runtime/seeded-random.ts";

@@ -6,7 +6,7 @@ import { isHidden, originalName, sortedTargetIn } from "../../../catalog/model/n
 import type { RemoteRecord } from "../../../catalog/model/remote-types.ts";
 import { policyOf } from "../../../catalog/remotes/backups.ts";
 import { protectionMs } from "../../../catalog/remotes/protection.ts";
-import type { History } from "../../../service/cluster/remote-status.ts";
+import type { History } from "../../../service/remotes/remote-status.ts";
 import type { BackupList, BackupStatus, VerifiedPage } from "../../../service/remotes/types.ts";
 import { isoTime } from "../../iso-time.ts";
 

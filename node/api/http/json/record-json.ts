@@ -7,7 +7,7 @@ import { modifiedAtOf } from "../../../catalog/model/record-updates.ts";
 import { sizeOf } from "../../../catalog/model/seal.ts";
 import type { FileRecord } from "../../../catalog/model/types.ts";
 import { shownSha256, staysMasked } from "../../../encryption/digests.ts";
-import type { FileHealth } from "../../../service/health/types.ts";
+import type { FileHealth } from "../../../service/file-health/types.ts";
 import type { Service } from "../../../service/service.ts";
 import { attributesJson, metadataJson } from "../../headers/file-metadata.ts";
 import { isoTime } from "../../iso-time.ts";

@@ -8,7 +8,7 @@ import type { FileRecord } from "../../../catalog/model/types.ts";
 import { asListed, type ListedFile } from "../../../catalog/tables/listed-file.ts";
 import { shownSha256, staysMasked } from "../../../encryption/digests.ts";
 import type { ClusterKeys } from "../../../encryption/types.ts";
-import type { HealthView } from "../../../service/health/types.ts";
+import type { HealthView } from "../../../service/file-health/types.ts";
 import { createEscaping, DocumentWriter } from "../../document-writer.ts";
 import { attributesJson } from "../../headers/file-metadata.ts";
 import { encryptionNames, healthJson, lockJson } from "./record-json.ts";

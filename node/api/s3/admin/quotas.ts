@@ -1,9 +1,9 @@
 /** The calls behind `mc quota`. */
 
 import { isBucketName } from "../../../../client/base/bucket-names.ts";
+import { prefixOf } from "../../../catalog/model/object-names.ts";
 import { quotaDocument } from "../../../s3-format/admin/quota.ts";
 import { invalidBucketName, S3Error } from "../../../s3-format/errors.ts";
-import { prefixOf } from "../../../service/folders/object-names.ts";
 import { creationTimeOf } from "../../bucket-listing.ts";
 import { type AdminCalls, type AdminRequest, adminCall, nameField, parseBody } from "./call.ts";
 

@@ -2,7 +2,7 @@
 
 import type { IncomingHttpHeaders } from "node:http";
 import { allFilesBucket } from "../../../../client/base/bucket-names.ts";
-import { prefixOf } from "../../../service/folders/object-names.ts";
+import { prefixOf } from "../../../catalog/model/object-names.ts";
 import { isListing, type S3Action, versionActionOf } from "../../../service/policy/actions.ts";
 import type { Grant } from "../../../service/request/grant.ts";
 import { forbiddenAction, lackOf } from "../../../service/request/missing-right.ts";

@@ -3,8 +3,8 @@
  * the document is read, so that an unauthorized request costs no parsing. The service still authorizes each change.
  */
 
+import { prefixOf } from "../../../catalog/model/object-names.ts";
 import { fileNameOf } from "../../../s3-format/object/key.ts";
-import { prefixOf } from "../../../service/folders/object-names.ts";
 import { requireBucketWrite } from "../../../service/folders/setting-rules.ts";
 import {
   requireAction,

@@ -5,7 +5,7 @@
 
 import { DepositoError } from "../../../base/errors.ts";
 import { bucketOf } from "../../../catalog/folders/folder.ts";
-import { allFilesBucket, prefixOf } from "../../../service/folders/object-names.ts";
+import { allFilesBucket, prefixOf } from "../../../catalog/model/object-names.ts";
 import type { Grant } from "../../../service/request/grant.ts";
 import { listsWhole, requireWholeFolders } from "../../../service/request/scan-scope.ts";
 import type { S3Exchange } from "../exchange.ts";

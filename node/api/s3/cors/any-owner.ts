@@ -4,7 +4,7 @@
  */
 
 import { hasCode } from "../../../base/errors.ts";
-import { prefixOf } from "../../../service/folders/object-names.ts";
+import { prefixOf } from "../../../catalog/model/object-names.ts";
 import type { Exchange } from "../../exchange.ts";
 import type { S3Options } from "../exchange.ts";
 import { type CorsRule, corsRulesOf } from "../operations/bucket/cors.ts";

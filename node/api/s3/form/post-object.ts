@@ -2,13 +2,13 @@
 
 import { createHmac } from "node:crypto";
 import type { OutgoingHttpHeaders } from "node:http";
+import { prefixOf } from "../../../catalog/model/object-names.ts";
 import { S3Error } from "../../../s3-format/errors.ts";
 import { checksumHeaders } from "../../../s3-format/object/checksums.ts";
 import { fileNameOf } from "../../../s3-format/object/key.ts";
 import { parseTagSet, taggingDocument } from "../../../s3-format/tagging.ts";
 import { parseXml } from "../../../s3-format/xml/reader.ts";
 import { xmlDocumentWithoutNamespace } from "../../../s3-format/xml/writer.ts";
-import { prefixOf } from "../../../service/folders/object-names.ts";
 import type { Grant } from "../../../service/request/grant.ts";
 import type { ApiResponse, Exchange } from "../../exchange.ts";
 import { ignoredEncryptionHeader } from "../../headers/encryption-headers.ts";

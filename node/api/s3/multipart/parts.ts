@@ -1,5 +1,6 @@
 /** The S3 operations on the parts of a multipart upload: UploadPart, UploadPartCopy and ListParts. */
 
+import { prefixOf } from "../../../catalog/model/object-names.ts";
 import { sizeOf } from "../../../catalog/model/seal.ts";
 import type { FileRecord } from "../../../catalog/model/types.ts";
 import type { FileEncryption } from "../../../encryption/types.ts";
@@ -13,7 +14,6 @@ import {
   fullObjectChecksum,
 } from "../../../s3-format/object/checksums.ts";
 import type { XmlFields } from "../../../s3-format/xml/writer.ts";
-import { prefixOf } from "../../../service/folders/object-names.ts";
 import {
   type ClientUploads,
   listParts,

@@ -1,10 +1,10 @@
 /** Finds the upload that a request names, and checks that the request agrees with how the upload was created. */
 
 import type { IncomingHttpHeaders } from "node:http";
+import { prefixOf } from "../../../catalog/model/object-names.ts";
 import type { FileEncryption } from "../../../encryption/types.ts";
 import { S3Error } from "../../../s3-format/errors.ts";
 import { parseLockHeaders } from "../../../s3-format/object/lock.ts";
-import { prefixOf } from "../../../service/folders/object-names.ts";
 import { type ClientUploads, readUploadToWrite, type Upload } from "../../../service/multipart/upload-store.ts";
 import { requestContextOf, type S3Exchange, type S3Options } from "../exchange.ts";
 

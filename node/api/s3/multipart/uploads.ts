@@ -6,12 +6,12 @@
 import { hasCode } from "../../../base/errors.ts";
 import { refusalError } from "../../../catalog/commands/refusal-error.ts";
 import type { FileMetadata } from "../../../catalog/model/file-metadata.ts";
+import { allFilesBucket, prefixOf } from "../../../catalog/model/object-names.ts";
 import { refuseReplacing } from "../../../catalog/model/preconditions.ts";
 import { S3Error } from "../../../s3-format/errors.ts";
 import { checksumType, parseAlgorithm } from "../../../s3-format/object/checksums.ts";
 import { fileNameOf } from "../../../s3-format/object/key.ts";
 import type { XmlFields } from "../../../s3-format/xml/writer.ts";
-import { allFilesBucket, prefixOf } from "../../../service/folders/object-names.ts";
 import type { UploadEntry } from "../../../service/multipart/list-uploads.ts";
 import {
   abortAndRemove,

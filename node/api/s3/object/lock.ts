@@ -2,11 +2,11 @@
 
 import type { IncomingHttpHeaders } from "node:http";
 import type { FileName } from "../../../catalog/model/names.ts";
+import { prefixOf } from "../../../catalog/model/object-names.ts";
 import type { Retention } from "../../../catalog/model/types.ts";
 import type { Rules } from "../../../catalog/tables/rules.ts";
 import { S3Error } from "../../../s3-format/errors.ts";
 import { parseLockHeaders } from "../../../s3-format/object/lock.ts";
-import { prefixOf } from "../../../service/folders/object-names.ts";
 import type { S3Exchange, S3Options } from "../exchange.ts";
 
 type ObjectRef = Pick<S3Exchange, "grant" | "bucket" | "key">;

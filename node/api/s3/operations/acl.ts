@@ -6,11 +6,11 @@
 import type { IncomingHttpHeaders } from "node:http";
 import { parseClientId } from "../../../base/ids.ts";
 import { hasAcls, matchesPublicReads } from "../../../catalog/folders/public-access.ts";
+import { prefixOf } from "../../../catalog/model/object-names.ts";
 import type { FileRecord } from "../../../catalog/model/types.ts";
 import { S3Error } from "../../../s3-format/errors.ts";
 import { fileNameOf } from "../../../s3-format/object/key.ts";
 import { documentShape, group, list, type Parsed, text } from "../../../s3-format/xml/shape.ts";
-import { prefixOf } from "../../../service/folders/object-names.ts";
 import { refusalOf, requireDeposit } from "../../../service/request/permissions.ts";
 import { hasBody } from "../../transfer/unused-body.ts";
 import { requireAddObject, requireChangeBucketOrRules, requirePublish } from "../auth/rights.ts";

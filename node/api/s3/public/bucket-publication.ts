@@ -5,10 +5,10 @@
 
 import { allFilesBucket } from "../../../../client/base/bucket-names.ts";
 import type { PublicBlock } from "../../../catalog/folders/folder.ts";
+import { prefixOf } from "../../../catalog/model/object-names.ts";
 import { type PublicationSettings, parsePublicName } from "../../../catalog/tables/publications.ts";
 import { invalidBucketName, S3Error } from "../../../s3-format/errors.ts";
-import type { PolicyChange } from "../../../service/folders/bucket-policies.ts";
-import { prefixOf } from "../../../service/folders/object-names.ts";
+import type { PolicyChange } from "../../../service/policy/policy-change.ts";
 import type { SettingContext } from "../../../service/request/propose-once.ts";
 import { withPublicName } from "../../bucket-policy.ts";
 import { connectionStateOf } from "../../request-context.ts";

@@ -4,8 +4,8 @@ import type { NodeId } from "../../../base/ids.ts";
 import type { NodeCounters } from "../../../base/telemetry/node-counters.ts";
 import type { Capacity } from "../../../service/cluster/monitoring.ts";
 import type { WebhookFigures } from "../../../service/events/webhook-metrics.ts";
-import type { BucketUsage } from "../../../service/folders/bucket-usage.ts";
-import type { ClusterStatus } from "../../../service/types.ts";
+import type { ClusterStatus } from "../../../service/health/types.ts";
+import type { BucketUsage } from "../../../service/read/bucket-usage.ts";
 
 export interface Figures {
   readonly self: NodeId;

@@ -6,10 +6,10 @@
 import { createMetrics, meterOf } from "../../../base/telemetry/metrics.ts";
 import { type Space, spaceOf } from "../../../service/cluster/monitoring.ts";
 import type { WebhookFigures } from "../../../service/events/webhook-metrics.ts";
-import type { BucketUsage } from "../../../service/folders/bucket-usage.ts";
 import { forecastNow, readsEveryFile } from "../../../service/health/forecast.ts";
 import { serverOf } from "../../../service/health/server-stop.ts";
-import type { ClusterStatus } from "../../../service/types.ts";
+import type { ClusterStatus } from "../../../service/health/types.ts";
+import type { BucketUsage } from "../../../service/read/bucket-usage.ts";
 import { largestBuckets } from "../../observability/bucket-metrics.ts";
 import { endpointOf } from "../minio-compat.ts";
 import type { Figure, Figures, Labels, Node, Sample } from "./figure.ts";

@@ -5,9 +5,9 @@ import { bucketOf, type Folder } from "../../../catalog/folders/folder.ts";
 import { foldersIn } from "../../../catalog/folders/read-folders.ts";
 import type { CatalogView } from "../../../catalog/model/types.ts";
 import type { LinkKey } from "../../../catalog/tables/access-keys.ts";
-import { accessWithin, reportOf } from "../../folders/exposure.ts";
 import { type Consequence, consequence } from "../../request/consent.ts";
 import type { Grant } from "../../request/grant.ts";
+import { accessWithin, reportOf } from "../public-report.ts";
 import { type LinkOptions, linksAround, linksUnder } from "./link-reach.ts";
 
 export async function consequencesOfLink(

@@ -2,7 +2,7 @@
 
 import type { NodeId } from "../../../base/ids.ts";
 import { headroomBytes, usableBytesOf } from "../../../maintenance/disk/capacity.ts";
-import { mirrorsOf } from "../../cluster/remote-status.ts";
+import { mirrorsOf } from "../../remotes/remote-status.ts";
 import { freeSpace, startAndFreeSpace } from "../advice.ts";
 import type { Facts } from "../facts.ts";
 import { forecast } from "../forecast.ts";

@@ -1,7 +1,7 @@
 /** The problems of the backup's mirrors. A mirror that is away has none until it lags, because disks take turns. */
 
-import type { MirrorStatus } from "../../cluster/mirror-status.ts";
-import type { RemoteStatus } from "../../cluster/remote-status.ts";
+import type { MirrorStatus } from "../../remotes/mirror-status.ts";
+import type { RemoteStatus } from "../../remotes/remote-status.ts";
 import type { Facts } from "../facts.ts";
 import {
   advise,

@@ -4,7 +4,7 @@ import { hasFeature } from "../../../catalog/model/level.ts";
 import { hasUnacknowledgedLoss, isDamagedPoint } from "../../../catalog/remotes/lost-history.ts";
 import { protectionMs } from "../../../catalog/remotes/protection.ts";
 import { keptBackups } from "../../../maintenance/remote-backup/retention.ts";
-import { isBackupUnfinished, type RemoteStatus } from "../../cluster/remote-status.ts";
+import { isBackupUnfinished, type RemoteStatus } from "../../remotes/remote-status.ts";
 import type { Facts } from "../facts.ts";
 import { advise, failure, ifUp, repairsOf, run, sharing, storeCodes, unknownContent, warningAbout } from "./stores.ts";
 import { type Finding, problemSource, type Step } from "./types.ts";

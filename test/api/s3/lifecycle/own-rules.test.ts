@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { currentLevel } from "../../../../node/catalog/model/level.ts";
 import { parseFileName } from "../../../../node/catalog/model/names.ts";
-import { restorableMsOf } from "../../../../node/service/folders/trash.ts";
+import { restorableMsOf } from "../../../../node/catalog/tables/rules.ts";
 import { type Buckets, lifecycle, openBuckets, versioning } from "../support/buckets.ts";
 
 const dayMs = 86_400_000;

@@ -20,8 +20,8 @@ import {
 import { DepositoError } from "../../../../base/errors.ts";
 import type { BucketChange } from "../../../../catalog/folders/folder.ts";
 import { type FileName, parseFileName } from "../../../../catalog/model/names.ts";
+import { restorableMsOf } from "../../../../catalog/tables/rules.ts";
 import { dayMs } from "../../../../service/folders/lifecycle/folder-rules.ts";
-import { restorableMsOf } from "../../../../service/folders/trash.ts";
 import type { Grant } from "../../../../service/request/grant.ts";
 import { refusalOf, requireConfigure } from "../../../../service/request/permissions.ts";
 import type { Service } from "../../../../service/service.ts";

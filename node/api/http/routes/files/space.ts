@@ -11,9 +11,9 @@ import {
 import { editQuery } from "../../../../../client/wire.ts";
 import { parseFileName } from "../../../../catalog/model/names.ts";
 import type { UploadEntry } from "../../../../service/multipart/list-uploads.ts";
+import type { CleanupResult, CleanupScope } from "../../../../service/request/cleanup.ts";
 import type { Service } from "../../../../service/service.ts";
 import { cleanUpUploads } from "../../../../service/space/clean-up-uploads.ts";
-import type { CleanupResult, CleanupScope } from "../../../../service/space/cleanup.ts";
 import type { ApiOptions } from "../../../options.ts";
 import { connectionStateOf } from "../../../request-context.ts";
 import { batchContextOf } from "../../batch/batch-context.ts";

@@ -5,7 +5,7 @@ import { bucketPolicy, bucketPolicyContent, bucketPolicyList } from "../../../..
 import { DepositoError } from "../../../../base/errors.ts";
 import type { Folder } from "../../../../catalog/folders/folder.ts";
 import { parsePublicName } from "../../../../catalog/tables/publications.ts";
-import type { PolicyChange } from "../../../../service/folders/bucket-policies.ts";
+import type { PolicyChange } from "../../../../service/policy/policy-change.ts";
 import type { Consent } from "../../../../service/request/consent.ts";
 import type { Grant } from "../../../../service/request/grant.ts";
 import type { Service } from "../../../../service/service.ts";

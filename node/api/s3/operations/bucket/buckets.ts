@@ -4,9 +4,9 @@
  */
 
 import { allFilesBucket } from "../../../../../client/base/bucket-names.ts";
+import { prefixOf } from "../../../../catalog/model/object-names.ts";
 import { S3Error } from "../../../../s3-format/errors.ts";
 import { escapeXml, xmlBegin, xmlElements, xmlEnd } from "../../../../s3-format/xml/writer.ts";
-import { prefixOf } from "../../../../service/folders/object-names.ts";
 import { removeUploadsTo } from "../../../../service/multipart/upload-store.ts";
 import { listBucketPage } from "../../../bucket-listing.ts";
 import { isoTime } from "../../../iso-time.ts";

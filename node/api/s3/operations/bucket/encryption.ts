@@ -1,6 +1,7 @@
 /** The S3 operations on a bucket's default encryption, which is the `encryption` rule of the bucket's folder. */
 
 import { allFilesBucket } from "../../../../../client/base/bucket-names.ts";
+import { prefixOf } from "../../../../catalog/model/object-names.ts";
 import type { ServerSealKind } from "../../../../catalog/model/types.ts";
 import {
   algorithmByKind,
@@ -8,7 +9,6 @@ import {
   parseDefaultEncryption,
 } from "../../../../s3-format/bucket/encryption.ts";
 import { S3Error } from "../../../../s3-format/errors.ts";
-import { prefixOf } from "../../../../service/folders/object-names.ts";
 import { requireChangeRules } from "../../auth/rights.ts";
 import { requireBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
 import { requireKeyName } from "../../object/encryption.ts";

@@ -6,6 +6,7 @@
 import type { OutgoingHttpHeaders } from "node:http";
 import { allFilesBucket } from "../../../../../client/base/bucket-names.ts";
 import { fileExpiry } from "../../../../catalog/folders/rule-actions.ts";
+import { prefixOf } from "../../../../catalog/model/object-names.ts";
 import type { FileRecord } from "../../../../catalog/model/types.ts";
 import type { FileRules, FolderRules } from "../../../../catalog/tables/rules.ts";
 import { S3Error } from "../../../../s3-format/errors.ts";
@@ -21,7 +22,6 @@ import {
 } from "../../../../service/folders/lifecycle/configuration.ts";
 import { toS3Rules, withConfiguration } from "../../../../service/folders/lifecycle/folder-rules.ts";
 import { reportedRules, withoutReported } from "../../../../service/folders/lifecycle/own-rules.ts";
-import { prefixOf } from "../../../../service/folders/object-names.ts";
 import { requireChangeRules } from "../../auth/rights.ts";
 import { requireBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
 import { idempotentBucketContext } from "../../request/idempotency.ts";

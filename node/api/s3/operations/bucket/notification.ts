@@ -1,6 +1,7 @@
 /** The S3 operations on a bucket's subscriptions, which say what events go to which of the operator's webhooks. */
 
 import { webhookArn } from "../../../../catalog/events/webhooks.ts";
+import { prefixOf } from "../../../../catalog/model/object-names.ts";
 import {
   checkSubscriptions,
   isReadEvent,
@@ -9,7 +10,6 @@ import {
 } from "../../../../s3-format/bucket/notification.ts";
 import { seesSetting } from "../../../../service/folders/buckets.ts";
 import { guardSubscriptions } from "../../../../service/folders/closed-folders.ts";
-import { prefixOf } from "../../../../service/folders/object-names.ts";
 import { requireChangeBucket } from "../../auth/rights.ts";
 import { requireBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
 import { readDocument } from "../../request/read-document.ts";

@@ -1,12 +1,12 @@
 /** The S3 operations that get, put and delete a bucket policy. */
 
 import { maxPolicyBytes } from "../../../../catalog/model/limits.ts";
+import { prefixOf } from "../../../../catalog/model/object-names.ts";
 import type { PublicationSettings } from "../../../../catalog/tables/publications.ts";
 import { asPolicyErrors, parseBucketPolicy } from "../../../../s3-format/bucket/bucket-policy.ts";
 import { S3Error } from "../../../../s3-format/errors.ts";
 import { withoutByteOrderMark } from "../../../../s3-format/strict-json.ts";
 import { guardBucketPolicy } from "../../../../service/folders/closed-folders.ts";
-import { prefixOf } from "../../../../service/folders/object-names.ts";
 import { hasPolicy, policyOfBucket } from "../../../bucket-policy.ts";
 import { connectionStateOf } from "../../../request-context.ts";
 import { send } from "../../../response.ts";

@@ -4,9 +4,9 @@
  */
 import { allFilesBucket } from "../../../../../client/base/bucket-names.ts";
 import type { BucketChange, BucketSettings } from "../../../../catalog/folders/folder.ts";
+import { prefixOf } from "../../../../catalog/model/object-names.ts";
 import { S3Error } from "../../../../s3-format/errors.ts";
 import { seesSetting } from "../../../../service/folders/buckets.ts";
-import { prefixOf } from "../../../../service/folders/object-names.ts";
 import type { Operation } from "../../exchange.ts";
 import { requireBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
 import { idempotentBucketContext } from "../../request/idempotency.ts";

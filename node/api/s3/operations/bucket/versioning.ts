@@ -5,10 +5,10 @@
 
 import { allFilesBucket } from "../../../../../client/base/bucket-names.ts";
 import { hasCode } from "../../../../base/errors.ts";
+import { prefixOf } from "../../../../catalog/model/object-names.ts";
 import { parseVersioning, versioningDocument } from "../../../../s3-format/bucket/versioning.ts";
 import { S3Error } from "../../../../s3-format/errors.ts";
 import { setVersioningStatus } from "../../../../service/folders/buckets.ts";
-import { prefixOf } from "../../../../service/folders/object-names.ts";
 import type { VersioningChange } from "../../../../service/folders/options.ts";
 import { requireChangeBucketOrRules } from "../../auth/rights.ts";
 import { requireBucket, type S3Exchange, type S3Options } from "../../exchange.ts";

@@ -3,10 +3,10 @@
  * supported, redirects are not.
  */
 
+import { prefixOf } from "../../../../catalog/model/object-names.ts";
 import { S3Error } from "../../../../s3-format/errors.ts";
 import { documentShape, group, text, unsupported } from "../../../../s3-format/xml/shape.ts";
 import { refuseClosed } from "../../../../service/folders/closed-folders.ts";
-import { prefixOf } from "../../../../service/folders/object-names.ts";
 import { requirePublish } from "../../auth/rights.ts";
 import { requireBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
 import { changePublicationIdempotently, publicationOf } from "../../public/bucket-publication.ts";

@@ -6,6 +6,7 @@ import type { BlobId } from "../../../../base/ids.ts";
 import { freeTransient } from "../../../../base/transient-buffers.ts";
 import type { FileMetadata } from "../../../../catalog/model/file-metadata.ts";
 import { type FileName, originalName } from "../../../../catalog/model/names.ts";
+import { prefixOf } from "../../../../catalog/model/object-names.ts";
 import { sizeOf } from "../../../../catalog/model/seal.ts";
 import type { Checksum, FileAttributes, FileRecord } from "../../../../catalog/model/types.ts";
 import { hideDigests } from "../../../../encryption/digests.ts";
@@ -20,7 +21,6 @@ import {
 } from "../../../../s3-format/object/checksums.ts";
 import { fileNameOf } from "../../../../s3-format/object/key.ts";
 import type { XmlFields } from "../../../../s3-format/xml/writer.ts";
-import { prefixOf } from "../../../../service/folders/object-names.ts";
 import type { DepositRequest } from "../../../../service/request/file-requests.ts";
 import { checkCarriedTags } from "../../../../service/request/implied-actions.ts";
 import { lackOf } from "../../../../service/request/missing-right.ts";

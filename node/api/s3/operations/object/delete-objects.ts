@@ -6,6 +6,7 @@
 import type { IncomingHttpHeaders } from "node:http";
 import { hasCode } from "../../../../base/errors.ts";
 import type { FileName } from "../../../../catalog/model/names.ts";
+import { prefixOf } from "../../../../catalog/model/object-names.ts";
 import { contentTag } from "../../../../catalog/model/preconditions.ts";
 import { modifiedAtOf } from "../../../../catalog/model/record-updates.ts";
 import { sizeOf } from "../../../../catalog/model/seal.ts";
@@ -15,7 +16,6 @@ import { noSuchVersion, S3Error, toS3Error } from "../../../../s3-format/errors.
 import { documentShape, flag, group, list, type Parsed, text } from "../../../../s3-format/xml/shape.ts";
 import { escapeXml, type XmlFields } from "../../../../s3-format/xml/writer.ts";
 import type { FileChange } from "../../../../service/batch/types.ts";
-import { prefixOf } from "../../../../service/folders/object-names.ts";
 import { refusalOf, requireMaySee } from "../../../../service/request/permissions.ts";
 import type { RemoveResult } from "../../../../service/types.ts";
 import { uniqueIdOf } from "../../../../service/versions/s3-find.ts";

@@ -3,10 +3,10 @@
  * ListObjectVersions.
  */
 
+import { prefixOf } from "../../../../catalog/model/object-names.ts";
 import { modifiedAtOf } from "../../../../catalog/model/record-updates.ts";
 import type { FileRecord } from "../../../../catalog/model/types.ts";
 import type { XmlFields } from "../../../../s3-format/xml/writer.ts";
-import { prefixOf } from "../../../../service/folders/object-names.ts";
 import type { ListPage } from "../../../../service/read/list-types.ts";
 import { floorToSecondMs } from "../../../headers/conditions.ts";
 import { isoTime } from "../../../iso-time.ts";

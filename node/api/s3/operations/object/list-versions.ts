@@ -2,11 +2,11 @@
 
 import { version } from "../../../../base/ids.ts";
 import type { FileName } from "../../../../catalog/model/names.ts";
+import { prefixOf } from "../../../../catalog/model/object-names.ts";
 import { entryTypes } from "../../../../catalog/versions/history-entries.ts";
 import { markerIdOf, versionIdOf } from "../../../../catalog/versions/s3-version-id.ts";
 import { S3Error } from "../../../../s3-format/errors.ts";
 import type { XmlFields } from "../../../../s3-format/xml/writer.ts";
-import { prefixOf } from "../../../../service/folders/object-names.ts";
 import { versionRefOf } from "../../../../service/versions/list-versions.ts";
 import type { S3ListItem, S3VersionsCursor } from "../../../../service/versions/s3-list.ts";
 import { floorToSecondMs } from "../../../headers/conditions.ts";

@@ -2,12 +2,12 @@
 
 import { lowSpaceWarning } from "../../maintenance/disk/capacity.ts";
 import { slowScrubWarning } from "../../maintenance/scrub-progress.ts";
-import type { Facts } from "../health/facts.ts";
-import type { ProblemTracker } from "../health/problem-tracker.ts";
-import { findProblems } from "../health/problems/table.ts";
 import type { ServiceOptions } from "../options.ts";
-import type { ClusterStatus } from "../types.ts";
+import type { Facts } from "./facts.ts";
 import { listTrouble } from "./list-trouble.ts";
+import type { ProblemTracker } from "./problem-tracker.ts";
+import { findProblems } from "./problems/table.ts";
+import type { ClusterStatus } from "./types.ts";
 
 export function clusterStatus(options: ServiceOptions, facts: Facts, tracker: ProblemTracker): ClusterStatus {
   return { ...facts, problems: tracker.date(findProblems(facts), facts.nowMs), trouble: troubleOf(options, facts) };

@@ -2,8 +2,8 @@
 
 import type { MemberRecord } from "../../catalog/model/types.ts";
 import { machineOf } from "../../catalog/placement/machines.ts";
-import { machineArgument } from "../health/advice.ts";
-import type { PeerListFacts } from "../health/peer-list.ts";
+import { machineArgument } from "./advice.ts";
+import type { PeerListFacts } from "./peer-list.ts";
 
 export function listTrouble(members: readonly MemberRecord[], facts: PeerListFacts): string | undefined {
   return unlistedTrouble(members, facts) ?? replacedTrouble(facts);

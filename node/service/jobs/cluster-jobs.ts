@@ -4,7 +4,7 @@ import type { JobStatus, Jobs } from "../../base/flow/job.ts";
 import type { NodeId } from "../../base/ids.ts";
 import { type Metrics, meterOf } from "../../base/telemetry/metrics.ts";
 import type { ServiceOptions } from "../options.ts";
-import { askPeer } from "./ask-peer.ts";
+import { askPeer } from "../request/ask-peer.ts";
 
 export interface NodeJobs {
   readonly node: NodeId;

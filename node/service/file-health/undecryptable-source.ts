@@ -2,8 +2,8 @@
 
 import type { FileRecord, Outcome } from "../../catalog/model/types.ts";
 import { lacksKey } from "../../maintenance/health/file-state.ts";
-import { currentCondition } from "../health/file-health.ts";
 import type { ServiceOptions } from "../options.ts";
+import { currentCondition } from "./file-health.ts";
 
 /** The catalog cannot repeat this check, because only gossip tells which keys the nodes have. */
 export function refuseUndecryptableSource(

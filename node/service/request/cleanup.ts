@@ -8,8 +8,8 @@ import { DepositoError } from "../../base/errors.ts";
 import type { Action } from "../../catalog/model/rights.ts";
 import type { WallMs } from "../../catalog/model/types.ts";
 import type { S3Action } from "../policy/actions.ts";
-import { type Grant, isListable } from "../request/grant.ts";
-import { refusalOf } from "../request/permissions.ts";
+import { type Grant, isListable } from "./grant.ts";
+import { refusalOf } from "./permissions.ts";
 
 /** A point in the log, with its time for the locks that end by themselves. */
 export interface Moment {

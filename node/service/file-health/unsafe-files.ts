@@ -22,15 +22,9 @@ import type { FilesAtRisk, RiskCounter } from "../../maintenance/health/risk-cou
 import type { ThrottledCatalog } from "../../maintenance/holder/throttled-scan.ts";
 import type { ServiceOptions } from "../options.ts";
 import { scanScope } from "../request/scan-scope.ts";
-import type {
-  FileCursor,
-  HeldFilesRequest,
-  PageRequest,
-  UnsafeFile,
-  UnsafeFilesRequest,
-  UnsafePage,
-} from "../types.ts";
+import type { FileCursor } from "../types.ts";
 import { currentCondition, currentNodes, currentReplicaState, healthOf } from "./file-health.ts";
+import type { HeldFilesRequest, PageRequest, UnsafeFile, UnsafeFilesRequest, UnsafePage } from "./types.ts";
 
 export type UnsafeFilesOptions = Pick<ServiceOptions, "replication" | "gossip"> & { readonly throttle: Throttle };
 

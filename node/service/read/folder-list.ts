@@ -3,8 +3,8 @@
 import { bucketOf, type Folder } from "../../catalog/folders/folder.ts";
 import { folderPages } from "../../catalog/folders/read-folders.ts";
 import type { CatalogReader } from "../../catalog/model/types.ts";
-import { searchFor } from "../access/pages.ts";
 import type { Grant } from "../request/grant.ts";
+import { searchFor } from "./pages.ts";
 
 export interface FoldersQuery {
   /** Only the folders that contain this prefix or lie under it. */

@@ -14,9 +14,8 @@ import { checkRemoteReplicas, type RemoteReplicaOptions, remoteBlobOf } from "..
 import type { ReplicaMaintenance } from "../../maintenance/replica-maintenance.ts";
 import type { ServiceOptions } from "../options.ts";
 import { fileNotFound } from "../request/read-record.ts";
-import type { VerifiedFile } from "../types.ts";
 import { currentNodes, healthViewOf } from "./file-health.ts";
-import type { FileHealth } from "./types.ts";
+import type { FileHealth, VerifiedFile } from "./types.ts";
 
 type VerifyOptions = RemoteReplicaOptions & Pick<ServiceOptions, "self" | "gossip" | "peers" | "clients">;
 

@@ -18,7 +18,7 @@ import type { CatalogView } from "../../catalog/model/types.ts";
 import { readKeyByPublicId } from "../../catalog/tables/access-keys.ts";
 import type { PublicationChange } from "../../catalog/tables/publications.ts";
 import { readClient, readLevel } from "../../catalog/tables/read-rows.ts";
-import { type BucketPolicy, isPublic, publicPartOf, readBucketPolicy, usersNamedIn } from "../policy/bucket-policy.ts";
+import { type BucketPolicy, isPublic, publicPartOf, readBucketPolicy, usersNamedIn } from "./bucket-policy.ts";
 
 /** `bucketPolicy` is the bucket's `Folder.policy`. */
 export type PolicyChange = PublicationChange & { readonly bucketPolicy?: string | null | undefined };

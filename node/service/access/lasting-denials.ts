@@ -15,12 +15,12 @@ import type { KeyRange } from "../../catalog/tables/key-space.ts";
 import { fileRange } from "../../catalog/tables/keys.ts";
 import { readPolicy } from "../../catalog/tables/policies.ts";
 import { eventRange } from "../../catalog/tables/version-keys.ts";
-import { AccessLists, type ListingOptions } from "../access/lists.ts";
 import { readBucketPolicy } from "../policy/bucket-policy.ts";
 import type { Condition } from "../policy/conditions.ts";
 import { anyVariable, type PolicyStatement, parsePolicy } from "../policy/parse-policy.ts";
 import { literalStart } from "../policy/patterns.ts";
 import type { Grant } from "../request/grant.ts";
+import { AccessLists, type ListingOptions } from "./lists.ts";
 
 /** Two names of files, or two of folders, which end with `/`. */
 export interface Rename {

@@ -4,13 +4,13 @@
  */
 
 import { hash } from "node:crypto";
-import { BoundedCache } from "../../base/bounded-cache.ts";
-import type { Sha256 } from "../../base/ids.ts";
-import { memoryBudgets } from "../../base/memory-budgets.ts";
-import type { RandomSource } from "../../base/random-source.ts";
-import { type ClusterSecrets, deriveKeys, type EncryptionKeys, Sealer, seal } from "../../base/sealing.ts";
-import type { ClientRecord } from "../../catalog/model/types.ts";
-import type { AccessKey } from "../../catalog/tables/access-keys.ts";
+import { BoundedCache } from "../base/bounded-cache.ts";
+import type { Sha256 } from "../base/ids.ts";
+import { memoryBudgets } from "../base/memory-budgets.ts";
+import type { RandomSource } from "../base/random-source.ts";
+import { type ClusterSecrets, deriveKeys, type EncryptionKeys, Sealer, seal } from "../base/sealing.ts";
+import type { ClientRecord } from "../catalog/model/types.ts";
+import type { AccessKey } from "../catalog/tables/access-keys.ts";
 
 export interface SealedSecretsOptions extends ClusterSecrets {
   readonly random: Pick<RandomSource, "secret">;
