@@ -197,9 +197,11 @@ export const pages: Readonly<Record<string, Page>> = {
   "docs/how-to/mirrors.md": {
     placeholders: { "backup --mirror": "backup --mirror --force" },
     before: {
-      "export AWS": `DEPOSITO_BUCKETS=bucket,another-bucket start 1 server /mnt/remote; ${storedCat}; mkdir -p /mnt/usb
+      "deposito remote add": `DEPOSITO_BUCKETS=bucket,another-bucket start 1 server /mnt/remote; ${storedCat}; mkdir -p /mnt/usb
         export AWS_ACCESS_KEY_ID=… AWS_SECRET_ACCESS_KEY=…
-        deposito remote add offsite https://s3.example.com/bucket --backup`,
+        deposito remote add offsite https://s3.example.com/bucket --backup
+        deposito remote add cloud https://s3.example.com/another-bucket --mirror
+        deposito remote backup cloud --wait`,
     },
     after: {
       "deposito remote promote": `status_is '[.remotes[].name, .mirrors[].name] == ["cloud", "odd", "offsite"]'`,
