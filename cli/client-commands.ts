@@ -1,18 +1,18 @@
 /**
  * Registers every `deposito` command except those that run on a node's own data (see `program.ts`), and groups them for
- * `--help`.
+ * `deposito help all`.
  */
 
 import type { Command } from "commander";
 import { version } from "../node/base/version.ts";
-import { exitCodes } from "../node/process/exit-codes.ts";
+import { everydayGroup } from "./help.ts";
 import { withOptionRules } from "./options/option-rules.ts";
 
 type LoadCommand = () => Promise<(program: Command) => void>;
 
-/** The commands under each heading of `--help`, by name and in display order. The first ones follow `server`. */
+/** The commands under each heading of the help, by name and in display order. The first ones follow `server`. */
 const helpGroups: Readonly<Record<string, Readonly<Record<string, LoadCommand>>>> = {
-  "Everyday commands:": {
+  [everydayGroup]: {
     login: async () => (await import("./commands/access/login.ts")).addLogin,
     put: async () => (await import("./commands/files/put.ts")).addPut,
     get: async () => (await import("./commands/files/get.ts")).addGet,
@@ -73,8 +73,8 @@ const helpGroups: Readonly<Record<string, Readonly<Record<string, LoadCommand>>>
 };
 
 /**
- * Adds the client and operator commands, and appends the exit codes to the help. If `first` names a command, adds only
- * that one, because loading and declaring all of them takes longer than most take to run.
+ * Adds the client and operator commands. If `first` names a command, adds only that one, because loading and declaring
+ * all of them takes longer than most take to run.
  */
 export async function addClientCommands(program: Command, first: string | undefined): Promise<void> {
   const isNamed = Object.values(helpGroups).some((commands) => Object.hasOwn(commands, first ?? ""));
@@ -83,8 +83,4 @@ export async function addClientCommands(program: Command, first: string | undefi
     for (const [name, load] of Object.entries(commands)) if (!isNamed || name === first) (await load())(program);
   }
   withOptionRules(program.version(version), { "--version": "always" });
-  program.addHelpText("after", () => {
-    const lines = Object.values(exitCodes).map(({ code, meaning }) => `  ${String(code).padEnd(5)}${meaning}`);
-    return `\nExit codes:\n${lines.join("\n")}\n\nRun deposito without a command in a terminal to open an interactive menu.`;
-  });
 }

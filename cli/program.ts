@@ -3,10 +3,10 @@
  * declared here; all others come from `client-commands.ts`.
  */
 
-import { styleText } from "node:util";
 import { Command, InvalidArgumentError } from "commander";
 import { acceptUnsafeDiskOption, type LendFlags, type ServerFlags } from "../node/server/flags.ts";
 import type { CheckOptions, ServeOptions } from "../node/server/server.ts";
+import { addHelpCommand, everydayGroup, helpConfiguration } from "./help.ts";
 import { exitWithError } from "./node/exit-with-error.ts";
 import type { HealthcheckOptions } from "./node/healthcheck.ts";
 import { addImportCommand } from "./node/import-command.ts";
@@ -39,10 +39,10 @@ const nodeCommands = [
 export async function createProgram(first?: string): Promise<Command> {
   const program = new Command("deposito")
     .description("A replicated, S3-compatible file store.")
-    .configureHelp({ styleTitle: (title) => styleText("bold", title) })
+    .configureHelp(helpConfiguration)
     .showHelpAfterError("hint: add --help for usage; put -- before names that start with -")
     .exitOverride((error) => process.exit(error.exitCode === 0 ? 0 : 2));
-  program.commandsGroup("Everyday commands:");
+  program.commandsGroup(everydayGroup);
   declareServerCommand(program.command("server")).action((directories: readonly string[], flags: ServerFlags) =>
     runOrExit(async () => (await import("./node/commands.ts")).server(directories, flags)),
   );
@@ -51,6 +51,7 @@ export async function createProgram(first?: string): Promise<Command> {
     await addClientCommands(program, first);
   }
   addNodeCommands(program);
+  addHelpCommand(program);
   // Only the image calls it, as `mc`. It has MinIO's syntax and exit codes, so it parses its own arguments.
   program
     .command("mc [words...]", { hidden: true })

@@ -1,4 +1,4 @@
-/** The exit codes of the `deposito` command, which `--help` lists. Scripts rely on them. */
+/** The exit codes of the `deposito` command, which `deposito help all` lists. Scripts rely on them. */
 
 export const exitCodes = {
   done: { code: 0, meaning: "success" },

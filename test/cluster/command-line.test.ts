@@ -136,7 +136,7 @@ describe("Command line", () => {
         ["replicas", "there.txt", "9"],
         /^error: 9 replicas were requested.*\nhint: .*\nrequest-id: [0-9a-f-]{36}\n$/,
       ],
-      [2, [], /^Usage: deposito [^]*Exit codes:[^]*in a terminal to open an interactive menu/],
+      [2, [], /^Usage: deposito [^]*deposito help all[^]*open an interactive menu/],
       [1, ["get", ".."], /^error: \.\.: the name has a '\.' or '\.\.' segment\nhint: /],
       [2, ["ls", "--endpoint", ""], /^error: the value of --endpoint is empty/],
       [2, ["puts"], /^error: unknown command 'puts'\n.*Did you mean put\?/],

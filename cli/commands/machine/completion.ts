@@ -55,6 +55,7 @@ export async function completeWords(program: Command, words: readonly string[], 
 }
 
 function descend(command: Command, word: string): Command {
+  if (word === "help") return command; // its argument is the name of another command
   return command.commands.find((subcommand) => subcommand.name() === word) ?? command;
 }
 

@@ -8,6 +8,7 @@ const reasonsToLackJson = {
   "complete-words": "prints words for the shell",
   dev: "is for a person at a terminal; a script starts deposito server --json",
   healthcheck: "answers with its exit code, and must load little",
+  help: "prints text for a person",
   mc: "parses its own flags, among them MinIO's --json",
   serve: "prints only its log, which is JSON",
 };
