@@ -15,6 +15,7 @@ test("Tour: the README's steps kill a node that holds a replica, and end with tw
   assert.equal(deposited, "safe n1:present");
   assert.match(changed, /^safe n1:present n[23]:present$/);
   assert.match(content, timeOfDay);
+  assert.equal(watched.pop(), content, "the read through S3");
   assert.deepEqual(watched.at(-1)?.split(" ").sort(), ["n2:present", "n3:present", "safe"]);
   assert.deepEqual(globSync("data/*.pid", { cwd: cluster.home }).sort(), ["data/n2.pid", "data/n3.pid"]);
 });

@@ -91,7 +91,7 @@ export const pages: Readonly<Record<string, Page>> = {
     cannotRun: { "#!/bin/sh": "certbot runs it, as root" },
   },
   "README.md": {
-    runBy: { "npm start": tour, "C=$(node": tour, date: tour, curl: tour, kill: tour },
+    runBy: { "npm start": tour, "C=$(node": tour, date: tour, "curl -fsSu": tour, kill: tour, "curl --aws": tour },
   },
   "docs/reference/access.md": {
     placeholders: {

@@ -12,11 +12,13 @@ import { hangTimeoutMs } from "./cluster-options.ts";
 import { freePortRange } from "./free-ports.ts";
 
 const root = join(import.meta.dirname, "../..");
+/** The ports of the three nodes' HTTP APIs come first, then those for their peers, and then those for S3. */
+const s3PortOffset = 6;
 
-/** The README's blocks after `npm start`: the definitions, and the three steps. */
+/** The README's blocks after `npm start`: the definitions, the three steps that it prints too, and a read through S3. */
 export function readmeBlocks(): string[] {
   const blocks = blocksOf(root, "README.md").map((block) => block.trim());
-  return blocks.slice(blocks.indexOf("npm start") + 1).slice(0, 4);
+  return blocks.slice(blocks.indexOf("npm start") + 1);
 }
 
 /** A new cluster of three nodes in `home`/data. Disposing of it stops the nodes and removes the folder. */
@@ -45,7 +47,9 @@ export class TourCluster implements AsyncDisposable {
 
   /** Returns the output of the commands, in which the README's ports stand for this cluster's. */
   async paste(commands: string): Promise<string> {
-    const script = commands.replaceAll(/:400(\d)\b/g, (_, number) => `:${this.#firstPort + Number(number) - 1}`);
+    const script = commands
+      .replaceAll(/:400(\d)\b/g, (_, number) => `:${this.#firstPort + Number(number) - 1}`)
+      .replaceAll(/:420(\d)\b/g, (_, number) => `:${this.#firstPort + s3PortOffset + Number(number) - 1}`);
     const options = { ...this.#options, timeout: hangTimeoutMs };
     const { stdout } = await promisify(execFile)("bash", ["--norc", "-eo", "pipefail", "-c", script], options);
     return stdout.trim();
@@ -59,7 +63,13 @@ export class TourCluster implements AsyncDisposable {
   async #start(file: ClusterFile, args: readonly string[]): Promise<string> {
     this.#firstPort = await freePortRange(9);
     const from = (offset: number) => (index: number) => this.#firstPort + offset + index;
-    const nodes = localNodes({ count: 3, apiPort: from(0), peerPort: from(3), s3Port: from(6), dataDir: (id) => id });
+    const nodes = localNodes({
+      count: 3,
+      apiPort: from(0),
+      peerPort: from(3),
+      s3Port: from(s3PortOffset),
+      dataDir: (id) => id,
+    });
     mkdirSync(join(this.home, "data"), { recursive: true });
     writeFileSync(join(this.home, "data/cluster.json"), JSON.stringify({ ...file, nodes }));
     const child = spawn(process.execPath, [...args, "--data", "data"], {

@@ -12,7 +12,9 @@ test("Tour: npm start prints the README's steps, and afterwards none that needs 
   const credentials = { clientId: "id", secret: "secret" };
   const text = firstStepsText({ credentials, isNewClient: true, nodes: nodesOf(3), dataDir: "data", adminToken: "t" });
   const [, ...printed] = text.split(/^.* # .*\n/m).map((step) => step.replaceAll(/^ {2}/gm, "").trim());
-  const readme = readmeBlocks().map((block) => block.replace(/^C=.*/, "C=id:secret"));
+  const readme = readmeBlocks()
+    .slice(0, -1)
+    .map((block) => block.replace(/^C=.*/, "C=id:secret"));
   assert.deepEqual(printed, [...readme, "deposito login http://127.0.0.1:4003 --user id"]);
 });
 
