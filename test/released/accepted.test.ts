@@ -8,7 +8,7 @@ const document = readFileSync(new URL("../../CHANGELOG.md", import.meta.url), "u
 
 test(`"Before you upgrade" has one item for each accepted difference from ${lastRelease}, and no other`, () => {
   const [newer = ""] = document.split(`\n## ${lastRelease} `);
-  const section = newer.split(/^#+ /m).find((text) => text.startsWith("Before you upgrade")) ?? "";
+  const section = newer.split(/^#{2,3} /m).find((text) => text.startsWith("Before you upgrade")) ?? "";
   const items = section
     .split(/^(?:-|\d+\.) /m)
     .slice(1)

@@ -72,8 +72,6 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
     matches: [
       /^sequences on [\w ]+: (?:getVersion|\w+OfVersion) by a user with the policy readonly \(open\): 200 became 403\b/,
       /^sequences on [\w ]+: (?:versions|trash|history|past|pastChanges) by a key with random rights \(refused\): 200 became 403 forbidden$/,
-
-      /^library .*\.sampleLeftBehind is gone$/,
       /^request (?:GET \/v1\/(?:versions|past|space)\S*|s3 GET \/\{bucket\}\?versions(?: \(next page\))?), as (?:read|add): 200 became 403 /,
     ],
   },
@@ -261,7 +259,7 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
     changelog: "deprecated names are gone",
     matches: [
       /^library type (Together|GroupLevel|MadeKey|DepositAnswerJson|BrokenAttempt|Publishing) is gone$/,
-      /^library .*\.(limitMs|silenceMs|inParts|onBegun|isAskedFirst|together|heldFiles) is gone$/,
+      /^library .*\.(limitMs|silenceMs|inParts|onBegun|isAskedFirst|together|heldFiles|sampleLeftBehind) is gone$/,
     ],
   },
   {
@@ -326,6 +324,31 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
   {
     reason: "A restore from the mirror gave another state than the status named.",
     changelog: "was rolled back or cloned does not write",
+    matches: [],
+  },
+  {
+    reason: "Below level 11, a mirror cannot tell its server from a clone.",
+    changelog: "Mirrors get no new points",
+    matches: [],
+  },
+  {
+    reason: "Once a damaged point had expired, nothing told of the loss.",
+    changelog: "[Lost history]",
+    matches: [],
+  },
+  {
+    reason: "A mirror that could not serve a restore counted as a sound copy.",
+    changelog: "own disk or machine is a warning",
+    matches: [],
+  },
+  {
+    reason: "A check passed although a restore would have failed, or given another state.",
+    changelog: "also exits with 7",
+    matches: [],
+  },
+  {
+    reason: "The command had branches for versions of Node.js that few tests ran on.",
+    changelog: "require Node.js 26",
     matches: [],
   },
 ];
