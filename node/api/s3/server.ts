@@ -3,6 +3,21 @@
  * nothing itself, and calls the same service as the HTTP API.
  *
  *   request ─► signature check ─► per-client admission ─► operation ─► Service
+ *
+ * That is the path of a signed operation, the last of these kinds of request. The first kind that fits takes a request:
+ *
+ *   method           kind                   recognised by
+ *   #serve           CORS preflight         OPTIONS
+ *                    health probe           a path such as /minio/health/live
+ *                    scrape of metrics      one of MinIO's paths for metrics
+ *                    admin call             a signature, and a path of MinIO's admin API
+ *   #serveAddressed  anonymous listener     no signature, and `events=` in the query; it is refused
+ *                    STS call               no bucket, and a form or `Action=` in the query
+ *                    browser at the root    no signature, no bucket, and a request for a page
+ *   #serveFiles      public read            no signature, and GET or HEAD
+ *                    form upload            POST of a multipart form to a bucket
+ *                    anonymous change       no signature, and a bucket
+ *                    signed operation       all others; `router.ts` finds the operation
  */
 
 import type { Server } from "node:http";
@@ -41,7 +56,7 @@ import { isFormUpload, postObject } from "./form/post-object.ts";
 import { handleHealthProbe, isHealthProbe } from "./minio-compat.ts";
 import { unsignedListener } from "./operations/bucket/listen.ts";
 import { PublicHandler } from "./public/public-handler.ts";
-import { parseAddress, parseUnsignedAddress } from "./request/address.ts";
+import { type Address, parseAddress, parseUnsignedAddress } from "./request/address.ts";
 import { claimedIdOf, operationOf } from "./request/describe.ts";
 import { headerValue } from "./request/header-value.ts";
 import { presignedHeaders } from "./request/presigned-headers.ts";
@@ -141,8 +156,9 @@ class S3Protocol implements Protocol {
     throw error;
   }
 
+  /** Takes the requests whose path is not parsed as a bucket and a key. */
   async #serve(exchange: Exchange): Promise<void> {
-    const { request, response, target } = exchange;
+    const { request, response } = exchange;
     if (isPreflight(request))
       return await servePreflight(this.#options, exchange, (name) => this.#publicHandler.findPublic(name, exchange));
     if (request.method === "OPTIONS")
@@ -153,45 +169,70 @@ class S3Protocol implements Protocol {
     }
     if (this.#scrapeApi.isScrape(exchange)) return await this.#scrapeApi.serve(exchange);
     if (this.#adminApi.isCall(exchange) && (await this.#serveAdminCall(exchange))) return;
+    return await this.#serveAddressed(exchange);
+  }
+
+  /** Parses the bucket and the key, and takes the requests that are about no file. */
+  #serveAddressed(exchange: Exchange): Promise<void> | void {
+    const { request, response, target } = exchange;
     // A public page's query may hold anything, so a listener would otherwise get a page or a listing.
     if (/(?:^|&)events=s3(?::|%3A)/i.test(target.query) && isUnsigned(exchange)) throw unsignedListener();
-    const isRead = request.method === "GET" || request.method === "HEAD";
-    const isPublic = isRead && isUnsigned(exchange);
+    const isPublic = isRead(request) && isUnsigned(exchange);
     const { domains } = this.#options.settings;
     const isPathStyle = this.#options.shareLinks?.hasPassed(request) === true;
     const address = isPublic
       ? parseUnsignedAddress(exchange, domains)
       : parseAddress(target, request.headers, domains, { isPathStyle });
-    const { bucket, key, hosts, bucketOfHost } = address;
-    if (bucket === "" && isStsCall(exchange)) {
-      response.locals.route = stsRoute;
-      await enforceCors(this.#options, exchange);
-      return await serveSts(this.#options, exchange, async (stsBodySha256) => {
-        const query = parseQuery(target.query);
-        const { grant } = await this.#authenticate({ request, response, target, query, ...address, stsBodySha256 });
-        await this.#access.throttleAfterBarrier();
-        await this.#admit(grant, response);
-        return grant;
-      });
-    }
+    const { bucket, key } = address;
+    if (bucket === "" && isStsCall(exchange)) return this.#serveStsCall(exchange, address);
     if (bucket === "" && key === "" && isPublic && isPageRequest(request)) {
       response.locals.route = "s3 public GET /";
       return redirectToConsole(this.#options, exchange);
     }
+    return this.#serveFiles(exchange, address, isPublic);
+  }
+
+  /** Takes the requests about buckets and objects. `isPublic` is true for a GET or HEAD without a signature. */
+  #serveFiles(exchange: Exchange, address: Address, isPublic: boolean): Promise<void> {
+    const { request, response, target } = exchange;
+    const { bucket, key } = address;
     if (bucket !== "") response.locals.files = () => [{ name: prefixOf(bucket) + key }];
-    if (isRead) limitCaching(exchange, bucket, isPublic);
-    // The query of a public page may hold anything, so only the exact form of the two reads of uploads counts.
+    if (isRead(request)) limitCaching(exchange, bucket, isPublic);
+    // ListParts and ListMultipartUploads belong to an upload, and count as changes. The query of a public page may hold
+    // anything, so only their exact form is recognised.
     if (isPublic && !/(?:^|&)(?:uploadId=|uploads=?(?:&|$))/.test(target.query))
-      return await this.#publicHandler.serve(exchange, address);
+      return this.#publicHandler.serve(exchange, address);
     const query = parseQuery(target.query, "events");
-    if (isFormUpload(request, key)) {
-      response.locals.route = "s3 POST /{bucket}";
-      return postObject(this.#options, exchange, bucket, {
-        signed: (grant) => this.#admit(grant, response),
-        anonymous: async () => (await this.#publicHandler.admitWriter(bucket, exchange)).grant,
-      });
-    }
-    if (bucket !== "" && isUnsigned(exchange)) return await this.#publicHandler.serveChange(exchange, address);
+    if (isFormUpload(request, key)) return this.#serveFormUpload(exchange, bucket);
+    if (bucket !== "" && isUnsigned(exchange)) return this.#publicHandler.serveChange(exchange, address);
+    return this.#serveOperation(exchange, address, query);
+  }
+
+  async #serveStsCall(exchange: Exchange, address: Address): Promise<void> {
+    const { request, response, target } = exchange;
+    response.locals.route = stsRoute;
+    await enforceCors(this.#options, exchange);
+    await serveSts(this.#options, exchange, async (stsBodySha256) => {
+      const query = parseQuery(target.query);
+      const { grant } = await this.#authenticate({ request, response, target, query, ...address, stsBodySha256 });
+      await this.#access.throttleAfterBarrier();
+      await this.#admit(grant, response);
+      return grant;
+    });
+  }
+
+  #serveFormUpload(exchange: Exchange, bucket: string): Promise<void> {
+    const { response } = exchange;
+    response.locals.route = "s3 POST /{bucket}";
+    return postObject(this.#options, exchange, bucket, {
+      signed: (grant) => this.#admit(grant, response),
+      anonymous: async () => (await this.#publicHandler.admitWriter(bucket, exchange)).grant,
+    });
+  }
+
+  async #serveOperation(exchange: Exchange, address: Address, query: S3Exchange["query"]): Promise<void> {
+    const { request, response, target } = exchange;
+    const { bucket, key, hosts, bucketOfHost } = address;
     const operation = routeRequest({ request, query, bucket, key });
     response.locals.route = operation.route;
     const { grant, result } = await this.#authenticate({ request, response, target, query, hosts, bucketOfHost });
@@ -204,7 +245,8 @@ class S3Protocol implements Protocol {
     if (space !== undefined) response.setHeader(spaceHeader, formatSpace(space));
     const resolved = resolveKey(this.#options, { grant, bucket, key });
     if (resolved !== key) response.locals.files = () => [{ name: prefixOf(bucket) + resolved }];
-    if (key === "" && request.method === "GET" && !operation.route.endsWith("?events")) {
+    const mayBeListing = key === "" && request.method === "GET" && !operation.route.endsWith("?events");
+    if (mayBeListing) {
       await this.#admission.largeRequests.acquire(grant.share, response, largeResponseBytes);
       await this.#admission.transfers.next();
     }
@@ -282,6 +324,10 @@ class S3Protocol implements Protocol {
       return { secret, payload, signing: undefined };
     });
   }
+}
+
+function isRead({ method }: Exchange["request"]): boolean {
+  return method === "GET" || method === "HEAD";
 }
 
 /** Keeps shared caches from giving the answer to a read to someone who has no right to it. */
