@@ -155,26 +155,44 @@ export type NewVersion = StoredMetadata &
   Pick<FileRecord, "blob" | "holders" | "remote"> &
   Partial<Pick<FileRecord, "createdAt">>;
 
-/**
- * Makes `content` the current version of the target name. `source` is the version that moves to this name; if `content`
- * has a different blob, that blob is a copy and the source is deleted under its old name. `requested` holds the
- * attributes that the command itself specifies.
- */
+interface Origin {
+  /**
+   * The version that moves to the target name. If the new version has a different blob, that blob is a copy, and the
+   * source is deleted under its old name.
+   */
+  readonly source?: FileRecord | undefined;
+  /** The attributes that the command itself specifies. */
+  readonly requested: FileAttributes | undefined;
+}
+
+/** Makes `content` the current version of the target name. */
 export function makeCurrent(
   draft: Draft,
   target: WriteTarget,
   content: NewVersion,
-  { source, requested }: { readonly source?: FileRecord | undefined; readonly requested: FileAttributes | undefined },
+  { source, requested }: Origin,
 ): FileRecord {
-  const { index, clientId, name, rules, time, current, importedId } = target;
+  const { index, clientId, name, rules, current } = target;
+  let record = newRecord(draft, target, content, { source, requested });
+  if (rules.remote !== undefined || readBackupRemote(draft) !== undefined)
+    record = followRemoteRule(draft, record, exemptLocked(draft, record, rules));
+  if (current !== undefined) retireVersion(draft, target, current, asNoncurrent(target, current, "replaced"));
+  draft.changeFile(isSameBlob(source, record) ? source : undefined, record);
+  if (record.s3Version === undefined) displaceNullVersion(draft, target);
+  if (source !== undefined) recordMoveFromSource(draft, target, source, record);
+  if (target.client?.folders !== undefined) cancelBucketDeletion(draft, index, clientId, name);
+  return record;
+}
+
+/** Builds the new version's record, and writes nothing. */
+function newRecord(draft: Draft, target: WriteTarget, content: NewVersion, origin: Origin): FileRecord {
+  const { index, clientId, name, importedId } = target;
+  const { source } = origin;
   const { level } = draft.cluster;
   const { at, createdAt, namedAt, staleUpTo, renewedAt } = timesOf(draft, target, content, source);
-  const given = content.attributes;
-  const retained = requested?.retention === undefined ? withDefaultRetention(given, rules, time, level) : given;
-  const mayBeScratch = source === undefined ? target.isWebdav : source.attributes?.isScratch === true;
-  const attributes = withScratchFlag({ name, blob: content.blob, attributes: retained }, mayBeScratch);
+  const attributes = attributesOf(target, content, origin, level);
   const { blob, holders, replicas, contentType } = content;
-  let record: Mutable<FileRecord> = {
+  const record: Mutable<FileRecord> = {
     clientId,
     name,
     blob,
@@ -200,14 +218,19 @@ export function makeCurrent(
     const { name: oldName, position } = entryOf(source);
     if (oldName !== name) record.movedFrom = { name: oldName, position };
   }
-  if (rules.remote !== undefined || readBackupRemote(draft) !== undefined)
-    record = followRemoteRule(draft, record, exemptLocked(draft, record, rules));
-  if (current !== undefined) retireVersion(draft, target, current, asNoncurrent(target, current, "replaced"));
-  draft.changeFile(isSameBlob(source, record) ? source : undefined, record);
-  if (record.s3Version === undefined) displaceNullVersion(draft, target);
-  if (source !== undefined) recordMoveFromSource(draft, target, source, record);
-  if (target.client?.folders !== undefined) cancelBucketDeletion(draft, index, clientId, name);
   return record;
+}
+
+/** Adds the bucket's default retention, unless the command sets a retention, and marks WebDAV's scratch files. */
+function attributesOf(
+  { name, rules, time, isWebdav }: WriteTarget,
+  { blob, attributes: given }: NewVersion,
+  { source, requested }: Origin,
+  level: number,
+): FileAttributes | undefined {
+  const attributes = requested?.retention === undefined ? withDefaultRetention(given, rules, time, level) : given;
+  const mayBeScratch = source === undefined ? isWebdav : source.attributes?.isScratch === true;
+  return withScratchFlag({ name, blob, attributes }, mayBeScratch);
 }
 
 interface Times extends Pick<FileRecord, "createdAt" | "staleUpTo" | "renewedAt"> {
@@ -219,7 +242,10 @@ interface Times extends Pick<FileRecord, "createdAt" | "staleUpTo" | "renewedAt"
  * The times of a new version. For example, `a.txt` is created on Monday, replaced on Tuesday, and moved to the free name
  * `b.txt` on Wednesday. `b.txt` then has `createdAt` Monday, and both `at` and `namedAt` Wednesday.
  *
- * `staleUpTo` and `renewedAt` are usually absent. They matter after a clock has gone back, and for imported files.
+ * `staleUpTo` and `renewedAt` are usually absent. Suppose that a clock which was ahead dated a file on Friday, and that
+ * the file is replaced on the Tuesday before. `at` is then Tuesday. `staleUpTo` is Friday, because readers may hold that
+ * date for the old bytes. `renewedAt` is Friday too, so that folder rules do not delete the file any sooner. An imported
+ * file can also have `renewedAt`; see `importedAgeStart`.
  */
 function timesOf(draft: Draft, target: WriteTarget, content: NewVersion, source: FileRecord | undefined): Times {
   const { time, current, importedId } = target;
