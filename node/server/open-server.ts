@@ -1,10 +1,6 @@
 /** Takes a directory of `deposito server` from inspected to ready to run: locked, with its manifest and secrets stored. */
 
-import { dirname } from "node:path";
-import { isDeepStrictEqual } from "node:util";
-import { shellQuote } from "../../client/display/shell-quote.ts";
-import { systemClock } from "../base/clock.ts";
-import { DepositoError, hasCode } from "../base/errors.ts";
+import { DepositoError } from "../base/errors.ts";
 import type { NodeId } from "../base/ids.ts";
 import { isAboutAnotherStore, OutdatedDirectoryError } from "../consensus/membership/outdated-directory.ts";
 import { FailStop } from "../storage/disk/fail-stop.ts";
@@ -18,13 +14,7 @@ import { explainOutdated, formerMemberRefusal, foundingRefusal } from "./changed
 import { newServerDirectory, updatedServerDirectory } from "./choose-manifest.ts";
 import type { Inspection } from "./directory/inspect-directory.ts";
 import { noteMountedState } from "./directory/mounted-state.ts";
-import {
-  findLastStart,
-  findServerDirectory,
-  type LastStart,
-  type ServerDirectory,
-  type ServerLayout,
-} from "./directory/server-directory.ts";
+import { findServerDirectory, type LastStart, type ServerDirectory } from "./directory/server-directory.ts";
 import {
   lockServerDirectory,
   lockStoredDirectory,
@@ -33,9 +23,10 @@ import {
   writeServerDirectory,
 } from "./directory/write-directory.ts";
 import { joinWithToken } from "./join/join-with-token.ts";
+import { lastStartOf, lostTlsWarnings, previousStart, recordOfStart } from "./last-start.ts";
 import { type MachineNetwork, probeNetwork } from "./machine-network.ts";
 import { refusal } from "./refusal.ts";
-import { lastStartOf, type ServerConfig, serverConfig } from "./server-config.ts";
+import { type ServerConfig, serverConfig } from "./server-config.ts";
 import type { ServerSettings } from "./settings/server-settings.ts";
 
 export interface OpenServer extends ServerConfig {
@@ -86,12 +77,7 @@ export async function openServer(
   if (directory.manifest.needsRootKey && settings.rootKey === undefined && settings.isAnonymous)
     throw refusal(hiddenKeyAdvice);
   const config = serverConfig(settings, directory, network);
-  const before = previousStart(layout);
-  const present = withLostTls(before, lastStartOf(config, network));
-  const isSamePlace = isDeepStrictEqual([before?.peer, before?.ownHost], [present.peer, present.ownHost]);
-  const formerPeer =
-    before?.formerPeer ?? (before === undefined || isSamePlace ? undefined : (before.peer ?? present.peer));
-  const lastStart = { ...present, formerPeer };
+  const lastStart = recordOfStart(previousStart(layout), lastStartOf(config, network));
   const lock = await (stored === undefined ? lockServerDirectory(layout) : lockStoredDirectory(layout));
   const files = await repairServerFiles(layout, { supplied: settings.secrets });
   // In a blank directory, a power cut during the first start explains a damaged lock.
@@ -117,42 +103,6 @@ export async function openServer(
 /** Refuses only a blank directory. MinIO's data is a store that exists, and its set-up must keep starting. */
 function refuseUnsafeDisk({ layout, stored, minio }: Inspection, { acceptsUnsafeDisk }: ServerSettings): void {
   if (stored === undefined && minio !== "unimported" && !acceptsUnsafeDisk) requireSafeFileSystem(layout.data);
-}
-
-// Notices that a server which had TLS runs without it, as when the mount with its certificate is missing.
-
-/** Long enough to outlast a service manager's restarts. It ends, because plain HTTP may be what the operator wants. */
-const warnForMs = 7 * 86_400_000;
-
-/** Adds `lostTls` to the record of this start, from that of the previous one. */
-export function withLostTls(
-  previous: LastStart | undefined,
-  start: LastStart,
-  nowMs = systemClock.wallMs(),
-): LastStart {
-  if (start.certificate !== undefined) return start;
-  const { certificate, lostTls: earlier } = previous ?? {};
-  const lostTls = certificate === undefined ? earlier : { certificate, atMs: nowMs };
-  return lostTls !== undefined && nowMs < lostTls.atMs + warnForMs ? { ...start, lostTls } : start;
-}
-
-export function lostTlsWarnings({ lostTls }: LastStart): readonly string[] {
-  if (lostTls === undefined) return [];
-  return [
-    "this server had TLS and now serves plain HTTP, so passwords and files travel unencrypted: " +
-      `restart it with --certs-dir ${shellQuote(dirname(lostTls.certificate))}. ` +
-      "If you want plain HTTP, do nothing: this warning ends a week after the change",
-  ];
-}
-
-/** A damaged record must not prevent the start that replaces it. */
-export function previousStart(layout: ServerLayout): LastStart | undefined {
-  try {
-    return findLastStart(layout);
-  } catch (error) {
-    if (hasCode(error, "config-invalid")) return undefined;
-    throw error;
-  }
 }
 
 /**

@@ -5,9 +5,9 @@ import { isLoopback, isWildcardAddress } from "../base/addresses.ts";
 import { parseNodeId } from "../base/ids.ts";
 import type { Address } from "../catalog/model/types.ts";
 import { type Config, type NodeConfig, validateConfig } from "../config/config.ts";
-import { advertisedAddress, listenAddress, localAddress, type PortSettings } from "../config/port-settings.ts";
+import { listenAddress, type PortSettings } from "../config/port-settings.ts";
 import { advertisedHost, peerBindHost } from "./choose-manifest.ts";
-import type { LastStart, ServerDirectory } from "./directory/server-directory.ts";
+import type { ServerDirectory } from "./directory/server-directory.ts";
 import type { MachineNetwork } from "./machine-network.ts";
 import { refusal } from "./refusal.ts";
 import type { BindAddress } from "./settings/addresses.ts";
@@ -79,9 +79,4 @@ function refuseSharedPort(ports: Readonly<Record<string, PortSettings>>): void {
     if (earlier !== undefined)
       throw refusal(`${earlier.flag} and ${flag} both use port ${port}: give ${flag} another one`);
   }
-}
-
-export function lastStartOf({ config, self }: ServerConfig, { ownHost }: MachineNetwork): LastStart {
-  const [api, s3, peer] = [localAddress(self.api), localAddress(self.s3), advertisedAddress(self.peer)];
-  return { api, s3, peer, ownHost, certificate: config.tls?.certificate };
 }

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { test } from "node:test";
 import { readServerDirectory, serverLayout } from "../../node/server/directory/server-directory.ts";
-import { lostTlsWarnings, previousStart, withLostTls } from "../../node/server/open-server.ts";
+import { lostTlsWarnings, previousStart, recordOfStart } from "../../node/server/last-start.ts";
 import { useCheapKeyDerivation } from "../support/cheap-key-derivation.ts";
 import { temporaryFolder } from "../support/serve.ts";
 import { InProcessServer } from "./in-process-server.ts";
@@ -17,7 +17,11 @@ test("Lost TLS: each start warns, until TLS is back or a week has passed", (t) =
   writeFileSync(layout.lastStart, "damaged");
   const address = { host: "127.0.0.1", port: 1 };
   const warnsOn = (day: number, tls?: string) => {
-    const start = withLostTls(previousStart(layout), { api: address, s3: address, certificate: tls }, day * 86_400_000);
+    const start = recordOfStart(
+      previousStart(layout),
+      { api: address, s3: address, certificate: tls },
+      day * 86_400_000,
+    );
     writeFileSync(layout.lastStart, JSON.stringify(start));
     return lostTlsWarnings(start).length > 0;
   };
