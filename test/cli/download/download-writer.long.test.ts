@@ -164,12 +164,13 @@ describe("Command line: no local file is lost or truncated, and no deposit mixes
   test("a name of the maximum length works, and a folder at the target path is reported before the transfer", async (t) => {
     const name = "n".repeat(255);
     await client.put(name, "long");
-    const { run, read } = inFolder(t, { "secret/file": "" });
+    await client.put("blocked", "bytes");
+    const { run, read } = inFolder(t, { "blocked/file": "" });
     assert.equal((await run("get", name)).code, 0);
     assert.equal(read(name), "long");
-    const { code, stderr } = await run("get", "secret");
+    const { code, stderr } = await run("get", "blocked");
     assert.equal(code, 1);
-    assert.match(stderr, /secret: it is a folder\nhint: .*--output/);
+    assert.match(stderr, /blocked: it is a folder\nhint: .*--output/);
   });
 
   test("a disk that fills up while standard output is written is an error", async (t) => {
@@ -183,9 +184,10 @@ describe("Command line: no local file is lost or truncated, and no deposit mixes
   });
 
   test("a command completes its work even if its output is not read", async (t) => {
+    await client.put("unread", new Uint8Array(100_000));
     const names = Array.from({ length: 20 }, (_, index) => `said/${index}`);
     const { folder, run } = inFolder(t, Object.fromEntries(names.map((name) => [name, name])));
-    for (const command of ["put said --parallel 1", "cat said/1 large said/2", "status --watch --json"])
+    for (const command of ["put said --parallel 1", "cat said/1 unread said/2", "status --watch --json"])
       assert.equal((await runShell(`deposito ${command} | head -c 1`, environment, { folder })).code, 0, command);
     assert.match((await run("check", "said")).stderr, /^20 identical/);
     const { code, stderr } = await runShell("deposito ls said/ > /dev/full", environment);
@@ -193,10 +195,11 @@ describe("Command line: no local file is lost or truncated, and no deposit mixes
   });
 
   test("an impossible range and an invalid entity tag are usage errors", async (t) => {
+    await client.put("misused", "0123456789");
     const { run } = inFolder(t);
-    assert.equal((await run("rm", "large", "--if-match", "“x”")).code, 2);
+    assert.equal((await run("rm", "misused", "--if-match", "“x”")).code, 2);
     for (const range of ["5-3", "99999999999999999999-"])
-      assert.equal((await run("cat", "large", "--range", range)).code, 2, range);
+      assert.equal((await run("cat", "misused", "--range", range)).code, 2, range);
   });
 
   test("a file that changes during its upload is not deposited, in one request or resumable", async (t) => {
@@ -229,6 +232,9 @@ describe("Command line: no local file is lost or truncated, and no deposit mixes
 
   test("a Ctrl-C that npx forwards a second time leaves no partial file", async (t) => {
     await client.put("slow", "12345");
+    t.after(() => {
+      api.service.readScript = undefined;
+    });
     api.service.readScript = async function* (bytes) {
       yield bytes.subarray(0, 2);
       await new Promise(() => undefined);
