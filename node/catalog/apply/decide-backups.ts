@@ -1,8 +1,10 @@
 /**
  * Decides `note-backup`, which keeps a remote's list of backups (`remotes/backups.ts`).
  *
- * An object stays for the backups within its span of log entries. So a backup that refers to an object outside the
- * file records, a run or a late upload, widens that object's span.
+ * An object has a span of log entries, from `storedAtIndex` to `deadAtIndex`, and is kept for the backups within that
+ * span. A backup may also need an object from outside: a run of rows that it reuses, or a blob that is uploaded late.
+ * The backup then widens the object's span. For example, a backup begins at entry 100, and waits for a blob whose object
+ * is stored at entry 120. That object's span then starts at 100.
  */
 
 import { type BlobId, type LogIndex, logIndex } from "../../base/ids.ts";
@@ -41,6 +43,10 @@ export function refuseUncheckedRemote(name: string): Refusal {
   return refuse("node-busy", `the server is still finding out which files ${name} lacks: try again later`);
 }
 
+/**
+ * A note has many optional parts (`remote-commands.ts`), and may carry several at once. They are applied in this order:
+ * backups expire, the others change, a new one begins, and what the note has found out is recorded.
+ */
 export function decideNoteBackup(draft: Draft, index: LogIndex, remote: RemoteRecord, note: Note): Outcome {
   const { finish, late, expire = [], agedByMs = 0 } = note;
   const kept = remote.backups.filter(({ id }) => !expire.includes(id));
@@ -83,6 +89,7 @@ function beginBackup(
   return { ...begin, index, sizeBytes: undefined, ...(plan?.isAwaited === true && { isAwaited: true }) };
 }
 
+/** Gives the rows that `addRun` has made their size, now that the run is written. */
 function finishRun(draft: Draft, remote: RemoteRecord, { run }: Note): void {
   for (const objectId of run?.objectIds ?? []) {
     const object = readObject(draft, remote.id, objectId);

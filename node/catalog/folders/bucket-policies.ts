@@ -43,8 +43,9 @@ export const maxSubjectLength = 100_000;
 /** The `Sid` of a wider form whose statement has tested a person's claims. */
 export const onClaimsSid = "OnClaims";
 
-/** It is a new object whenever one of the client's bucket policies has changed. */
+/** The row of a client's buckets with a policy. It decodes to a new object whenever one of their policies has changed. */
 export interface PolicyBuckets {
+  /** The log index of the latest change. */
   readonly changedBy: number;
   /** The buckets' folders. */
   readonly listed: readonly string[];
@@ -128,6 +129,7 @@ function allowsWrites(folder: Pick<Folder, "publication"> | undefined): boolean 
   return folder?.publication?.byPolicy === "writes";
 }
 
+/** Adds the entries of an unlisted bucket to the subjects' rows, or takes them out again if `change` is -1. */
 function enter(draft: Draft, clientId: ClientId, folder: Folder, change: 1 | -1): void {
   for (const [subject, own] of entriesOf(folder.prefix, folder.policy, allowsWrites(folder))) {
     const entries = new Map(readSubject(draft, clientId, subject));

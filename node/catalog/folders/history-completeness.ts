@@ -1,7 +1,16 @@
 /**
  * Tracks how far back a name's version history is complete. The period alone cannot tell, because extending it
  * does not bring back versions that have already expired.
+ *
+ * For example, `docs/` keeps old versions for 7 days. On 20 June, its period is raised to 30 days. The versions that
+ * ended before 13 June have expired by then, so the folder's row records 13 June as `historySince`. The history is
+ * complete since the later of that date and the start of the period:
+ *
+ *   asked on   30 days earlier   complete since
+ *   25 June    26 May            13 June
+ *   20 July    20 June           20 June
  */
+
 import { prefixLookup } from "../model/prefix-lookup.ts";
 import type { WallMs } from "../model/types.ts";
 import { shortestVersionPeriodMs } from "../tables/filtered-rules.ts";
@@ -78,6 +87,7 @@ export function withHistorySince(before: readonly Folder[], changed: readonly Fo
     const hasOtherTrash = periodMsOf(row) !== undefined && row.rules?.trashMs !== oldRow?.rules?.trashMs;
     return hasOtherTrash || periodMsOf(row) !== oldPeriodMsOf(oldRow);
   });
+  // A folder that gets another period records how far back its history was complete under the old rules.
   for (const folder of periodChanged)
     setHistorySince(
       folder,
@@ -91,14 +101,15 @@ export function withHistorySince(before: readonly Folder[], changed: readonly Fo
       periodMsOf,
     );
   // A folder whose rule is removed may have no row left, so the enclosing folder whose rule applies next records the
-  // gap.
+  // gap. If `docs/tmp/` loses its period of 1 day on 20 June, all of `docs/` counts as complete only since 19 June.
   for (const { prefix } of periodChanged.filter((row) => periodMsOf(row) === undefined)) {
     const successor = periodFolderAfter(prefix);
     const since = historyCompleteSince(before, prefix, at);
     if (successor !== undefined && since > historyCompleteSince([successor], prefix, at))
       setHistorySince(successor, since);
   }
-  // The gaps that a filtered rule has left stay when it goes. The folders whose periods apply in its prefix record them.
+  // A filtered rule deletes some versions early, and those gaps stay when the rule is removed or gets a longer period. If
+  // a rule of 2 days is removed on 20 June, each folder whose period applies under the rule's prefix records 18 June.
   for (const row of changed) {
     const oldMs = filteredPeriodMs(old.get(row.prefix), old.get(bucket));
     if (oldMs >= filteredPeriodMs(row, after.get(bucket))) continue;

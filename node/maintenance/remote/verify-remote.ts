@@ -1,7 +1,9 @@
 /**
  * Reads and authenticates every backup in a store, and every blob that a file or a backup needs there, for
  * `remote verify`. Any node can do it. The work is cut into pages, so that no request of the operator runs for hours.
- * It keeps to the rate limit, but not to the scrub's budget.
+ * The check keeps to the rate limit, but not to the scrub's budget.
+ *
+ * Remotes and mirrors share this one walk over objects and slices. `CheckedStore` has what differs between them.
  */
 
 import { DepositoError, hasCode } from "../../base/errors.ts";
