@@ -1,9 +1,9 @@
 /** Builds the response headers that describe a downloaded file, for both the HTTP API and S3. */
 
+import { storedHeaders } from "../../catalog/model/attributes.ts";
 import type { FileRecord } from "../../catalog/model/types.ts";
 import { shownSha256, staysMasked } from "../../encryption/digests.ts";
 import type { ClusterKeys } from "../../encryption/types.ts";
-import { storedHeaders } from "../../s3-format/object/attributes.ts";
 import { metadataHeadersOf } from "./file-metadata.ts";
 import { formatReprDigest } from "./repr-digest.ts";
 

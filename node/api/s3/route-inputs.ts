@@ -1,11 +1,10 @@
-/** The query parameters that each S3 operation reads, under the keys of `router.ts`. One that is not listed reads none. */
+/** The query parameters that each S3 operation reads, by the keys of `route-actions.ts`. An unlisted one reads none. */
 
-import { storedHeaders } from "../../s3-format/object/attributes.ts";
+import { storedHeaders } from "../../catalog/model/attributes.ts";
+import type { BucketRoute, ByRoute, ObjectRoute } from "./route-actions.ts";
 
 /** Apart from the subresource, and from those of a signature. */
 export type Inputs = readonly string[];
-
-type Table = Readonly<Record<string, Inputs>>;
 
 /** Version 2 of Amazon's SDK for JavaScript moves these headers into the query of an upload link. */
 export const linkedHeaders = ["Cache-Control", "Content-Disposition", "Content-Encoding", "Content-Language"];
@@ -30,7 +29,7 @@ export const listBucketsInputs: Inputs = ["prefix", "max-buckets", "continuation
 
 export const listenInputs: Inputs = ["prefix", "suffix", "ping"];
 
-export const bucketInputs: Table = {
+export const bucketInputs: ByRoute<BucketRoute, Inputs> = {
   "GET events": listenInputs,
   "GET ": [...listing, "marker"],
   "GET list-type": [...listing, "continuation-token", "start-after"],
@@ -38,7 +37,7 @@ export const bucketInputs: Table = {
   "GET uploads": ["prefix", "delimiter", "max-uploads", "encoding-type", "key-marker", "upload-id-marker"],
 };
 
-export const objectInputs: Table = {
+export const objectInputs: ByRoute<ObjectRoute, Inputs> = {
   "GET ": read,
   "HEAD ": read,
   "PUT ": linkedHeaders,
@@ -48,10 +47,12 @@ export const objectInputs: Table = {
   "GET uploadId": ["part-number-marker", "max-parts", "encoding-type"],
   "GET attributes": version,
   "DELETE tagging": version,
-  ...Object.fromEntries(
-    ["tagging", "acl", "retention", "legal-hold"].flatMap((name) => [
-      [`GET ${name}`, version],
-      [`PUT ${name}`, version],
-    ]),
-  ),
+  "GET tagging": version,
+  "PUT tagging": version,
+  "GET acl": version,
+  "PUT acl": version,
+  "GET retention": version,
+  "PUT retention": version,
+  "GET legal-hold": version,
+  "PUT legal-hold": version,
 };

@@ -1,10 +1,10 @@
 /**
  * The routing table of the S3 API. Picks the operation for a request from its method, its target (bucket or object) and
- * its subresource, such as `?acl`.
+ * its subresource, such as `?acl`. A subresource is a query parameter that addresses something other than the bucket or
+ * object itself. An unlisted one is rejected, so that it is never mistaken for a plain read or write.
  */
 
 import type { IncomingMessage } from "node:http";
-import { invariant } from "../../base/invariant.ts";
 import { invalidBucketName, S3Error } from "../../s3-format/errors.ts";
 import { hasBody, skipBody } from "../transfer/unused-body.ts";
 import { admitAction, type Declaration } from "./auth/admit-action.ts";
@@ -49,14 +49,16 @@ import { refuseUnsupportedHeaders, unsupportedSubresource } from "./operations/u
 import { adoptLinkedHeaders } from "./request/presigned-headers.ts";
 import { findSubresource } from "./request/subresource.ts";
 import { type DeclaredOperation, dropEmptyHeaders, refuseUnreadInputs } from "./request/unread-inputs.ts";
-import { bucketActions, listBucketsActions, listenToAllActions, objectActions } from "./route-actions.ts";
+import {
+  type BucketRoute,
+  type ByRoute,
+  bucketActions,
+  listBucketsActions,
+  listenToAllActions,
+  type ObjectRoute,
+  objectActions,
+} from "./route-actions.ts";
 import { bucketInputs, type Inputs, listBucketsInputs, listenInputs, objectInputs } from "./route-inputs.ts";
-
-/**
- * Operations keyed by `<method> <subresource>`. A subresource is a query parameter that addresses something other than
- * the bucket or object itself. An unlisted one is rejected, so that it is never mistaken for a plain read or write.
- */
-type Operations = Readonly<Record<string, Operation>>;
 
 interface RoutedOperation {
   /** The route label in metrics. */
@@ -65,17 +67,18 @@ interface RoutedOperation {
 }
 
 /** Headers that only the given route supports. `refuseUnsupportedHeaders` rejects them on other routes. */
-const supportedHeaders: Readonly<Record<string, readonly string[]>> = {
-  "s3 DELETE /{bucket}/{key}": ["x-amz-if-match-size", "x-amz-if-match-last-modified-time"],
-  "s3 PUT /{bucket}/{key}": encryptionHeaders,
-  "s3 POST /{bucket}/{key}?uploads": encryptionHeaders,
-  "s3 PUT /{bucket}/{key}?uploadId": ["x-amz-copy-source-range", ...encryptionHeaders],
-  "s3 POST /{bucket}/{key}?uploadId": encryptionHeaders,
+const objectHeaders: ByRoute<ObjectRoute, readonly string[]> = {
+  "DELETE ": ["x-amz-if-match-size", "x-amz-if-match-last-modified-time"],
+  "PUT ": encryptionHeaders,
+  "POST uploads": encryptionHeaders,
+  "PUT uploadId": ["x-amz-copy-source-range", ...encryptionHeaders],
+  "POST uploadId": encryptionHeaders,
   // Some libraries repeat the upload's headers when they abort it.
-  "s3 DELETE /{bucket}/{key}?uploadId": encryptionHeaders,
+  "DELETE uploadId": encryptionHeaders,
 };
+const bucketHeaders: ByRoute<BucketRoute, readonly string[]> = {};
 
-const bucketRoutes = buildRoutes("/{bucket}", bucketActions, bucketInputs, {
+const bucketRoutes = buildRoutes("/{bucket}", bucketActions, bucketInputs, bucketHeaders, {
   "GET ": listObjects,
   "GET list-type": listObjectsV2,
   "GET versions": listVersions,
@@ -126,7 +129,7 @@ const bucketRoutes = buildRoutes("/{bucket}", bucketActions, bucketInputs, {
   "DELETE replication": deleteMissingSetting,
 });
 
-const objectRoutes = buildRoutes("/{bucket}/{key}", objectActions, objectInputs, {
+const objectRoutes = buildRoutes("/{bucket}/{key}", objectActions, objectInputs, objectHeaders, {
   "GET ": getObject,
   "HEAD ": getObject,
   "PUT ": withLockAndAclChecks((options, exchange) =>
@@ -173,27 +176,26 @@ const listenToAllRoute: RoutedOperation = {
   ),
 };
 
-function buildRoutes(
+function buildRoutes<Route extends string>(
   path: string,
-  declarations: Readonly<Record<string, Declaration>>,
-  inputs: Readonly<Record<string, Inputs>>,
-  operations: Operations,
+  declarations: Readonly<Record<Route, Declaration>>,
+  inputs: ByRoute<NoInfer<Route>, Inputs>,
+  supportedHeaders: ByRoute<NoInfer<Route>, readonly string[]>,
+  operations: ByRoute<NoInfer<Route>, Operation>,
 ): ReadonlyMap<string, RoutedOperation> {
   return new Map(
-    Object.entries(operations).map(([routeKey, operation]) => {
+    (Object.entries(operations) as [Route, Operation][]).map(([routeKey, operation]) => {
       const [method = "", subresource = ""] = routeKey.split(" ");
       const run = method === "DELETE" ? withoutBody(operation) : operation;
       const description = `${method} ${path}${subresource === "" ? "" : `?${subresource}`}`;
       const route = `s3 ${description}`;
       const checked: Operation = (options, exchange) => {
-        refuseUnsupportedHeaders(exchange.request.headers, supportedHeaders[route]);
+        refuseUnsupportedHeaders(exchange.request.headers, supportedHeaders[routeKey]);
         return run(options, exchange);
       };
-      const declaration = declarations[routeKey];
-      invariant(declaration !== undefined, () => `${route} declares no action`);
       const reads = { parameters: inputs[routeKey] ?? [], description, subresource };
       const isRead = method === "GET" || method === "HEAD";
-      return [routeKey, { route, run: admitted(declaration, reads, isRead ? run : checked) }];
+      return [routeKey, { route, run: admitted(declarations[routeKey], reads, isRead ? run : checked) }];
     }),
   );
 }

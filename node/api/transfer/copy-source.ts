@@ -2,9 +2,8 @@
 
 import { DepositoError } from "../../base/errors.ts";
 import { copyTransient } from "../../base/transient-buffers.ts";
-import { recordAttributes } from "../../catalog/model/attributes.ts";
+import { recordAttributes, storedHeaders } from "../../catalog/model/attributes.ts";
 import type { FileAttributes, FileRecord } from "../../catalog/model/types.ts";
-import { storedHeaders } from "../../s3-format/object/attributes.ts";
 import type { DepositRequest, IncomingBody } from "../../service/request/file-requests.ts";
 import type { Retrieval } from "../../service/types.ts";
 import type { ApiResponse } from "../exchange.ts";

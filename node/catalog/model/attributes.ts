@@ -57,6 +57,15 @@ export const recordAttributes = [
   "sourceMode",
 ] as const satisfies readonly (keyof FileAttributes)[];
 
+/** Headers that an S3 upload stores verbatim with the file. */
+export const storedHeaders = {
+  cacheControl: "Cache-Control",
+  contentDisposition: "Content-Disposition",
+  contentEncoding: "Content-Encoding",
+  contentLanguage: "Content-Language",
+  expires: "Expires",
+} as const satisfies { readonly [Name in keyof FileAttributes]?: string };
+
 export function attributeFields(attributes: FileAttributes): Fields {
   return fileAttributes.list(attributes);
 }

@@ -1,9 +1,9 @@
 /** Translates what MinIO stored with a version into a file's metadata, so that S3 answers with the same headers. */
 
-import { withAttributes } from "../../catalog/model/attributes.ts";
+import { storedHeaders, withAttributes } from "../../catalog/model/attributes.ts";
 import type { FileMetadata } from "../../catalog/model/file-metadata.ts";
 import { maxAttributeLength, maxContentTypeLength, maxFileParts } from "../../catalog/model/limits.ts";
-import { checkTags, parseUserMetadata, storedHeaders, toHeaderValue } from "../../s3-format/object/attributes.ts";
+import { checkTags, parseUserMetadata, toHeaderValue } from "../../s3-format/object/attributes.ts";
 import { parseLockHeaders } from "../../s3-format/object/lock.ts";
 import { isPackage } from "../format/dare.ts";
 import type { StoredVersion } from "../format/types.ts";

@@ -2,7 +2,6 @@
 
 import type { IncomingHttpHeaders } from "node:http";
 import type { S3Settings } from "../../base/settings.ts";
-import type { FileAttributes } from "../../catalog/model/types.ts";
 import { S3Error } from "../errors.ts";
 
 const maxMetadataBytes = 2048;
@@ -77,12 +76,3 @@ function parseReplicaCount(text: string): number {
     "The storage class you specified is not valid: use STANDARD, or REPLICAS_<n> for n replicas. Only a lifecycle transition can name a remote";
   throw new S3Error("InvalidStorageClass", message);
 }
-
-/** Headers that an S3 upload stores verbatim with the file. */
-export const storedHeaders = {
-  cacheControl: "Cache-Control",
-  contentDisposition: "Content-Disposition",
-  contentEncoding: "Content-Encoding",
-  contentLanguage: "Content-Language",
-  expires: "Expires",
-} as const satisfies { readonly [Name in keyof FileAttributes]?: string };

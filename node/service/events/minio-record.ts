@@ -2,10 +2,16 @@
 
 import { isUtf8 } from "node:buffer";
 import type { FileEvent } from "../../catalog/events/event.ts";
+import { storedHeaders } from "../../catalog/model/attributes.ts";
 import { sizeOf } from "../../catalog/model/seal.ts";
 import type { FileRecord } from "../../catalog/model/types.ts";
 import { shownS3Tag } from "../../encryption/digests.ts";
 import type { ClusterKeys } from "../../encryption/types.ts";
+
+/** MinIO keeps `Expires` apart from a file's metadata, so its records lack that header. */
+const shownHeaders = (Object.keys(storedHeaders) as (keyof typeof storedHeaders)[]).filter(
+  (name) => name !== "expires",
+);
 
 export interface RecordOptions {
   /** Webhooks get the key encoded like a query's value, and listeners get it as it is. */
@@ -59,10 +65,7 @@ function userMetadataOf({ contentType, attributes = {} }: FileRecord): Readonly<
   const { retention, isHeld } = attributes;
   const fields: Record<string, string | undefined> = {
     "content-type": contentType,
-    "cache-control": attributes.cacheControl,
-    "content-disposition": attributes.contentDisposition,
-    "content-encoding": attributes.contentEncoding,
-    "content-language": attributes.contentLanguage,
+    ...Object.fromEntries(shownHeaders.map((name) => [storedHeaders[name].toLowerCase(), attributes[name]])),
     "x-amz-object-lock-mode": retention?.mode.toUpperCase(),
     "x-amz-object-lock-retain-until-date": retention && new Date(retention.until).toISOString(),
     "x-amz-object-lock-legal-hold": isHeld ? "ON" : undefined,

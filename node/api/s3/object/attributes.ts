@@ -6,6 +6,7 @@
 import type { IncomingHttpHeaders, OutgoingHttpHeaders } from "node:http";
 import { explicitMediaType } from "../../../base/media-type.ts";
 import type { S3Settings } from "../../../base/settings.ts";
+import { storedHeaders } from "../../../catalog/model/attributes.ts";
 import type { FileMetadata } from "../../../catalog/model/file-metadata.ts";
 import { maxAttributeLength, maxContentTypeLength } from "../../../catalog/model/limits.ts";
 import type { Checksum, FileAttributes } from "../../../catalog/model/types.ts";
@@ -16,7 +17,6 @@ import {
   metadataPrefix,
   parseUserMetadata,
   replicasOfClass,
-  storedHeaders,
   toHeaderValue,
 } from "../../../s3-format/object/attributes.ts";
 import { checksumHeaders } from "../../../s3-format/object/checksums.ts";

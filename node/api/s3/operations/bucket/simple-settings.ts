@@ -14,6 +14,7 @@ import { type Operation, requireBucket, type S3Exchange, type S3Options } from "
 import { publicationOf } from "../../public/bucket-publication.ts";
 import { readDocument } from "../../request/read-document.ts";
 import { sendEmpty, sendXml } from "../../response/send.ts";
+import type { BucketRoute, ByRoute } from "../../route-actions.ts";
 import { unsupportedSubresource } from "../unsupported.ts";
 import { changeSettings, deleteSetting, readSettings } from "./settings.ts";
 
@@ -23,7 +24,7 @@ const blocksDocument = documentShape(
 );
 
 /** Get, put and delete the public access block. `catalog/folders/public-access.ts` enforces it on readers. */
-export const publicAccessBlock: Readonly<Record<string, Operation>> = {
+export const publicAccessBlock: ByRoute<BucketRoute, Operation> = {
   "GET publicAccessBlock": async (options, exchange) => {
     const { blocks } = await readSettings(options, exchange);
     if (blocks === undefined)
@@ -47,7 +48,7 @@ const ownershipDocument = documentShape("OwnershipControls", { Rule: group({ Obj
  * Get, put and delete the ownership controls. A client always owns all its objects, so the only effect is that
  * `BucketOwnerEnforced` disables ACLs.
  */
-export const ownershipControls: Readonly<Record<string, Operation>> = {
+export const ownershipControls: ByRoute<BucketRoute, Operation> = {
   "GET ownershipControls": async (options, exchange) => {
     const { ownership } = await readSettings(options, exchange);
     if (ownership === undefined)
@@ -80,14 +81,12 @@ export function parseOwnershipHeader({ "x-amz-object-ownership": header }: Incom
 }
 
 /** Builds the PUT operation for a setting that cannot be changed. `shape` rejects every value except the default. */
-function fixedSetting(name: string, shape: DocumentShape): Readonly<Record<string, Operation>> {
-  return {
-    [`PUT ${name}`]: async (options, exchange) => {
-      await requireBucket(options, exchange);
-      if (!hasBody(exchange.request)) throw unsupportedSubresource(`PUT ?${name}`, name);
-      await readDocument(options, exchange, shape, requireChangeBucket);
-      sendEmpty(exchange, 200);
-    },
+function fixedSetting(name: string, shape: DocumentShape): Operation {
+  return async (options, exchange) => {
+    await requireBucket(options, exchange);
+    if (!hasBody(exchange.request)) throw unsupportedSubresource(`PUT ?${name}`, name);
+    await readDocument(options, exchange, shape, requireChangeBucket);
+    sendEmpty(exchange, 200);
   };
 }
 
@@ -95,15 +94,15 @@ function fixedSetting(name: string, shape: DocumentShape): Readonly<Record<strin
 const logging = unsupported("use the nodes' audit log", []);
 
 /** PUT operations that accept a request to disable an unsupported feature, and reject a request to enable it. */
-export const fixedSettings: Readonly<Record<string, Operation>> = {
-  ...fixedSetting(
+export const fixedSettings: ByRoute<BucketRoute, Operation> = {
+  "PUT accelerate": fixedSetting(
     "accelerate",
     documentShape("AccelerateConfiguration", {
       Status: unsupported("acceleration can only be Suspended", ["", "Suspended"]),
     }),
   ),
-  ...fixedSetting("logging", documentShape("BucketLoggingStatus", { LoggingEnabled: logging })),
-  ...fixedSetting(
+  "PUT logging": fixedSetting("logging", documentShape("BucketLoggingStatus", { LoggingEnabled: logging })),
+  "PUT requestPayment": fixedSetting(
     "requestPayment",
     documentShape("RequestPaymentConfiguration", { Payer: unsupported("it can only be BucketOwner", ["BucketOwner"]) }),
   ),

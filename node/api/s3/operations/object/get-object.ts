@@ -5,11 +5,12 @@
 
 import type { OutgoingHttpHeader, OutgoingHttpHeaders } from "node:http";
 import { hasCode } from "../../../../base/errors.ts";
+import { storedHeaders } from "../../../../catalog/model/attributes.ts";
 import { modifiedAtOf } from "../../../../catalog/model/record-updates.ts";
 import { sizeOf } from "../../../../catalog/model/seal.ts";
 import type { Checksum, FileAttributes, FileRecord } from "../../../../catalog/model/types.ts";
 import { S3Error } from "../../../../s3-format/errors.ts";
-import { storedHeaders, toHeaderValue } from "../../../../s3-format/object/attributes.ts";
+import { toHeaderValue } from "../../../../s3-format/object/attributes.ts";
 import { partChecksum } from "../../../../s3-format/object/checksums.ts";
 import { lockHeaders } from "../../../../s3-format/object/lock.ts";
 import type { Retrieval } from "../../../../service/types.ts";
