@@ -59,10 +59,11 @@ export class Session {
   readonly #unreachableNodes: UnreachableNodes;
   /** Endpoints for which a retry has already been reported. */
   readonly #reportedEndpoints = new Set<string>();
+  /** Prefixes for which a partial listing has already been reported. */
   readonly #partialPrefixes = new Set<string>();
-  /** Once this has failed, every later question of the command fails too. */
+  /** The end of the queue of consent questions. Once one is declined, every later question of the command fails too. */
   #lastQuestion: Promise<void> = Promise.resolve();
-  /** Ends the whole command, because each further item could get the same question. */
+  /** The error of a question that got no consent. It ends the whole command, or each further item would ask again. */
   #missingConsent: unknown;
   #hasUnreachableNode = false;
   #profile: Profile | undefined;
@@ -106,12 +107,15 @@ export class Session {
     return this.#resolveProfile().endpoints;
   }
 
-  /** The URLs that options, environment or a profile give, without a look at this machine. */
+  /** The URLs that options, environment or a profile give. Unlike `endpoints`, never those of a local server. */
   get selectedEndpoints(): readonly string[] {
     return this.#selectedProfile().endpoints;
   }
 
-  /** Whether `DEPOSITO_SERVER_DIR` overrides the current profile, because that is not for the server there. */
+  /**
+   * Whether the current profile is ignored, because `DEPOSITO_SERVER_DIR` names a server on this machine and the
+   * profile points to another one.
+   */
   get skipsCurrentProfile(): boolean {
     if (this.#localServers === undefined) return false;
     const { current } = this.profiles;
@@ -123,7 +127,10 @@ export class Session {
     return resolveProfile(this.#options, this.#environment, this.profiles, this.output.texts, { skipsCurrent });
   }
 
-  /** Says which server the command uses, unless the user has named it and could expect no other. */
+  /**
+   * Prints which server on this machine the command uses. It stays silent if `DEPOSITO_SERVER_DIR` names that server,
+   * unless the current profile might make the user expect another one.
+   */
   noteLocalServer({ layout, apiUrl }: LocalServer): void {
     if (!this.#environment["DEPOSITO_SERVER_DIR"] || this.skipsCurrentProfile)
       this.output.note(this.output.texts.local.using(layout.root, apiUrl));
@@ -135,7 +142,10 @@ export class Session {
     return new LocalServers(this.#environment, this.output.texts);
   }
 
-  /** Lets a command that names no cluster use a server on this machine: the named one, or any before the first login. */
+  /**
+   * Lets a command that names no endpoint and no profile use a server on this machine: the one that
+   * `DEPOSITO_SERVER_DIR` names, or any running one if the user has no profiles yet.
+   */
   async fallBackToLocalServer(): Promise<void> {
     if (this.#hasExplicitEndpoints || (this.#options.profile ?? this.profiles.environmentProfile) !== undefined) return;
     if (this.#environment["DEPOSITO_SERVER_DIR"] || this.profiles.isEmpty)
@@ -174,7 +184,8 @@ export class Session {
   }
 
   /**
-   * Uses the admin token or else the client's credentials, which the cluster accepts only if they are the root key.
+   * Uses the admin token, or else the client's credentials. The cluster accepts those only from an operator, such as
+   * the root user.
    * @throws {CommandError} `refused` if neither is configured
    */
   operator(): OperatorClient {
@@ -241,11 +252,14 @@ export class Session {
   }
 
   /**
-   * Reports, once, that the key may not list every name under the prefix. The command continues with the other names.
-   * It fails if a policy hides names in the caller's folders, or if it `deletes` and so may leave files behind.
+   * Reports, once for each prefix, that the key may not list every name under it. The command continues with the other
+   * names. The report counts as a failure, except in these cases, in which it is a warning:
    *
-   * A prefix such as `photos` only warns: a key for `photos/` has all of its folder. A key with fixed folders is only
-   * warned too, because it sees all that it has ever seen.
+   * - The key's folders never change (`fixedFolders`), so no name is hidden that the key could list before.
+   * - Only names outside the caller's folders are hidden (`hasWholeFolders`). This is still a failure if the command
+   *   `deletes`, because it may leave files behind.
+   * - The prefix is not a folder. A key for `photos/` cannot list all of `photos`, which includes `photos-old/`.
+   * - The caller turns `mayFail` off.
    */
   reportPartial(prefix: string, mark: PartialMark, { mayFail = true, deletes = false } = {}): void {
     const isHarmless = mark.fixedFolders !== undefined || (mark.hasWholeFolders === true && !deletes);
@@ -348,7 +362,10 @@ export class Session {
     return consequences.map((each) => consequenceText(each, this.output.texts.locale));
   }
 
-  /** Asks one question at a time, because a command may have several requests under way. */
+  /**
+   * Asks the user to accept a request's consequences, or throws. Questions wait in a queue, because a command may have
+   * several requests under way. With `--force` the answer is `all`, which also accepts consequences that come up later.
+   */
   confirm(consequences: readonly Consequence[]): Promise<true | "all"> {
     this.#lastQuestion = this.#lastQuestion.then(async () => {
       const lines = await this.describe(consequences);

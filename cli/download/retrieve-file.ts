@@ -72,20 +72,20 @@ async function toFile(download: Download): Promise<Retrieved> {
     request.range === undefined && stats?.isFile() === true
       ? { size: stats.size, sha256: await hashFile(resolve(path), session.signal, stats.size) } // `-` alone is standard input
       : undefined;
-  const mustKeepLocal = local !== undefined && stats !== undefined && (await isKept(download, stats));
+  const mustKeepLocal = local !== undefined && stats !== undefined && (await isProtectedFromOverwrite(download, stats));
   // A partial file and a batch hold only the whole current version, and overwrite the local file.
   const mayTakeShortcut = request.range === undefined && version === undefined && !mustKeepLocal;
 
   const resumed = mayTakeShortcut ? await resumePartial(download, stats, local) : undefined;
   if (resumed !== undefined) return resumed;
-  // This command fetched the listing, so the entry was current at some point during the command.
+  // The listing is recent enough to trust without a request, because this same command fetched it.
   if (local !== undefined && listed?.sha256 === local.sha256) return await keepLocal(download, local, listed);
   const batched = mayTakeShortcut ? await retrieveInBatch(download, local) : undefined;
   return batched ?? (await retrieveAlone(download, local, mustKeepLocal));
 }
 
 /** Whether the local file stays if its bytes differ. An empty one, as from `mktemp`, holds no edit. */
-async function isKept(download: Download, stats: Stats): Promise<boolean> {
+async function isProtectedFromOverwrite(download: Download, stats: Stats): Promise<boolean> {
   if (download.keeps !== "newer") return download.keeps === "all";
   if (stats.size === 0) return false;
   const { modifiedMs: storedMs = 0 } = attributesOfCopy(download.listed ?? (await readDates(download)));
@@ -138,7 +138,7 @@ async function retrieveAlone(
   mustKeepLocal: boolean,
 ): Promise<Retrieved> {
   const { session, name, path, request, attributesOf = modifiedTimeOnly, writer } = download;
-  // A 304 response lacks the time and permissions, so match no digest if they are needed.
+  // A 304 response lacks the file's time and permissions. If they are needed, send an empty tag, which never matches.
   const known = download.attributesOf === undefined ? local?.sha256 : undefined;
   const retrieval = await session.client().get(name, { ...request, ifNoneMatch: `"${known ?? ""}"` });
   if (retrieval === undefined || retrieval.sha256 === local?.sha256) {

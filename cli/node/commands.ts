@@ -103,7 +103,10 @@ export async function restore(options: node.RecoveryTarget & RestoreOptions, out
   ]);
 }
 
-/** What `--json` says of a restore. A backup file has no contents, so it cannot tell what is missing. */
+/**
+ * What `--json` says of a restore. The fields about the recovery point are null after a restore from a backup file,
+ * which holds only metadata and so cannot tell which files are missing.
+ */
 export function restoreFields({ directory, header, access, others, remoteBackup: point }: node.Restored): object {
   return {
     directory,
@@ -181,6 +184,10 @@ function describeRevocations({ backupId, revocations }: NonNullable<node.RemoteB
   ];
 }
 
+/**
+ * The notes on the access and settings that a restore has turned back, for the operator to review. `later` is set if
+ * the restored point was compared with a newer backup, whose revocations then stay in force.
+ */
 export function describeAccess({ header, access, remoteBackup }: node.Restored): readonly string[] {
   const later = remoteBackup?.later;
   const since = later === undefined ? "since" : "after the newest backup";

@@ -1,4 +1,6 @@
-/** Formats the stores for `deposito remote ls`, and the mirrors for `deposito status`. */
+/**
+ * Formats the remotes and mirrors (together: stores) for `deposito remote ls`, and the mirrors for `deposito status`.
+ */
 
 import { ageText, timeText, timeWithSeconds } from "../../client/display/format.ts";
 import { needsAttention, remoteNeedsAttention } from "../../client/display/problem-list.ts";
@@ -59,6 +61,7 @@ export function storeTable(
   return output.table(texts.columns, rows);
 }
 
+/** The time of the state that a restore from the mirror would give, and how many files it would lack. */
 export function untilText({ until, missingFiles }: MirrorStatusJson, output: Output): string {
   if (until === undefined) return "-";
   return timeWithSeconds(until) + (missingFiles ? `, ${output.texts.mirrors.without(missingFiles)}` : "");

@@ -101,7 +101,7 @@ async function add(session: Session, label: string | undefined, { quota }: AddOp
   const { clientId, secret } = client;
   if (quota !== undefined)
     await operator.editClient(clientId, { quotaBytes: quota }, { signal }).catch((error: unknown) => {
-      // The secret is not shown, so nobody can use the client without its quota.
+      // The client now exists without its quota. Its secret is never printed, so nobody can use it in that state.
       output.warning({ warning: "quotaNotSet", clientId }, output.texts.quotaNotSet(clientId));
       throw error;
     });

@@ -1,4 +1,7 @@
-/** `deposito remote backup`, and the end of `remote add --backup`. Both end with what a restore would bring back. */
+/**
+ * `deposito remote backup`, and the first backup that `remote add --backup` waits for. Both commands finish by saying
+ * what a restore would bring back.
+ */
 
 import type { Command } from "commander";
 import { backupText } from "../../../client/display/backup-status.ts";
@@ -47,7 +50,7 @@ async function backUp(session: Session, target: string, { wait }: BackupOptions)
     return mirror && (await awaitCopy(session, mirror, made));
   }
   const backup = (await status.catch(() => undefined))?.backup;
-  if (backup !== undefined) output.note(answerOf(session, backup));
+  if (backup !== undefined) output.note(restorableText(session, backup));
   if (made.kind === "partial" || (backup?.missing.waiting ?? 0) > 0) output.note(texts.waitHint(made.name));
   if (mirror !== undefined) output.note(output.texts.mirrors.fills(mirror.name));
 }
@@ -71,18 +74,24 @@ async function awaitCopy(session: Session, mirror: MirrorJson, { index = 0, at }
   throw new CommandError("conflict", texts.gone(name));
 }
 
-/** @throws {DepositoProblem} if the store fails. @throws {CommandError} `unavailable` if files are still missing there */
+/**
+ * Makes the first backup on a remote that was just added, and waits until it has the files.
+ * @throws {DepositoProblem} if the remote fails
+ * @throws {CommandError} `unavailable` if files are still missing there
+ */
 export async function followBackup(session: Session, name: string): Promise<void> {
   const { output, signal } = session;
   const { remotes: texts } = output.texts;
   const made = await completeBackup(session, name);
   if (made.encryptionKey !== undefined) output.note(texts.backupNeedsKey(made.encryptionKey));
   const status = await session.operator().cluster({ signal });
+  // The status may not count the new backup yet. That is no failure, unless the backup itself lacks files.
   const isUncounted = status.backup === undefined || status.backup.reason === "pending";
   if (isUncounted && made.kind !== "partial") return output.note(texts.backupGoesOn);
   requireComplete(session, made, status);
 }
 
+/** Makes a backup and waits for the upload of its files, with a progress bar. */
 export async function completeBackup(session: Session, name: string): Promise<RemoteBackup> {
   const { output, signal } = session;
   const transfer = (await output.openProgress(1, undefined)).start(name);
@@ -102,25 +111,32 @@ export async function completeBackup(session: Session, name: string): Promise<Re
 function noteReasons({ output }: Session): (reason: string) => void {
   let last: string | undefined;
   return (reason) => {
-    // The command itself tries again.
+    // Cuts the server's advice to try again, because the command does that by itself.
     if (reason !== last) output.note(output.texts.remotes.backupWaits(reason.replace(/: try again.*/, "")));
     last = reason;
   };
 }
 
+/**
+ * Prints what a restore would bring back. The arguments are the backup just made, and the cluster's status after it.
+ * @throws {CommandError} `unavailable` if that backup is partial, if the status gives a `reason` to doubt the backup,
+ * or if files are missing that the backup should have
+ */
 function requireComplete(session: Session, { name, kind }: RemoteBackup, { backup }: ClusterStatusJson): void {
   const { remotes: texts, backupStatus: labels } = session.output.texts;
   if (kind === "partial") throw new CommandError("unavailable", labels.noPoint(name), texts.backupGoesOn);
   if (backup === undefined) return;
-  const answer = answerOf(session, backup);
-  // Files that came after the point, or whose folders opt out, are reported, but they were not asked for.
+  const answer = restorableText(session, backup);
+  // Two kinds of missing files do not fail the command: those stored after a complete point, and those whose folders
+  // are excluded from the backup.
   const isWhole = kind === "point" && backup.state === "complete";
   if (backup.reason !== undefined || (!isWhole && backup.missing.waiting + backup.missing.unavailable > 0))
     throw new CommandError("unavailable", answer, texts.backupGoesOn);
   session.output.note(answer);
 }
 
-function answerOf({ output }: Session, backup: BackupStatusJson): string {
+/** What a restore would bring back, in one line. */
+function restorableText({ output }: Session, backup: BackupStatusJson): string {
   const { headline, details } = backupText(backup, output.texts.backupStatus, timeWithSeconds);
   return `${headline}. ${details}`.trim();
 }

@@ -82,8 +82,8 @@ async function follow(session: Session, mirror: MirrorJson, { waitLimit }: Promo
   const { output } = session;
   const { mirrors: texts } = output.texts;
   const { name } = mirror;
-  // A busy backup keeps getting ahead, so the phases return.
-  const said = new Set<string>();
+  // While programs write, the mirror falls behind again and again, so a phase can recur. Each is printed only once.
+  const printedPhases = new Set<string>();
   const deadlineMs = performance.now() + 1000 * waitLimit;
   const hint = (failingStore: string) => texts.promotionHint(name) + (failingStore === name ? "" : texts.ifGone);
   for await (const { promotion, behindSince } of watchMirror(session, mirror, hint)) {
@@ -91,7 +91,7 @@ async function follow(session: Session, mirror: MirrorJson, { waitLimit }: Promo
     if (performance.now() > deadlineMs)
       throw new CommandError("unavailable", output.texts.waitTimedOut(name, waitLimit), texts.promotionHint(name));
     const phase = promotion.switching ? "switching" : behindSince === undefined ? "checking" : "copying";
-    if (!said.has(phase)) output.note(texts.phases[phase](name));
-    said.add(phase);
+    if (!printedPhases.has(phase)) output.note(texts.phases[phase](name));
+    printedPhases.add(phase);
   }
 }

@@ -59,6 +59,7 @@ async function remove(session: Session, name: string, options: RemoveOptions): P
       texts.hasMirrors(plan.name, plan.mirrors.join(", ")),
       texts.hasMirrorsHint(plan.name, plan.mirrors[0] ?? ""),
     );
+  // The mirror holds backups that this cluster does not know, so --delete could not empty it.
   if (plan.mirrorOf !== undefined && plan.leavesObjects && options.delete)
     throw new CommandError(
       "conflict",
@@ -106,6 +107,7 @@ function describe({ output }: Session, removal: RemoteRemoval, { dryRun, acceptD
     ];
   const state = dryRun ? texts.wouldDrain(stored.files, size) : texts.draining(name, stored.files, size);
   const space = texts.space(sizeText(removal.neededBytes, locale), sizeText(removal.freeBytes, locale));
+  // `detaches`: nothing is deleted on the remote. `leavesObjects` alone: the deletion spares what others may need.
   const objects = removal.detaches
     ? texts.detaches
     : removal.leavesObjects
@@ -117,7 +119,7 @@ function describe({ output }: Session, removal: RemoteRemoval, { dryRun, acceptD
   return [state, space, ...(onlyThere.files > 0 ? [texts.keepOneReplica(onlyThere.files)] : []), objects, ...ruleLines];
 }
 
-/** Returns what the cluster said last about the remote. */
+/** Polls until the remote is gone. Returns whether objects stay on it, as the last poll before that reported. */
 async function waitUntilRemoved(
   session: Session,
   removal: RemoteRemoval,
@@ -136,6 +138,8 @@ async function waitUntilRemoved(
     // A mirror has no replicas to count.
     if (!("stored" in remote)) continue;
     leavesObjects = remote.leavesObjects === true;
+    // Only the deletion of the objects is left. But a copy of this cluster has used the remote too (`contested`), and
+    // then nothing is deleted without a take-over, so the wait would not end.
     if (remote.state === "draining" && remote.contested && !removal.detaches && remote.stored.files === 0)
       throw new CommandError("conflict", texts.contested(name), texts.contestedHint(name));
     transfer.update(Math.max(0, stored.bytes - remote.stored.bytes), stored.bytes);

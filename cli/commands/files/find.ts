@@ -38,7 +38,8 @@ export function addFind(program: Command): void {
       .option("--min-size <size>", "at least this large, such as 100MiB", parseByteSize)
       .option("--max-size <size>", "at most this large", parseByteSize)
       .option("--changed-since <time>", "changed at or after this time, such as yesterday or 2h", parseTime)
-      // People pass old files on to `rm`.
+      // This option's results are often piped to `rm`. So it refuses `6m`, which may be meant as months but reads as
+      // minutes.
       .addOption(
         new DeletingPeriod("--before <time>", "last changed before this time, such as 2026-01 or 90d", parseTime),
       )
@@ -80,6 +81,7 @@ async function find(session: Session, folder: string, options: FindOptions): Pro
   const { name, minSize, maxSize, changedSince, before, replicas, count, state, names } = options;
   const filter = { name, minSize, maxSize, changedSince, changedBefore: before, state };
   let isEmpty = true;
+  // The API has other names: --replicas is its `presentReplicas`, and --count is its `replicas`.
   for await (const file of listPrefix(session, prefix, { ...filter, presentReplicas: replicas, replicas: count })) {
     if (output.isStdoutClosed) return;
     isEmpty = false;
@@ -89,5 +91,6 @@ async function find(session: Session, folder: string, options: FindOptions): Pro
   // A mistyped folder must not pass for a folder in which nothing matches.
   if (prefix !== "" && !(await hasAny(listPrefix(session, prefix))) && !(await isBucket(session, prefix)))
     throw emptyPrefixError(session, folder);
+  // A shell takes ?, [ and { as wildcards, but --name does not. That may be why nothing was found.
   output.note(/[?[{]/.test(name ?? "") ? output.texts.find.noneWithOtherWildcards : output.texts.find.none);
 }

@@ -74,7 +74,8 @@ async function moveFolder(session: Session, [from, to]: Rename, options: MvOptio
   const { output, signal } = session;
   await warnOfBucketMove(session, from, to);
   const move = await session.client().folders.move(from, to, { overwrite: options.new !== true, signal });
-  // Now the new name has its rules, and the old one still has them.
+  // Starting the move has copied the folder's rules to the new name, and the old name keeps them until its files are
+  // gone. So this is the moment to read the rules of both names for the warnings.
   const warn = await warnerFor(session, [from, to]);
   let [fileCount, hasRefusal] = [0, false];
   for await (const { files, end } of move.steps()) {
@@ -90,6 +91,7 @@ async function moveFolder(session: Session, [from, to]: Rename, options: MvOptio
       }
     }
     if (end === undefined) continue;
+    // `source-has-files` is the ordinary case: what becomes of the old name's rules is known only at the end.
     reportRules(session, [from, to], move.rules.reason === "source-has-files" ? end.rules : move.rules);
     if (end.isPartial) session.reportPartial(from, end, { deletes: true });
     if (end.hasFilesLeft && !hasRefusal) throw new CommandError("conflict", output.texts.filesLeft(from));
@@ -126,7 +128,10 @@ async function planFolder(session: Session, [from, to]: Rename, options: MvOptio
   await printConsequences(session, consequences);
 }
 
-/** Returns a function that says how a moved file's new name changes who can read it, and when it is deleted. */
+/**
+ * Returns a function that warns if a file's new name changes who can read it, or makes a rule delete it earlier. A dry
+ * run sets `areRulesComing` if the real move would bring the folder's rules to the new name.
+ */
 async function warnerFor(session: Session, rename: Rename, areRulesComing = false) {
   const [publications, rules] = await Promise.all([readPublications(session, rename), readRules(session, rename)]);
   const warnOfEarlierDeletion = earlierDeletionWarner(

@@ -28,6 +28,7 @@ export interface FromBackupOptions {
   readonly force?: boolean;
 }
 
+/** The lists of a result that name files which were left as they are, one list for each cause. */
 const leftLists = ["unconfirmedNames", "refusedNames", "lostNames", "busyNames"] as const;
 const exitReasons = {
   unconfirmedNames: "conflict",
@@ -51,17 +52,20 @@ export async function revertFromBackup(
   const point = asOf === undefined ? await newestPointWith(session, name) : await pointAsOf(session, name, asOf);
   const target = await findTarget(session, point, name, options.into, asOf);
   const request = { ...target, all: target.prefix === "", point: point.id, keepAdded, signal };
+  const plan = await versions.revertToPoint({ ...request, dryRun: true });
   const report = (result: PointRevertResult) => {
     const lines = describe(session, point, result, dryRun ? "dryRun" : "done");
     output.result({ ...target, point, dryRun, ...result }, lines);
     const left = leftLists.filter((list) => result[list].length > 0);
     for (const list of left) session.setExitReason(exitReasons[list]);
+    // If a file could not be brought back, the library does not delete the files that were added after the point.
     const added = new Set(plan.deletedNames);
     const isIncomplete = left.some((list) => result[list].some((each) => !added.has(each)));
     if (isIncomplete && !keepAdded && !target.exact && target.into === undefined) output.note(texts.addedStay);
   };
-  const plan = await versions.revertToPoint({ ...request, dryRun: true });
   const hasOthers = await noteOtherPoints(session, name, { ...target, into: options.into }, point, asOf);
+  // Without a time, the newest point was chosen for the user, who may need another one: if this point would bring
+  // nothing back, or if its files may be damaged.
   if (asOf === undefined && plan.revertedNames.length === 0 && leftLists.every((list) => plan[list].length === 0)) {
     if (plan.deletedNames.length === 0) output.note(texts.sameAsNow);
     if (!hasOthers) await suggestBackup(session, name);
@@ -80,7 +84,10 @@ export async function revertFromBackup(
   report(result);
 }
 
-/** `--force` does not stand for `--publish`. */
+/**
+ * Asks for consent, unless the flags cover the plan: `--force` for what it deletes, destroys or leaves unguarded, and
+ * `--publish` for what it makes public. Neither flag replaces the other.
+ */
 async function confirmPlan(
   session: Session,
   point: RecoveryPoint,
@@ -90,13 +97,13 @@ async function confirmPlan(
   const { output, signal } = session;
   const texts = output.texts.fromBackup;
   const { destroyedNames, deletedNames, publishedNames, unguardedBuckets = [] } = plan;
-  const hints = [
+  const missingFlagHints = [
     ...(!force && destroyedNames.length + deletedNames.length + unguardedBuckets.length > 0 ? [texts.needsForce] : []),
     ...(!force && deletedNames.length > 0 ? [texts.keepAddedHint] : []),
     ...(!publish && publishedNames.length > 0 ? [texts.needsPublish] : []),
   ];
-  const asker = { output, signal, isForced: hints.length === 0 };
-  await requireConsent(asker, describe(session, point, plan, "prompt"), hints.join(" "));
+  const asker = { output, signal, isForced: missingFlagHints.length === 0 };
+  await requireConsent(asker, describe(session, point, plan, "prompt"), missingFlagHints.join(" "));
 }
 
 async function pointAsOf(session: Session, name: string, asOf: Date): Promise<RecoveryPoint> {
@@ -126,7 +133,10 @@ async function newestPointWith(session: Session, name: string): Promise<Recovery
   return { id: point.id, at: point.at };
 }
 
-/** A name is a folder if the point has that folder. One that the point lacks is an error: a revert would only delete. */
+/**
+ * Decides whether `name` means a folder or one file (`exact`): `docs` is a folder if the point has files under `docs/`.
+ * @throws {CommandError} `notFound` if the point has neither, because such a revert could only delete files
+ */
 async function findTarget(
   session: Session,
   { id: point, at }: RecoveryPoint,

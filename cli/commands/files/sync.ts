@@ -117,7 +117,8 @@ async function sync(session: Session, from: string, to: string, options: SyncOpt
   const wanted = pairs.filter((pair) => direction.isSource(pair));
   const extraneous = pairs.filter((pair) => !direction.isSource(pair) && direction.isRemovable(pair));
   const isDeletionRefused = options.delete === true && !isListedWhole(mark, roots, extraneous);
-  // An upload that deletes nothing sends every local file, whatever else the folder holds.
+  // The listing is partial if the key may not list every name. That does not matter to an upload without --delete,
+  // which sends every local file anyway. If the deletion is refused, the bare mark makes the command fail.
   if (mark.isPartial === true && (!roots.isUpload || options.delete === true))
     session.reportPartial(roots.prefix, isDeletionRefused ? { isPartial: true } : mark, { deletes: roots.isUpload });
   if (wanted.length === 0) return refuseEmpty(session, roots, options, extraneous.length);
@@ -130,7 +131,8 @@ async function sync(session: Session, from: string, to: string, options: SyncOpt
   const needs = Map.groupBy(wanted, (pair) =>
     options.checksum === true ? "bytes" : direction.requiredWork(pair, precisionMs),
   );
-  const [updated = [], compared = []] = [needs.get("update"), needs.get("bytes")];
+  const updated = needs.get("update") ?? []; // only their metadata differs
+  const compared = needs.get("bytes") ?? []; // their bytes must be compared, and copied if they differ
   if (isDeletionRefused) session.output.note(session.output.texts.nothingDeleted);
   const removed = options.delete === true && !isDeletionRefused ? deletable(session, extraneous, options) : [];
   // Downloads that are blocked by a file to be deleted run last, because deletions wait for all other transfers.
@@ -155,7 +157,10 @@ function onNewerOf({ force, update }: SyncOptions): "refuse" | "skip" | "replace
   return update === true ? "skip" : "refuse";
 }
 
-/** Whether the listing is whole in the folders of these files, so that a name which it lacks does not exist. */
+/**
+ * Whether the cluster's listing hides no name in the folders of these files. Only then is it safe to delete them. For
+ * example, a key for `photos/2026/` lists nothing in `photos/2025/`, which must not be taken for an empty folder.
+ */
 function isListedWhole(
   { isPartial, fixedFolders }: PartialMark,
   { prefix }: SyncRoots,
@@ -194,12 +199,10 @@ function deletable(
   return [];
 }
 
-// Finds the downloads that `deposito sync` must postpone until it has deleted local files, because a file occupies the
-// path of a needed folder or the reverse.
-
 /**
- * Returns the `incoming` files whose paths conflict with a file in `removed`. A file that also conflicts with one in
- * `wanted` is not returned, because no removal can unblock it.
+ * Returns the downloads that must wait until local files are deleted, because a file in `removed` occupies the path of
+ * a needed folder, or the reverse: `a/b.txt` cannot be written while `a` is a file. A download that also conflicts with
+ * a file in `wanted` is not returned, because no removal can unblock it.
  */
 function blockedUntilRemoval(
   incoming: readonly SyncPair[],
