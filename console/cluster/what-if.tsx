@@ -28,7 +28,8 @@ export function WhatIf({ status: { nodes, remotes = [] } }: { readonly status: C
   const off = [...nodes.map(({ id }) => id), ...remoteChoices.flatMap(({ ids }) => ids)].filter((id) =>
     selected.includes(id),
   );
-  // Somebody stops a node on this answer. So it goes as soon as a node's state changes, and does not wait for a poll.
+  // An operator may stop a node because of this answer, so an outdated one must never show. The question includes the
+  // state of every node and remote: when one changes, the answer disappears at once and is requested again.
   const question = JSON.stringify([
     off,
     connection.value,

@@ -30,7 +30,9 @@ export function SessionMenu() {
   useEffect(() => {
     if (client.value !== undefined && account.value === undefined) void refreshAccount().catch(() => undefined);
   }, [client.value]);
+  // Set only for a person who signed in through the OpenID provider, and so has no password to change here.
   const personName = account.value?.displayName;
+  // Despite its name, `isRoot` is also true for an administrator of root's client.
   const rootName = session.value.isRoot === true ? session.value.client?.clientId : undefined;
   const label = escapeUnprintable(personName ?? user ?? rootName ?? account.value?.label ?? strings.anonymous);
   // The root user and administrators are operators without a second sign-in.

@@ -8,6 +8,7 @@ import { clearFailure, download, downloads, parseDownloadKey, zipKey } from "../
 import { text } from "../../text/text.ts";
 
 export function FailedDownloads() {
+  // The download of a ZIP archive has its own tray (`zip-tray.tsx`).
   const keys = [...downloads.value.keys()].filter((key) => key !== zipKey);
   return (
     <>
@@ -18,7 +19,10 @@ export function FailedDownloads() {
   );
 }
 
-/** Renders nothing unless this download has failed. A viewer shows it itself, because it covers the page's trays. */
+/**
+ * Renders nothing unless this download has failed. The file viewers render this component too, because an open viewer
+ * covers the page's own copy.
+ */
 export function FailedDownload({ downloadKey }: { readonly downloadKey: string }) {
   const state = downloads.value.get(downloadKey);
   if (state === undefined || !("error" in state)) return null;

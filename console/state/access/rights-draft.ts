@@ -11,6 +11,7 @@ import {
 import type { KeyRequest } from "../../../client/index.ts";
 import type { PolicyFolders } from "../../../client/wire/policy.ts";
 
+/** A choice in a row of the form: a named set of actions. */
 type Level = Preset | "replace" | "none";
 
 /** A row with `none` denies its folder. */
@@ -20,7 +21,7 @@ export const levelActions: Readonly<Record<Level, readonly Action[]>> = {
   none: [],
 };
 
-/** What every form offers. Each but the last includes those before it. */
+/** The levels that every form offers. Each includes the actions of those before it, except `none`. */
 export const levels: readonly Level[] = ["read", "add", "replace", "write", "full", "none"];
 
 /** Stands for all files. An empty field does not, so that a forgotten one grants nothing. */
@@ -99,7 +100,11 @@ export function isSubfolder(prefix: string): boolean {
   return prefix.slice(0, -1).includes("/");
 }
 
-/** Rows with one preset make a plain key, which outlasts its maker's key, and with `add` may remove restic's locks. */
+/**
+ * The rights of a new key. If all rows are whole folders with the same level `read`, `add` or `write`, the key gets
+ * that preset instead of custom rights. A preset is better in two ways: the key goes on working when the key that made
+ * it is gone, and an `add` key may delete restic's lock files.
+ */
 export function keyRightsOf(rows: readonly RightRow[]): Pick<KeyRequest, "can" | "folders" | "rights" | "denied"> {
   const all = rightsOf(rows);
   const can = (["read", "add", "write"] as const).find((each) => all.every(({ actions }) => levelOf(actions) === each));
@@ -109,14 +114,25 @@ export function keyRightsOf(rows: readonly RightRow[]): Pick<KeyRequest, "can" |
     : { can: "custom", ...foldersToSend(foldersOf(rows)) };
 }
 
-/** A group's rights are a policy. So are a key's, once they deny a folder. */
+/**
+ * Who gets the rights. A group counts as `policy`, because its rights are stored as an S3 policy. A key's rights are
+ * stored as one too if a row denies a folder.
+ */
 export type Holder = "user" | "key" | "policy";
 
 type Conflict =
   | { readonly type: "denied-above" | "more-above"; readonly prefix: string }
   | { readonly type: "not-in-policy" | "not-with-denial" };
 
-/** Why the row would not hold as it reads. Rights only add up, and a denial overrides them all. */
+/**
+ * Why the row would not have the effect that it shows, if there is a reason. Rights only add up, and a denial overrides
+ * them all.
+ *
+ * - `denied-above`: another row denies this folder or one that contains it.
+ * - `more-above`: another row allows more there, so `read` on `docs/old/` does not limit `write` on `docs/`.
+ * - `not-in-policy`: an S3 policy cannot express the row's level.
+ * - `not-with-denial`: the same, for a key that becomes a policy because it has a denial.
+ */
 export function conflictOf(row: RightRow, rows: readonly RightRow[], holder: Holder): Conflict | undefined {
   const [right] = rightsOf([row]);
   const level = levelOf(row.actions);
@@ -129,7 +145,8 @@ export function conflictOf(row: RightRow, rows: readonly RightRow[], holder: Hol
       right.prefix.startsWith(prefix) && !actions.every((each) => allows([right], each, right.prefix)),
   );
   if (wider !== undefined) return { type: "more-above", prefix: wider.prefix };
-  // S3 has one action for adding and replacing, and none for the rules of a subfolder.
+  // A policy cannot express two levels: `add`, because S3 has one action for adding and replacing, and `full` on a
+  // subfolder, because S3 has no action for a subfolder's rules.
   if (level !== "add" && !(level === "full" && isSubfolder(right.prefix))) return undefined;
   if (holder === "policy") return { type: "not-in-policy" };
   return holder === "key" && denied.length > 0 ? { type: "not-with-denial" } : undefined;

@@ -9,8 +9,12 @@ export type FileManager = keyof typeof schemes;
 export const fileManagers = Object.keys(schemes) as readonly FileManager[];
 
 /**
- * A listing is whole or refused. So the top folder leads to every bucket that may be listed whole, but a right on
- * `docs/ana/` needs an address of its own, and a right on `docs/a*` has none.
+ * The folders to offer an address for, where "" is the top folder. WebDAV opens a folder only for a caller who may list
+ * all of it, except that the top folder shows the buckets that the caller may list. So:
+ *
+ * - A right on the bucket `docs/` is reached through the top folder.
+ * - A right on `docs/ana/` needs its own address, because `docs/` does not open.
+ * - A right on `docs/a*` covers no whole folder, and gets no address.
  */
 export function connectableFolders(rights: readonly Right[]): readonly string[] {
   const listed = rights.filter(({ actions }) => actions.includes("list")).map(({ prefix }) => prefix);
