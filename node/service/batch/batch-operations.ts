@@ -31,7 +31,11 @@ import type { BatchContext, BatchOperations, ChangeResult, FileChange, ItemResul
  */
 const maxCopies = 64;
 const maxCopiedBytes = 256 * 1024 * 1024;
-/** Small files share their calls and syncs, but pass through memory: 256 of 16 KiB fill a batch, or 64 of 64 KiB. */
+/**
+ * A small copy counts as a fraction of one of `maxCopies`, by its size, but at least as this much. Small copies are
+ * cheap because they share calls and syncs, but their bytes are held in memory. So a batch takes 256 copies of up to 16
+ * KiB, or 64 copies of 64 KiB.
+ */
 const minSmallShare = 1 / 4;
 
 export interface BatchOptions {
@@ -46,6 +50,9 @@ export function batchOperations(options: BatchOptions, service: FileOperations):
   const { replication, clock, clusterKeys, ticks } = options;
   const { catalog } = replication;
 
+  /**
+   * Runs the items concurrently. `replay` returns an item's result if an earlier attempt did it, and `run` is skipped.
+   */
   async function runBatch<Item extends Pick<FileChange, "name">, Value>(
     { idempotency, ...context }: BatchContext,
     items: readonly Item[],
@@ -97,8 +104,8 @@ export function batchOperations(options: BatchOptions, service: FileOperations):
 }
 
 /**
- * Splits the changes into consecutive runs in which none conflicts with another. Only such changes may be decided
- * concurrently.
+ * Splits the changes into consecutive chunks in which none conflicts with another. Only such changes may be decided
+ * concurrently. A chunk also ends at the limits on copies; `copied` returns the file that a change must copy, if any.
  */
 function* splitIndependent(
   changes: readonly FileChange[],
@@ -127,7 +134,12 @@ function shareOf({ type }: FileChange, { blob }: FileRecord): number {
   return type === "copy" ? Math.min(1, Math.max(minSmallShare, blob.sizeBytes / maxBufferedBodyBytes)) : 1;
 }
 
-/** @throws {DepositoError} `precondition-failed` */
+/**
+ * Rebuilds the result of a change that an earlier attempt made. The log stores only the change's `effect`, so the
+ * record is read from the catalog.
+ * @throws {DepositoError} `precondition-failed` if the earlier attempt refused the change, or the file has changed
+ * since
+ */
 function replayChange(
   { replication: { catalog }, clusterKeys }: BatchOptions,
   context: BatchContext,
@@ -143,7 +155,8 @@ function replayChange(
     return { type: "deposited", outcome: outcomeOf(effect), record };
   }
   if (change.type === "copy") {
-    // The source may have changed since, so it cannot tell whether the file is still this copy.
+    // Comparing with the source proves nothing, because the source may have changed. So the file counts as this
+    // request's copy if nothing has written it since the earlier attempt.
     const isOwn = (record: FileRecord) => context.idempotency?.isLater(record) === false;
     return {
       type: "deposited",
@@ -162,7 +175,10 @@ function outcomeOf(effect: BatchEffect) {
   return effect === "edited" || effect === "done" ? "unchanged" : effect;
 }
 
-/** A retry answers with the current record, which a key that may not read the file gets only if it is still its own. */
+/**
+ * Whether a retry may respond with the file's current record. A key that may not read the file must not learn what
+ * somebody else wrote, so it gets the record only if nothing has written the file since the earlier attempt.
+ */
 function mayReplay({ grant, idempotency }: BatchContext, record: FileRecord): boolean {
   return grant.mayAlso("get", record.name) || idempotency?.isLater(record) === false;
 }
@@ -232,6 +248,10 @@ function storedEffects(
   return known;
 }
 
+/**
+ * Whether this kind of change can have this effect. A removal's is `done`, an edit's `edited`, and the rest are
+ * deposits'.
+ */
 function matchesEffect({ type }: FileChange, effect: BatchEffect): boolean {
   if (type === "remove") return effect === "done";
   return (type === "edit") === (effect === "edited") && effect !== "done";

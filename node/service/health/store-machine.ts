@@ -12,8 +12,11 @@ import type { Quorums } from "./forecast.ts";
 export type PeerAddressOf = (member: MemberRecord) => Address;
 
 /**
- * The machine that has the store's host as its name or address. No name is resolved. A folder, a loopback address and
- * the backup of a standby that took over are local, which tells the machine only while the cluster has a single one.
+ * The cluster's machine on which a remote or mirror lies, or undefined if there is none or it cannot be told. The host
+ * in the store's URL is compared as text with the machines' names and addresses, without DNS.
+ *
+ * Three kinds of store are on one of the machines without naming it: a folder, a loopback address, and the backup on a
+ * standby that has taken over. Their machine is known only if the cluster has just one.
  */
 export function machineOfStore(
   store: (RemoteView | MirrorView)["record"],

@@ -1,4 +1,7 @@
-/** Finds the policies from before level 6, which act as rights on folders and can allow more than their documents say. */
+/**
+ * Finds the policies that were stored before feature level 6. Their documents were translated into rights on folders,
+ * and those rights still decide, although they can allow more than the document says. Newer policies have `isExact`.
+ */
 
 import type { ClientId } from "../../base/ids.ts";
 import { parseBucketKey, policyRange } from "../../catalog/tables/keys.ts";
@@ -19,11 +22,11 @@ export async function readTranslatedPolicies(
   known: readonly TranslatedPolicy[] | undefined,
 ): Promise<readonly TranslatedPolicy[]> {
   const { catalog } = replication;
-  const isLeft = ({ owner, name }: TranslatedPolicy) => {
+  const isStillTranslated = ({ owner, name }: TranslatedPolicy) => {
     const policy = readPolicy(catalog, owner, name);
     return policy !== undefined && policy.isExact !== true;
   };
-  if (known !== undefined) return known.filter(isLeft);
+  if (known !== undefined) return known.filter(isStillTranslated);
   const found: TranslatedPolicy[] = [];
   for await (const rows of rangePages(replication, policyRange(undefined), policiesPerRead))
     for (const { key } of rows.filter(({ value }) => decodePolicy(value).isExact !== true)) {

@@ -59,6 +59,8 @@ const maxAttempts = 4;
 export async function edit(options: RetrieveOptions, ledger: SpaceLedger, given: EditRequest): Promise<FileRecord> {
   return withMaskedTags(options, restrictEdit(options.replication.catalog, given), (request) =>
     runChange(options.replication, request, {
+      // A new count or name is checked against the folder's rule (`withinCountFloor`), unless the key has full access.
+      // The log does not repeat that check, so it needs the latest rules.
       needsBarrier: (request.metadata.replicas ?? request.newName) !== undefined && !request.grant.hasFullAccess,
       replay: (stored) => replayEdit(options, request, stored),
       attempt: (consistency) => attemptEdit(options, ledger, request, consistency),
@@ -119,7 +121,8 @@ async function planAndPropose(
     const durable = await makeCopy(options, request, copy.source, copy.plan);
     const command = { ...commandFor(options, request, ranking), copy: { ...durable.blob, copies: durable.copies } };
     const outcome = await proposeChange(replication, command, request, consistency);
-    // After these refusals an earlier proposal may refer to the copies, so they are left to garbage collection.
+    // Copies that the edit did not use are discarded. But the command may have been proposed twice, and these two
+    // refusals do not rule out that the first proposal uses the copies. Garbage collection then decides.
     const isUncertain = outcome.type === "refused" && (outcome.code === "behind-fence" || outcome.code === "expired");
     const isUsed = outcome.type === "edited" && outcome.record.blob.blobId === durable.blob.blobId;
     if (!isUncertain && !isUsed) await discardCopies(options, durable);
@@ -129,10 +132,15 @@ async function planAndPropose(
   }
 }
 
-/** Makes a move drop an explicit count that its key may not take to the new name. */
+/**
+ * Keeps a move from undercutting the replica rule of its new folder (`request/count-floor.ts`). For example, a file
+ * with an explicit count of 1 moves into a folder whose rule says 3. Unless the key may change that rule, the file
+ * drops its own count and gets 3.
+ */
 function withinCountFloor({ replication: { catalog } }: ServiceOptions, request: EditRequest): EditRequest {
   const { grant, name, newName = name, metadata } = request;
-  // Below that level the command would be refused, and a node of the last release lets such a move pass anyway.
+  // The log refuses `resetsCount` until the cluster has the feature `countResets`. Until then the file keeps its count,
+  // as it does when a node of the previous release coordinates the move.
   if (newName === name || metadata.replicas !== undefined || !hasFeature(readLevel(catalog), "countResets"))
     return request;
   const source = readFile(catalog, grant.clientId, name);

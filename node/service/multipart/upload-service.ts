@@ -1,4 +1,7 @@
-/** An upload and its parts are hidden files, so they are stored and read with the service's ordinary operations. */
+/**
+ * What S3 multipart uploads need from the service. An upload and its parts are hidden files, so they are stored and
+ * read with the service's ordinary operations.
+ */
 
 import type { FileName } from "../../catalog/model/names.ts";
 import type { Action } from "../../catalog/model/rights.ts";

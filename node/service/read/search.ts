@@ -52,7 +52,9 @@ export async function search(
   if (scope === undefined) return page();
   const range = fileRange(clientId, scope.prefix, after);
   let { from } = range;
+  // A matching folder that is in the result already, and whose remaining rows are skipped.
   let group = after === undefined ? undefined : skippedGroup(after, request);
+  // The last name or folder that has been dealt with. The next page starts after it.
   let last = after;
   for (let scanned = 0; scanned < rowsInPage; scanned += rowsPerRead) {
     const rows = await scope.catalog.range({ from, before: range.before, limit: rowsPerRead });

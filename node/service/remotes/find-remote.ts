@@ -1,4 +1,7 @@
-/** Looks up stores in the local catalog: the backup, cold storage and mirrors. */
+/**
+ * Looks up remotes and mirrors in the local catalog. A *store* here is either of them. A *remote* is the backup or cold
+ * storage, and never a mirror.
+ */
 
 import { DepositoError } from "../../base/errors.ts";
 import type { RemoteRecord } from "../../catalog/model/remote-types.ts";
@@ -26,7 +29,10 @@ export function findStore(catalog: CatalogView, name: string, context: StoreCont
   throw unknownName(name, names, context);
 }
 
-/** For what a mirror cannot do. @throws {DepositoError} `remote-unknown` */
+/**
+ * Like `findStore`, for an operation that a mirror does not have.
+ * @throws {DepositoError} `remote-unknown`, also for a mirror's name
+ */
 export function findRemote(catalog: CatalogView, name: string): RemoteRecord {
   const store = storeNamed(catalog, name);
   if (store === undefined) throw unknownName(name, readRemotes(catalog));
@@ -52,6 +58,9 @@ export function summaryOf(catalog: CatalogView, store: Store): RemoteSummary {
     stored: { files: totals.presentFiles + totals.leavingFiles, bytes: totals.presentBytes + totals.leavingBytes },
     pending: { files: totals.missingFiles, bytes: totals.missingBytes },
     history: describeHistory(record, totals),
+    // Removing a mirror leaves objects if it holds backups that the catalog does not know. Removing a remote leaves
+    // them if this cluster does not own it, if it has unknown content, if the removal only detaches it, or if any
+    // remote has an unknown backup, which may need objects on this one.
     leavesObjects: store.mirror
       ? store.mirror.unknownBackups !== undefined
       : (record.isForeign ?? record.isReadOnly ?? record.unknown) !== undefined ||

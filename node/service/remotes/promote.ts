@@ -39,20 +39,21 @@ export async function promoteMirror(
   await changeOnce(replication, context, ["set-mirror", name, "promote", isStandby, acceptLoss], async () => {
     const found = findStore(replication.catalog, name, { onlyMirrors: true }) as Store & FoundMirror;
     const { backup, mirror, record } = found;
-    // A password can add a mirror in an intruder's store, which must not become the source of all other copies.
+    // An intruder with a stolen password can add a mirror in their own bucket. That mirror must not become the backup,
+    // from which all other mirrors are copied.
     requireTokenIfProtected(options, context, "a promotion");
     requireOwned(backup);
     requireUncontested(record);
     if (isStandby) requireStandbyFit({ ...mirror, isBackup: true });
     await (acceptLoss ? requireRestorable(options, found) : requireUncontested(backup));
-    const interval = isStandby ? backupEveryMs.standby : backupEveryMs.ordinary;
+    const defaultEveryMs = isStandby ? backupEveryMs.standby : backupEveryMs.ordinary;
+    // The new backup inherits the interval if it has the same role as the old one, standby or not. A standby that has
+    // taken over (`isOnOwnMachine`) passes no interval on.
+    const keepsRole = isStandby === (backup.standby !== undefined) && !backup.isOnOwnMachine;
     const promotion = {
       at: clock.wallMs(),
       isStandby,
-      backupEveryMs:
-        isStandby === (backup.standby !== undefined) && !backup.isOnOwnMachine
-          ? backup.settings.backupEveryMs
-          : interval,
+      backupEveryMs: keepsRole ? backup.settings.backupEveryMs : defaultEveryMs,
       formerSettings: defaultMirrorSettings(backup),
     };
     requireConsent(context.consent, promotionConsequences(found, promotion, acceptLoss));
@@ -78,23 +79,29 @@ function promotionConsequences(
   return [...ended, ...shortenedReach(backup, { backupEveryMs }, at)];
 }
 
-/** The checks for a switch without the backup, which may be dead. */
+/**
+ * The checks before a switch with `acceptLoss`, which does not wait for the backup because that may be gone. No standby
+ * may have taken over, no other cluster may use the mirror, and the mirror must hold a copy of this backup.
+ */
 async function requireRestorable(options: ServiceOptions, { backup, mirror }: FoundMirror): Promise<void> {
   if (await hasSuccessor(options, successorTimeoutMs))
     throw new DepositoError(
       "precondition-failed",
       `${backup.name} has taken over already, so this server must take no more changes`,
     );
-  // The switch cannot be undone, so the leader's last probe is not enough.
+  // The switch cannot be undone, so check the mirror's owner now and do not rely on the leader's last check. If there
+  // is another owner, the check records that in the catalog, and `requireUncontested` below refuses.
   const probe = (signal: AbortSignal) =>
     openOwned(options, mirror.id, signal).catch((error: unknown) => {
       if (!hasCode(error, "remote-foreign")) throw error;
     });
   if (mirror.mark !== undefined) await inStep("read the mirror's owner", () => withDeadline(options, probe));
   requireUncontested(requireRemote(options, mirror.id));
-  // A clone without its backup disk would take the mirror before the running original has looked.
-  const isProbed = whyNoCopying(options.replication.catalog, backup) === undefined;
-  if (isProbed && mirror.mark !== undefined && lacksProof(options, mirror.id))
+  // This cluster may be a clone, such as a copied virtual machine without the backup's disk. It must not take the
+  // mirror before a running original has had time to object (the proof in `remote-ownership.ts`). The proof is demanded
+  // only while the leader copies to mirrors, because otherwise it would never come.
+  const canGetProof = whyNoCopying(options.replication.catalog, backup) === undefined;
+  if (canGetProof && mirror.mark !== undefined && lacksProof(options, mirror.id))
     throw new DepositoError(
       "precondition-failed",
       `deposito first makes sure that no copy of this cluster uses ${mirror.name}: try again in three minutes, or first run deposito remote set ${mirror.name} --take-over`,

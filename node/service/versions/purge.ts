@@ -1,8 +1,13 @@
 /**
  * Permanently deletes (purges) the version history of a file or a folder. Current files and locked versions are kept.
  *
- * A purge follows files through their moves (`file-history.ts`). A cleanup frees the space under a prefix instead, so it
- * takes whatever is stored there.
+ * A name's history has three kinds of entries: versions, delete markers and moves. An entry's *position* is the log
+ * index that orders it. A *purge* follows a file through its moves (`file-history.ts`): after `a` was moved to `b`,
+ * purging `b` also removes that file's versions under `a`, but not those of another file that was called `a`. A
+ * *cleanup* frees the space under a prefix instead, so it takes whatever is stored there.
+ *
+ * Neither removes an *unseen* entry: one that came or changed after the caller looked (`upTo`, `asOf`), or after the
+ * first attempt of a retried request.
  */
 
 import { DepositoError } from "../../base/errors.ts";
@@ -119,18 +124,23 @@ export async function cleanUpVersions(
   return { count: removed.versions, bytes: removed.bytes, locked: locked.count, newer, next };
 }
 
-/** The earliest name comes first, because only the later entries lead a retry there. */
+/**
+ * The names that a file had before its present one, the earliest first. They are purged in this order because a retry
+ * finds an earlier name only through the entries of the later one.
+ */
 function earlierNamesOf(history: FileHistory): readonly FileName[] {
   return [...history.keys()].slice(1).reverse();
 }
 
 type Names = Pick<HistoryScope, "of" | "after" | "through">;
 
+/** Carries out one request: selects entries, proposes their removal in batches, and counts what it removed and kept. */
 class Purger {
   readonly locked: LockedFiles;
   readonly removed = { versions: 0, bytes: 0 };
+  /** The number of entries that were selected for removal, including locked versions. */
   found = 0;
-  /** The versions that are kept because the caller cannot have seen them as they are. */
+  /** The number of versions that are kept because they are unseen. */
   newer = 0;
   readonly #options: VersionOptions;
   readonly #request: PurgeRequest & Partial<CleanupScope>;
@@ -165,7 +175,7 @@ class Purger {
     for (const each of [...earlierNamesOf(history), name]) await this.#purgeUnder(each, history);
   }
 
-  /** Returns the page's last name if more remain. */
+  /** Purges the files of one page of names. Returns the page's last name if more remain. */
   async purgeFiles(
     { prefix, catalog }: ScanScope,
     { after, ownEntries }: PurgeFilesRequest,
@@ -175,6 +185,7 @@ class Purger {
       { ...historySourceOf(this.#options), catalog },
       { ...scope, clientId: this.#request.grant.clientId, sizeHint: entriesPerPage },
     );
+    // The entries to purge under each name. A name that took part in a move may also hold entries of other files.
     const own = new Map(positions);
     const histories: FileHistory[] = [];
     for (const name of moved) {
@@ -184,9 +195,10 @@ class Purger {
     }
     for (const history of histories) for (const name of earlierNamesOf(history)) await this.#purgeUnder(name, history);
     await this.run({ ...scope, through: next, own }, Number.POSITIVE_INFINITY, catalog);
+    // `MoveChains` remembers where moves lead, and the versions there may be gone now.
     this.#chains = new MoveChains(this.#options.replication.catalog);
     await this.#removeTraces({ ...scope, through: next }, catalog);
-    // The page of an earlier name may have passed while that name still had versions.
+    // A file's earlier name may lie on a previous page. It still had versions then, so its markers and moves were kept.
     for (const name of new Set(histories.flatMap(earlierNamesOf)))
       if (name.startsWith(prefix) && !own.has(name)) await this.#removeTraces({ of: { name } });
     return next;
@@ -209,7 +221,10 @@ class Purger {
     await this.run({ of: { name }, own }, Number.POSITIVE_INFINITY);
   }
 
-  /** Removes the markers and moves of each name under which no file has a history any more. They would reveal the name. */
+  /**
+   * Removes the markers and moves (the *traces*) of each name under which no file has a history any more. If they
+   * stayed, they would reveal that the name existed.
+   */
   async #removeTraces(scope: Names, catalog?: CatalogReader): Promise<void> {
     const reader = this.#readerOf(scope, catalog);
     const traces: HistoryEntry[] = [];
@@ -224,7 +239,8 @@ class Purger {
 
   #isNeeded(entry: HistoryEntry): boolean {
     if (entry.type === "version" || this.#isUnseen(entry, entry.type === "moved" ? entry.to.position : 0)) return true;
-    // A file that only passed through this name finds its earlier names by this move.
+    // After the moves `a` → `b` → `c`, the file's history leads back to `a` only through the move stored under `b`. So
+    // that move is needed while the version at the end of the chain exists.
     if (entry.type === "marker" || entry.movedFrom === undefined) return false;
     return this.#chains.endOf(entry) === "version";
   }
@@ -237,8 +253,8 @@ class Purger {
   }
 
   /**
-   * Purges whole names until `maxEntries` is reached, or with `own` only those of their entries. Returns the last name
-   * purged if more remain.
+   * Purges name after name until `maxEntries` entries are read, and never stops in the middle of a name. With `own`, it
+   * removes only the entries listed there. Returns the last name purged if more remain.
    */
   async run(
     { own, ...scope }: Names & { readonly own?: FileHistory },
@@ -249,13 +265,14 @@ class Purger {
     const { clientId } = grant;
     const reader = this.#readerOf(scope, catalog);
     this.#kept.clear();
-    // An S3 delete marker hides the older versions, so it is removed only after all of them. With a bound, any marker
-    // or move may belong to a version that stays.
+    // Some entries are removed last, and only if their name keeps no version. One is an S3 delete marker, which hides
+    // the older versions. With `upTo` or `asOf` it is every marker and move, because it may belong to a version that
+    // stays.
     const goesLast = (entry: HistoryEntry) =>
       entry.type !== "version" && ((upTo ?? asOf) !== undefined || (entry.type === "marker" && isS3Version(entry)));
     const markers: HistoryEntry[] = [];
     let last: FileName | undefined;
-    let newer = 0;
+    let newerPosition = 0; // of the entry before this one: a name's entries are read from newest to oldest
     let entry = await reader.next();
     for (let read = 0; entry !== undefined && (read < maxEntries || entry.name === last); entry = await reader.next()) {
       read += 1;
@@ -265,9 +282,10 @@ class Purger {
         last = entry.name;
         continue;
       }
-      if (entry.name !== last) newer = readFile(this.#options.replication.catalog, clientId, entry.name)?.version ?? 0;
-      const isUnseen = this.#isUnseen(entry, newer);
-      [last, newer] = [entry.name, entry.position];
+      if (entry.name !== last)
+        newerPosition = readFile(this.#options.replication.catalog, clientId, entry.name)?.version ?? 0;
+      const isUnseen = this.#isUnseen(entry, newerPosition);
+      [last, newerPosition] = [entry.name, entry.position];
       if (own !== undefined && own.get(entry.name)?.has(entry.position) !== true) this.#leave(entry);
       else if (isUnseen) this.#keepUnseen(entry);
       else if (goesLast(entry)) markers.push(entry);
@@ -303,15 +321,20 @@ class Purger {
     return slash === -1 ? undefined : name.slice(0, slash + 1);
   }
 
-  /** `newer` is the position of the name's next newer entry, which stands in for an end that is not stored. */
-  #isUnseen(entry: HistoryEntry, newer: number): boolean {
+  /**
+   * Whether the entry came or changed after the caller looked. A version changes when it stops being current. Moves and
+   * old versions do not store when that happened (`endedBy`), so `newerPosition`, the position of the next newer entry,
+   * stands in for it.
+   */
+  #isUnseen(entry: HistoryEntry, newerPosition: number): boolean {
     const { upTo = Number.POSITIVE_INFINITY, asOf } = this.#request;
     const lastSeen = Math.min(this.#since ?? Number.POSITIVE_INFINITY, asOf?.index ?? Number.POSITIVE_INFINITY);
-    if (entry.type !== "version") return Math.max(entry.position, entry.type === "marker" ? 0 : newer) > lastSeen;
+    if (entry.type !== "version")
+      return Math.max(entry.position, entry.type === "marker" ? 0 : newerPosition) > lastSeen;
     const { position, record } = entry;
-    // An edit may have lifted a lock for which the dry run left the version out.
+    // The dry run did not count a version that was locked then. An edit since may have lifted that lock.
     const isEdited = asOf !== undefined && record.version > asOf.index;
-    return isEdited || position > upTo || Math.max(position, record.endedBy ?? newer) > lastSeen;
+    return isEdited || position > upTo || Math.max(position, record.endedBy ?? newerPosition) > lastSeen;
   }
 
   #add(entry: HistoryEntry): void {

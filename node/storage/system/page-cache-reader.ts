@@ -1,6 +1,6 @@
 /**
- * A fast path for small file reads in `system-files.ts`: bytes that are probably in the operating system's page cache
- * are read synchronously, and their files opened so, because waking a pool thread costs several times as much.
+ * A fast path for small file reads in `system-files.ts`. If the bytes are probably in the operating system's page
+ * cache, the file is opened and read synchronously, because waking a pool thread costs several times as much.
  */
 
 import fs from "node:fs";
@@ -21,16 +21,18 @@ const warmMs = 600_000;
 
 /**
  * The operating system does not report whether bytes are cached, and a synchronous read from disk would block all
- * requests, possibly for half a minute. So only recently read or written bytes are read synchronously, and only
- * recently opened paths are opened so. After a slow call, calls of its kind fall back to the thread pool, with exponential backoff.
+ * requests, possibly for half a minute. So a read is synchronous only for bytes that were recently read or written
+ * (*warm* bytes), and an open only for a path that was recently opened. After a slow call, calls of its kind fall back
+ * to the thread pool, with exponential backoff.
  */
 export class PageCacheReader {
   readonly #clock: Pick<Clock, "monotonicMs">;
   /** The inode number of each open file, indexed by descriptor. */
   readonly #files: number[] = [];
   /**
-   * The last access (`markOf`) to a file block or path, in the slot of its hash. Heavy traffic fills all slots,
-   * so a mark names its owner: a collision then makes warm bytes look cold, and not the reverse.
+   * A hash table of the last access to each file block or path. Heavy traffic fills all slots, so a time alone would
+   * make every block look warm. Each slot therefore holds the rest of the hash too (`markOf`). When two blocks share a
+   * slot, the one that was overwritten looks cold, which is the safe error.
    */
   readonly #lastAccess = new Uint32Array(2 ** log2Slots);
   /** The inode numbers of the files that are being written past the cache. */
@@ -157,7 +159,10 @@ function markOf(hash: number, period: number): number {
   return ((hash << log2Slots) | period) >>> 0;
 }
 
-/** Numbers time in periods of `warmMs`. 0 is reserved for blocks that are not cached. */
+/**
+ * Numbers time in periods of `warmMs`. An access is recent in its own period and the next. The numbers start at 2, so
+ * that not even the previous period is 0, which marks a block that is not cached.
+ */
 function periodAt(nowMs: number): number {
   return 2 + Math.floor(nowMs / warmMs);
 }

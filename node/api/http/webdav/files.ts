@@ -1,4 +1,4 @@
-/** `GET`, `PUT`, `DELETE` and `MKCOL`. Files take the same way as in the HTTP API. */
+/** WebDAV's `GET`, `PUT`, `DELETE` and `MKCOL` (make a folder). Files are read and stored by the HTTP API's code. */
 
 import { asExpectedError, DepositoError } from "../../../base/errors.ts";
 import { parseFileName } from "../../../catalog/model/names.ts";
@@ -30,8 +30,12 @@ export async function get(call: DavCall): Promise<void> {
 }
 
 /**
- * Finds and checks the target of a write. An ordinary write skips the read barrier, because the log checks it again.
- * Only a refusal, a condition and the choice of a spelling need the latest catalog.
+ * Finds and checks the target of a write. An ordinary write skips the read barrier (`call.confirm`), because the log
+ * checks it again. These cases pass the barrier, because they need the latest catalog:
+ *
+ * - The local catalog would refuse the request, or says that the target is a folder.
+ * - The request has an `If` or `If-Unmodified-Since` header.
+ * - The path is not ASCII, so `resolve` may have to find out which Unicode spelling of the name exists.
  */
 async function checkedTarget(
   call: OptimisticCall,
@@ -98,7 +102,10 @@ export async function remove(call: OptimisticCall): Promise<void> {
   sendEmpty(exchange, 204);
 }
 
-/** Follows the deletion or the move of a file or a folder. */
+/**
+ * Tidies up after a file or folder was deleted or moved away: keeps its parent folder from vanishing if that is now
+ * empty, and releases the WebDAV locks on the name and below it.
+ */
 export async function leaveName(call: DavCall, name: string): Promise<void> {
   await keepFolder(call, parentOf(name));
   await call.options.service.davLocks.releaseWithin(call.grant, name);
