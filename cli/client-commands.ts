@@ -10,7 +10,10 @@ import { withOptionRules } from "./options/option-rules.ts";
 
 type LoadCommand = () => Promise<(program: Command) => void>;
 
-/** The commands under each heading of the help, by name and in display order. The first ones follow `server`. */
+/**
+ * The commands under each heading of the help, by name and in display order. `program.ts` puts `server` at the top of
+ * the first group.
+ */
 const helpGroups: Readonly<Record<string, Readonly<Record<string, LoadCommand>>>> = {
   [everydayGroup]: {
     login: async () => (await import("./commands/access/login.ts")).addLogin,
@@ -73,8 +76,8 @@ const helpGroups: Readonly<Record<string, Readonly<Record<string, LoadCommand>>>
 };
 
 /**
- * Adds the client and operator commands. If `first` names a command, adds only that one, because loading and declaring
- * all of them takes longer than most take to run.
+ * Adds the client and operator commands. `first` is the first word of the command line. If it names a command, only
+ * that one is added, because loading and declaring all of them takes longer than most take to run.
  */
 export async function addClientCommands(program: Command, first: string | undefined): Promise<void> {
   const isNamed = Object.values(helpGroups).some((commands) => Object.hasOwn(commands, first ?? ""));

@@ -1,7 +1,7 @@
 /**
- * The help of `deposito` itself. `deposito --help` fits a terminal of 24 lines and 80 columns, and `deposito help all`
- * has the rest. The other commands are left out only of the text, because completion and the suggestion for a mistyped
- * command skip hidden ones.
+ * The help of `deposito` itself. `deposito --help` shows the everyday commands, and fits a terminal of 24 lines and 80
+ * columns. `deposito help all` shows every command. The short help does not use Commander's `hidden` flag, because
+ * completion and the suggestion for a mistyped command would then skip the other commands too.
  */
 
 import { styleText } from "node:util";
@@ -13,7 +13,10 @@ export const everydayGroup = "Everyday commands:";
 
 const fullHelp: HelpConfiguration = { styleTitle: (title) => styleText("bold", title) };
 
-/** Every command inherits this from the program, and keeps Commander's own format. */
+/**
+ * Prints the short overview for the program itself. Subcommands inherit this configuration, and get Commander's usual
+ * format.
+ */
 export const helpConfiguration: HelpConfiguration = {
   ...fullHelp,
   formatHelp: (command, help) =>

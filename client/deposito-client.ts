@@ -230,8 +230,9 @@ export class DepositoClient extends ClusterView {
   }
 
   /**
-   * Removes a user with its sessions and service accounts. The files stay. `removeKeys` says whether its `lastingKeys`
-   * end too. Without that option, keeping them needs consent.
+   * Removes a user with its sessions and service accounts. The files stay. The user may have made keys that do not end
+   * with the user (`lastingKeys`): `removeKeys: true` removes those too, and `false` keeps them. Without the option,
+   * keeping them needs consent.
    */
   async removeUser(name: string, { signal, removeKeys }: Abortable & Pick<UserEdit, "removeKeys"> = {}): Promise<void> {
     // A disabled user cannot make another key before the removal.
@@ -404,7 +405,7 @@ export class DepositoClient extends ClusterView {
       // A resumable upload needs space for both the upload and the file. The node may still have space for the file
       // alone.
       return await depositInOneRequest(this.connection, name, sent, options).catch((failure: unknown) => {
-        // The pieces would have passed the proxy, so the cause to report is the lack of space.
+        // If a proxy refuses the single request, report the lack of space, which is what stopped the resumable upload.
         throw failure instanceof Error && isSizeRefusal(failure) ? error : failure;
       });
     }

@@ -1,4 +1,4 @@
-/** The one way in which a command gets the user's consent to harm. A missing terminal is no consent. */
+/** Gets the user's consent before a command does harm. Without a terminal, only `--force` counts as consent. */
 
 import { CommandError } from "../errors/command-error.ts";
 import type { Output } from "./output.ts";
@@ -16,8 +16,9 @@ export function canPrompt({ output }: Pick<Asker, "output">): boolean {
 }
 
 /**
- * Returns if the user accepts what `lines` describe, with `--force` or on a terminal. The session calls this for the
- * consequences that the server lists. A command calls it only for harm that its arguments name, or that is local.
+ * Resolves once the user has accepted what `lines` describe, with `--force` or on a terminal. The session calls this
+ * for the consequences that the server lists. A command calls it directly only for harm that the command's arguments
+ * name, or for harm on this machine.
  * @throws {CommandError} `usage`, with the lines, if nobody can be asked; `conflict` if the user declines
  */
 export async function requireConsent(asker: Asker, lines: readonly string[], hint?: string): Promise<void> {

@@ -61,7 +61,7 @@ function addTo(changes: Map<string, NodeChange>, nodes: PlannedNodes, totalBytes
   const bytes = totalBytes / nodes.length;
   for (const { node, roomAfter } of nodes) {
     const before = changes.get(node);
-    // The server rounds down, so the highest figure is the closest.
+    // Each preview gives an estimate of the node's free space. The server rounds down, so keep the highest estimate.
     const freeBytes = roomAfter === null ? before?.freeBytes : Math.max(before?.freeBytes ?? 0, roomAfter + bytes);
     changes.set(node, { bytes: (before?.bytes ?? 0) + bytes, freeBytes });
   }

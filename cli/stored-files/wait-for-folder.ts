@@ -4,7 +4,10 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { Session } from "../session.ts";
 
 const minPauseMs = 250;
-/** The server reads the whole folder for each answer, so a large folder is asked about less often. */
+/**
+ * The pause between two polls, as a multiple of the time that the last one took. The server reads the whole folder for
+ * each answer, so a large folder is polled less often.
+ */
 const pausePerAnswerTime = 4;
 
 /**

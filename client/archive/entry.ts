@@ -1,6 +1,6 @@
 /**
- * Describes a file in a downloaded archive. Anyone who may add a file chooses its name and its mode, so neither is used
- * as it is.
+ * Describes a file in a downloaded archive. Anyone who may add a file chooses its name and its mode, so both are made
+ * safe for unpacking first.
  */
 
 import { isFolder } from "../tar/format.ts";
@@ -26,11 +26,12 @@ export interface StoredFile {
 export function archiveEntryOf(file: StoredFile): ArchiveEntry {
   const { name, sizeBytes, storedMs, sourceModifiedAt, sourceMode = "0644" } = file;
   return {
-    // tar and unzip take a name with a final `/` for a folder. unzip would drop the bytes, and GNU tar would parse them
-    // as further entries.
+    // Escape the final `/` of a file that has bytes, because tar and unzip take such a name for a folder. unzip would
+    // drop the bytes, and GNU tar would parse them as further entries.
     name: sizeBytes > 0 ? name.replace(/\/$/, "%2F") : name,
     sizeBytes,
-    // The fraction of the cluster's own timestamp is of no use, and would need an extra pax record.
+    // The cluster's own timestamp is cut to whole seconds. Its fraction is of no use, and would need an extra header (a
+    // pax record) in a tar archive.
     modifiedMs: sourceModifiedAt === undefined ? Math.floor(storedMs / 1000) * 1000 : Date.parse(sourceModifiedAt),
     mode: modeOf(sourceMode, isFolder(file)),
   };

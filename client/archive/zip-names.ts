@@ -14,17 +14,20 @@ const maxNameBytes = 255;
 const encoder = new TextEncoder();
 
 interface Folder {
-  /** Tells the folder's names from those of other folders, at less cost than its path. */
+  /** Stands for the folder in the keys of the maps below, because a number is shorter than a path. */
   readonly id: number;
   readonly name: string;
 }
 
 export class ZipNames {
-  /** By the parent's id and the original name. */
+  /** The folders seen so far, by the parent's id and the original name. */
   readonly #folders = new Map<string, Folder>();
   /** The names that are given out, by `keyOf`. */
   readonly #taken = new Set<string>();
-  /** The last number that a name has got, so that many rivals for it do not each count from 2. */
+  /**
+   * The last number given to each contested name, such as 3 after `a (3).txt`. The next file that wants the name
+   * continues from there, instead of trying every number from 2.
+   */
   readonly #numbers = new Map<string, number>();
 
   /** Returns the path for the next entry. A `path` that ends with `/` is a folder, and keeps that ending. */
@@ -46,7 +49,7 @@ export class ZipNames {
     const wanted = portable(segment);
     let name = shortened(wanted, "");
     while (this.#taken.has(keyOf(parentId, name))) {
-      // Long names are also rivals if they differ only where a number would cut them.
+      // A number can cut off the end of a long name. So names that differ only in that end share one counter.
       const rivals = keyOf(parentId, shortened(wanted, " (000000000)"));
       const number = (this.#numbers.get(rivals) ?? 1) + 1;
       this.#numbers.set(rivals, number);
@@ -57,7 +60,10 @@ export class ZipNames {
   }
 }
 
-/** Windows ignores case, and macOS also how an accent is encoded. */
+/**
+ * Returns a key that is equal for names that would collide in one folder. Windows ignores case, and macOS also ignores
+ * how an accent is encoded.
+ */
 function keyOf(parentId: number, name: string): string {
   return `${parentId}/${name.normalize().toLowerCase().toUpperCase()}`;
 }
@@ -70,7 +76,9 @@ function portable(segment: string): string {
   return device.test(name) ? `_${name}` : name;
 }
 
-/** Inserts `suffix` before the extension. A name that is too long is cut there, and gets a `~`. */
+/**
+ * Inserts `suffix` before the extension. If the result is too long, the part before `suffix` is cut and ends with `~`.
+ */
 function shortened(name: string, suffix: string): string {
   const extension = /(?<=.)\.[^.]{1,16}$/.exec(name)?.[0] ?? "";
   const stem = name.slice(0, name.length - extension.length);

@@ -52,12 +52,18 @@ export class ZipWriter {
   #crc = 0;
   #entryBytes = 0;
 
-  /** A zip's main time field has no time zone, and programs show it as it is. Use `local` on the reader's machine. */
+  /**
+   * `timeZone` is the zone in which the files' times are written. A zip's main time field has no zone, and programs
+   * show it unconverted. So use `local` if this code runs on the machine that will open the archive.
+   */
   constructor(timeZone: "local" | "utc") {
     this.#timeZone = timeZone;
   }
 
-  /** Returns the entry's header. `content` is the whole file, if it is already in memory. An empty file needs it. */
+  /**
+   * Returns the entry's header. `content` is the whole file, if it is already in memory. For an empty file, `content`
+   * must be given.
+   */
   startEntry(info: ArchiveEntry, content?: Uint8Array): Uint8Array {
     const { sizeBytes, modifiedMs } = info;
     const name = encoder.encode(this.#names.take(info.name));

@@ -24,7 +24,10 @@ interface Entry {
   readonly to?: string | undefined;
   readonly isMove?: boolean | undefined;
   readonly movedFrom?: { readonly name: string; readonly version: number } | undefined;
-  /** Stands in for a `movedFrom` that must not be followed. */
+  /**
+   * Set instead of `movedFrom` if the file came by a move, but its earlier name must not be read, as when the key may
+   * not list that name.
+   */
   readonly isMovedIn?: boolean | undefined;
 }
 
@@ -60,7 +63,8 @@ export async function* followMoves<E extends Entry>(
     const entry = history?.next;
     if (history === undefined || entry === undefined) return;
     history.next = undefined;
-    // S3 has undeleted what the move left under an earlier name. That is a file of its own now, with this history.
+    // An earlier name has a current version at or below an origin: somebody undeleted through S3 what the move left
+    // there. That version is now a separate file and keeps the history below it, so drop those origins.
     if (history !== own && entry.ended === null)
       history.origins = history.origins.filter((version) => version < entry.version);
     if (!belongs(history, entry, history === own)) {
@@ -83,7 +87,10 @@ export async function* followMoves<E extends Entry>(
   }
 }
 
-/** What a purge deletes. The moves to other names separate the files that have had a name, so they outlast each. */
+/**
+ * Yields the entries that a purge deletes: those of `followMoves`, without the moves to other names. Those moves must
+ * stay, because they separate the histories of the files that have had the same name.
+ */
 export async function* ownEntries<E extends Entry>(
   name: string,
   entriesOf: (name: string) => AsyncIterator<E, void>,
@@ -91,7 +98,7 @@ export async function* ownEntries<E extends Entry>(
   for await (const entry of followMoves(name, entriesOf)) if (!isMoveAway(entry)) yield entry;
 }
 
-/** The history whose next entry is the newest. Drops those that have ended. */
+/** Returns the history whose next entry is the newest. Removes the histories that have no more entries from `open`. */
 async function newestOf<E extends Entry>(open: Set<History<E>>): Promise<History<E> | undefined> {
   let newest: History<E> | undefined;
   for (const history of open) {
@@ -105,12 +112,15 @@ async function newestOf<E extends Entry>(open: Set<History<E>>): Promise<History
 /** Advances a name's history to `entry`, and returns whether that entry belongs to the file. */
 function belongs(history: History<Entry>, entry: Entry, isPresentName: boolean): boolean {
   const isOrigin = history.origins.includes(entry.version);
-  // The origin itself may have expired or been deleted.
+  // Start following at an origin, or at the first entry below it, because the origin may have expired or been deleted.
   if (history.origins.some((version) => version >= entry.version)) history.isFollowed = true;
   history.origins = history.origins.filter((version) => version < entry.version);
-  // A move event has the number of the version that moved. At an origin that was this file, and elsewhere another file.
+  // A move event has the number of the version that moved. If that number is an origin, our file moved. Otherwise
+  // another file did, and the entries below the event are that file's.
   if (isMoveAway(entry) && !isOrigin) history.isFollowed = false;
-  // A deletion may have lost its marker. The S3 version below a move's marker counts as deleted too, but it was moved.
+  // A deletion ends the file's history under an earlier name, but not under the present one. The deletion's marker may
+  // be gone, so a version that ended as "deleted" counts too. The exception is the S3 version right below a move's
+  // marker: it also ends as "deleted", but it was moved.
   else if (!isOrigin && (entry.type === "deleted" || (entry.ended === "deleted" && history.isBelowMove !== true)))
     history.isFollowed = isPresentName;
   const { isFollowed } = history;
@@ -119,7 +129,10 @@ function belongs(history: History<Entry>, entry: Entry, isPresentName: boolean):
   return isFollowed;
 }
 
-/** A revert also leaves a move event, whose destination is the same name. */
+/**
+ * Whether the entry records a move to another name. A revert also leaves a move event, but with the same name as its
+ * destination.
+ */
 function isMoveAway({ type, name, to, isMove }: Entry): boolean {
   return type === "moved" ? to !== name : isMove === true;
 }

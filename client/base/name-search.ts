@@ -14,8 +14,8 @@ export function nameMatcher(texts: readonly string[]): (name: string) => boolean
 }
 
 /**
- * Returns a test of whether the name of one file or folder, without a `/`, matches any of `texts`. Undefined if none can,
- * because every text has a `/`.
+ * Returns a test of whether the name of one file or folder, without a `/`, matches any of `texts`. Returns undefined if
+ * every text has a `/`, because no such name can match then.
  */
 export function segmentMatcher(texts: readonly string[]): ((segment: string) => boolean) | undefined {
   const tests = texts.filter((text) => !text.includes("/")).map((text) => textMatcher(normalize(text)));
@@ -27,8 +27,9 @@ export function segmentMatcher(texts: readonly string[]): ((segment: string) => 
 }
 
 /**
- * Returns a test of whether a whole file name under `prefix` matches the pattern, ignoring case and accents. The folders
- * in a name are left out, unless the pattern has a `/`. Then only `prefix` is.
+ * Returns a test of whether a file under `prefix` matches the pattern as a whole, ignoring case and accents. The
+ * pattern is compared with the file's name without its folders. A pattern that has a `/` is compared with the whole
+ * path after `prefix` instead.
  */
 export function fileNameMatcher(pattern: string, prefix: string): (name: string) => boolean {
   const wanted = normalize(pattern);

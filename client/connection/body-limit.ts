@@ -1,15 +1,20 @@
 /**
- * What the way to the nodes lets through in one request. A proxy limits the size of a body, or the time that it may
- * take, and announces neither. So the library learns from a request that did not pass.
+ * Estimates the largest request body that can reach the nodes. A proxy limits the size of a body, or the time that it
+ * may take, and announces neither. So the library learns the limit from a request that did not pass.
  */
 
-/** A request should take no longer. Traefik ends one after 60 s, which leaves room for a line that turns slower. */
+/**
+ * The time that one request should take at most. Traefik ends a request after 60 s, so this leaves room for a
+ * connection that becomes slower.
+ */
 export const targetMs = 15_000;
-/** Passes nginx's default limit, and takes less than a minute at 150 kbit/s. */
+/** A body of this size passes nginx's default limit, and takes less than a minute at 150 kbit/s. */
 export const safeBytes = 1024 * 1024;
 /** A body of this size is not split any further. */
 export const minBytes = 64 * 1024;
-/** The line may become faster, and the proxy's limit may be raised. */
+/**
+ * How long a learned limit holds. It expires, because the connection may become faster, or the proxy's limit be raised.
+ */
 const rememberMs = 10 * 60_000;
 
 /** The size above which a file is sent in pieces, and a batch in halves. At first there is none. */

@@ -45,15 +45,15 @@ export interface ConnectionOptions {
    */
   readonly transport?: Transport | undefined;
   /**
-   * Lets several objects share what they learn about the same endpoints.
+   * Lets several clients of the same endpoints share what they learn about a proxy's limit on request bodies.
    * @internal
    */
   readonly bodyLimit?: BodyLimit | undefined;
   readonly retry?: RetryOptions | undefined;
   /**
-   * Decides on a call that would destroy, open or give up more than it names. `true` accepts what is listed, and the
-   * function is asked again if the list has grown meanwhile. `"all"` accepts that too. Otherwise, and without this
-   * option, the call throws `ConsentRequired`.
+   * Called with the consequences of a call that would destroy, open or give up more than it names. Return `true` to
+   * accept the listed ones; the function is called again if the list has grown meanwhile. Return `"all"` to accept any
+   * further ones too. After any other answer, and without this option, the call throws `ConsentRequired`.
    */
   readonly confirm?: Confirm | undefined;
 }
@@ -104,7 +104,9 @@ const largeBytes = 64 * 1024;
 /** A healthy node responds to a probe within this time. */
 const probeTimeoutMs = 1000;
 
-/** On a store in use, the consequences can grow during every question. */
+/**
+ * How often `confirm` is asked for one call. While others write, the list of consequences can grow after every answer.
+ */
 const maxQuestions = 5;
 
 /** Sends each request to one node after another until a node responds or the retry timeout expires. */
@@ -176,8 +178,8 @@ export class Connection {
   }
 
   /**
-   * Whether a request that broke off would fare better in pieces: it has taken long, or it breaks off again although
-   * its node answers other requests.
+   * Whether a failed request should be split, because its size is the likely cause. That is so if it broke off after a
+   * long time, or if a retry broke off too although the node answers other requests.
    */
   async #pointsToSize(
     { endpoint, error, isCutOff = false }: AttemptFailure,

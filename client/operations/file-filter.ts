@@ -6,8 +6,8 @@ import type { FileRecordJson } from "../wire.ts";
 /** A file must meet every condition that is given. A node before 0.11.0 refuses each with `invalid-query`. */
 export interface FileFilter {
   /**
-   * A pattern for the whole name without its folders, ignoring case and accents. `*` stands for any text. A pattern with
-   * a `/` is for the whole name after the prefix.
+   * A pattern for the file's whole name without its folders, ignoring case and accents. `*` stands for any text. A
+   * pattern with a `/` is compared with the whole path after the prefix instead.
    */
   readonly name?: string | undefined;
   /** In bytes, inclusive. */

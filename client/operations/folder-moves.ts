@@ -13,11 +13,14 @@ export interface FolderMoveOptions extends Abortable {
 export interface FolderMove {
   /** What has become of the folder's rules so far. */
   readonly rules: RulesMoved;
-  /** Moves the files, and yields the results. Without this, the cluster moves them itself, up to a minute later. */
+  /**
+   * Moves the files step by step, and yields each step's results. If nobody calls this, the cluster moves the files
+   * itself, up to a minute later.
+   */
   steps(): AsyncGenerator<MoveStep>;
 }
 
-/** Both names end with `/`. */
+/** Moves folders. In every method, `from` and `to` are folder names that end with `/`. */
 export class Folders {
   readonly #connection: Connection;
 
@@ -41,7 +44,7 @@ export class Folders {
     };
   }
 
-  /** What `move` would need consent for. */
+  /** A dry run of `move`: returns the consequences for which it would need consent. */
   async consequences(from: string, to: string, options: FolderMoveOptions = {}): Promise<readonly Consequence[]> {
     const { overwrite, signal } = options;
     const request = { method: "POST", path: "/v1/moves?dryRun=true", json: { from, to, overwrite }, signal };

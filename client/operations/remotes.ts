@@ -234,7 +234,10 @@ export class Remotes {
     }
   }
 
-  /** Waits until all files have been given their remote. */
+  /**
+   * Waits until the cluster has applied a changed remote rule to all files and has counted them (`files.isExact`).
+   * Returns early if the remote takes no uploads.
+   */
   async #untilReady(name: string, options: WaitOptions): Promise<void> {
     const { signal } = options;
     for (; ; await sleep(pollMs, signal)) {
@@ -290,7 +293,7 @@ function failedListing(refusal: DepositoProblem, { remote, lastError }: JobJson)
 function withPage(total: RemoteVerification, page: VerificationPage): RemoteVerification {
   const sum = (field: "files" | "bytes" | "damagedFiles" | "backups" | "historyFiles" | "historyBytes" | "lostFiles") =>
     total[field] + page[field];
-  // A node of 0.10 names no ids.
+  // A node of version 0.10 does not send `damagedBackupIds`.
   const ids = new Set([total.damagedBackupIds, page.damagedBackupIds ?? []].flat());
   const { otherPoint = total.otherPoint } = page;
   const points = [...total.damagedPoints, ...page.damagedPoints];

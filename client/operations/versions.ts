@@ -159,9 +159,10 @@ export class Versions {
 
   /**
    * Restores an earlier version of a file. The current content becomes a noncurrent version. `from` is the name whose
-   * history has the version, if the file has been moved since. With `overwrite: false`, it fails as
-   * `precondition-failed` if the name has a file, and needs consent in a public or shared folder. `confirm` replaces the
-   * client's option of that name. `buckets` is set if the file's deleted bucket returned with it.
+   * history has the version, if the file has been moved since. With `overwrite: false`, the call fails as
+   * `precondition-failed` if the name has a file, and needs consent in a public or shared folder. `confirm` replaces
+   * the client's option of that name. The result has `buckets` if the file's bucket had been deleted and was restored
+   * too.
    */
   async revert(
     name: string,
@@ -190,7 +191,7 @@ export class Versions {
     const { prefix = "", all, exact, to, dryRun, onProgress, signal } = options;
     let times: Pick<FolderReverted, "plannedAt" | "completeSince"> = {};
     const mark = {};
-    // In a dry run, each batch finds its bucket deleted.
+    // By name, so that each bucket is reported once. A dry run restores no bucket, so every batch reports it again.
     const buckets = new Map<string, NonNullable<FolderReverted["buckets"]>[number]>();
     const names: Record<(typeof nameLists)[number], string[]> = {
       revertedNames: [],

@@ -1,6 +1,7 @@
 /**
- * The transport over `node:http`. Compared with `fetch`, it has `Expect: 100-continue` and progress reports, makes fewer
- * copies, and loads in a quarter of the time. The command sends everything through it, and the library large bodies.
+ * The transport over `node:http`. Compared with `fetch`, it has `Expect: 100-continue` and progress reports, makes
+ * fewer copies, and loads in a quarter of the time. The `deposito` command sends every request through it. The library
+ * on its own uses it only for large bodies.
  */
 
 import { runtimeModule } from "../base/runtime-module.ts";
@@ -35,7 +36,7 @@ interface NodeSocket {
   once(event: "connect" | "secureConnect" | "close", listener: () => void): this;
 }
 
-/** Only for a runtime that has `node:http`. */
+/** Sends a request with `node:http` or `node:https`. Call it only in a runtime that has those modules. */
 export function sendByNode(request: OutgoingRequest): Promise<IncomingResponse> {
   const { body, url } = request;
   const http = runtimeModule(url.startsWith("https:") ? "node:https" : "node:http") as NodeHttp;
@@ -43,13 +44,15 @@ export function sendByNode(request: OutgoingRequest): Promise<IncomingResponse> 
   return sendBytes(http, request, typeof body === "string" ? new TextEncoder().encode(body) : body);
 }
 
-/** Adds what `fetch` does: no cache may answer, and a long listing is compressed. */
+/**
+ * Adds default headers, as `fetch` does: no cache may answer, and the response may be compressed unless it is a range.
+ */
 function fieldsOf(headers: OutgoingRequest["headers"]): Record<string, string> {
   const coding = "range" in headers ? "identity" : "gzip";
   return { "user-agent": "node", "cache-control": "no-cache", "accept-encoding": coding, ...headers };
 }
 
-/** The limit of `fetch` for the lookup, the connection and the TLS handshake together. */
+/** The time allowed for the DNS lookup, the connection and the TLS handshake together. `fetch` has the same limit. */
 const connectMs = 10_000;
 
 /**
@@ -76,7 +79,10 @@ function responseOf(request: NodeRequest, url: string): Promise<NodeMessage> {
   });
 }
 
-/** If a write is waiting for the handshake, Node reports `EPROTO`, and has OpenSSL's reason only in the message. */
+/**
+ * Gives a failed TLS handshake its `ERR_SSL_…` code. If a write is waiting for the handshake, Node reports only
+ * `EPROTO`, and has OpenSSL's reason in the message.
+ */
 function withTlsCode(error: Error): Error {
   const reason = /EPROTO .*:SSL routines:[^:]*:([^:]+)/.exec(error.message)?.[1];
   if (reason === undefined) return error;

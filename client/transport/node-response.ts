@@ -19,7 +19,9 @@ interface NodeStreams {
   readonly pipeline: (from: NodeMessage, to: NodeStream, onEnd: () => void) => void;
 }
 
-/** The first use of the global `Response` loads all of `fetch`, which takes longer than Node's own start. */
+/**
+ * Used instead of the global `Response`, whose first use loads all of `fetch`. That takes longer than Node's own start.
+ */
 export class NodeResponse implements IncomingResponse {
   readonly status: number;
   readonly ok: boolean;
@@ -36,7 +38,7 @@ export class NodeResponse implements IncomingResponse {
     this.ok = statusCode >= 200 && statusCode < 300;
     this.headers = { get, has: (name) => get(name) !== null };
     const { PassThrough, pipeline } = runtimeModule("node:stream") as NodeStreams;
-    // The second stream takes a small body at once, which frees the connection even if nobody reads the body.
+    // `#content` buffers a small body at once, which frees the connection even if nobody reads the body.
     this.#content =
       get("content-encoding") === "gzip"
         ? (runtimeModule("node:zlib") as { createGunzip(): NodeStream }).createGunzip()

@@ -1,20 +1,26 @@
 /**
  * Chooses the size of each piece of a resumable upload, so that it passes a proxy's limits on size and time. The first
- * piece is small, and each piece measures the line for the next.
+ * piece is small. The speed at which each piece is sent decides the size of the next.
  */
 
 import { minBytes, safeBytes, smallerThan, targetMs } from "../connection/body-limit.ts";
 
-/** Cloudflare takes 100 MB. Each piece ends with a sync, so fewer pieces are faster. */
+/**
+ * The largest piece, just below Cloudflare's limit of 100 MB. Each piece ends with a disk sync, so fewer pieces are
+ * faster.
+ */
 const maxBytes = 96_000_000;
-/** How much the ceiling rises with each piece that passes. */
+/** The factor by which `#ceilingBytes` rises with each piece that passes. */
 const recovery = 1.25;
 
 export class PieceSize {
   #fittingBytes = safeBytes;
-  /** Falls for good when a proxy refuses a size. */
+  /** A limit that is lowered when a proxy refuses a size, and does not recover. */
   #allowedBytes = maxBytes;
-  /** Falls after any failure, because a proxy may refuse a size by closing the connection. */
+  /**
+   * A limit that is lowered when a piece breaks off, because a proxy may refuse a size by closing the connection. It
+   * recovers with each piece that passes.
+   */
   #ceilingBytes = maxBytes;
 
   get bytes(): number {
@@ -26,7 +32,7 @@ export class PieceSize {
     this.#ceilingBytes *= recovery;
   }
 
-  /** The piece broke off. The line may have turned slow, so it is measured again. */
+  /** Notes that a piece broke off. The connection may have become slow, so a small piece measures it again. */
   failed(sizeBytes: number): void {
     this.#fittingBytes = smallerThan(sizeBytes);
     this.#ceilingBytes = sizeBytes / 2;

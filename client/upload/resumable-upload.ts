@@ -55,7 +55,8 @@ export class ResumableUpload {
   }
 
   /**
-   * `usedKey` is the idempotency key of a request for the same deposit that may have taken effect.
+   * Uploads and deposits the file. `usedKey` is the idempotency key of an earlier request for the same deposit, if that
+   * request may have taken effect.
    * @throws {DigestMismatch} and the errors of `Connection.request`.
    */
   async run(usedKey?: string): Promise<DepositAnswerJson> {
@@ -79,7 +80,8 @@ export class ResumableUpload {
     const sha256 = (deposited.etag ?? "").replaceAll('"', "");
     this.#source.verifyDigest(sha256);
     const outcome = deposited.outcome as DepositAnswerJson["outcome"];
-    // A refusal would be listed among the failed requests. Only a wait must not be skipped.
+    // Do not ask for the record if the caller may not read it, because the node would list the refusal among the failed
+    // requests. With `waitSeconds`, ask anyway, because the same request waits for the replicas.
     const needsRecord = deposited.mayRead || this.#options.waitSeconds !== undefined;
     const now = needsRecord ? await this.#fetchRecord() : undefined;
     return now?.sha256 === sha256 ? { ...now, outcome } : this.#synthesizeRecord(deposited, outcome, now);
@@ -248,7 +250,7 @@ export class ResumableUpload {
     return status;
   }
 
-  /** Makes one attempt to send a piece, and measures the line if the piece passes. */
+  /** Makes one attempt to send a piece. If the piece passes, its time decides the size of the next. */
   #sendPiece(
     path: string,
     offset: number,

@@ -143,7 +143,7 @@ export class UploadSource {
     return {
       ...reader.piece(end, onActivity),
       onSent,
-      // Only a browser's transport needs the slice.
+      // A getter, so that the Blob is sliced only for a browser's transport. The others do not use it.
       get blob() {
         return end === undefined ? blob : blob?.slice(start, end);
       },

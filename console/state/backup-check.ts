@@ -13,13 +13,16 @@ import { warnBeforeUnload } from "./transfers/warn-before-unload.ts";
 /** A backup or a mirror. */
 export interface CheckedStore {
   readonly name: string;
-  /** Tells the store from a later one of the same name. */
+  /** Identifies the store, so that a remembered check is not shown for a later store of the same name. */
   readonly subject: string;
 }
 
 export interface StoreCheck extends CheckedStore {
   readonly isFinished: boolean;
-  /** What has been read so far. A check that has just begun has only these counts, and a stored one has no `losses`. */
+  /**
+   * What has been read so far. A check that has just begun has only the three counts. A check that was loaded from
+   * `localStorage` has no `losses`.
+   */
   readonly found: Pick<RemoteVerification, "files" | "bytes" | "damagedFiles"> & Partial<RemoteVerification>;
   readonly error?: unknown;
 }
@@ -30,11 +33,17 @@ export interface BackupCheck {
   readonly stores: readonly StoreCheck[];
 }
 
-/** The worst first. */
+/**
+ * The results that a check can have, worst first. `other`: a restore would take a point that the cluster does not know.
+ * `incomplete`: another remote with backups could not be read. `empty`: no backup was found.
+ */
 const verdicts = ["damaged", "other", "unfinished", "incomplete", "empty", "passed"] as const;
 export type Verdict = (typeof verdicts)[number];
 
-/** A check passes only if it has read every byte that a recovery point needs, in each store. */
+/**
+ * Returns the worst verdict of the stores. A store passes only if the check has read every byte that a recovery point
+ * needs.
+ */
 export function verdictOf(...stores: readonly Pick<StoreCheck, "isFinished" | "found">[]): Verdict {
   const all = stores.map(({ isFinished, found }): Verdict => {
     const { damagedFiles, damagedBackups = 0, lostFiles = 0, backups = 0, skippedRemotes = [] } = found;
@@ -77,7 +86,7 @@ export async function checkBackup(api: OperatorClient, stores: readonly CheckedS
   for (const { name } of stores) {
     const record = (fields: Partial<StoreCheck>) => {
       change(name, fields);
-      // The storage outlasts the session, so it gets no names of files.
+      // `localStorage` outlasts the session, so leave out the fields that may name files.
       const json = JSON.stringify(check, (key, value: unknown) =>
         ["error", "losses"].includes(key) ? undefined : value,
       );
@@ -89,7 +98,7 @@ export async function checkBackup(api: OperatorClient, stores: readonly CheckedS
       record({ found: await api.remotes.verify(name, { signal: stop, onProgress }), isFinished: true });
     } catch (error) {
       if (stop.aborted) break;
-      // A disk that is away must not keep the next store from its check.
+      // Note the error and go on, so that one unreachable store does not keep the others from being checked.
       change(name, { error });
     }
   }

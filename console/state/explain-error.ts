@@ -21,7 +21,10 @@ export interface Explanation {
   readonly isDetailPlain?: boolean;
 }
 
-/** The refusals that need another next step than their code does, each by a phrase of the node's detail. */
+/**
+ * Recognises the refusals that need more specific advice than their error code gives. Each key names a text of the
+ * console, and its value is a phrase to look for in the node's `detail`.
+ */
 export const causePhrases: Readonly<Record<keyof ProblemsText["causes"], string>> = {
   locked: "this version is locked",
   held: "under legal hold",
@@ -58,7 +61,10 @@ const guestMessages: Readonly<Record<string, keyof ProblemsText["guest"]>> = {
   "encryption-key-missing": "unavailable",
 };
 
-/** A command, an option, a route, a header, or a request's body or one of its fields. */
+/**
+ * Matches a `detail` that is written for programs: it names a command, an option, a route, a header, or a request's
+ * body or one of its fields.
+ */
 const forPrograms =
   /\bdeposito [a-z]|(?:^|\s)--[a-z]|\/v1\/|\b(?:JSON|body|curl|Idempotency-Key|If-Match)\b|`|"\w+": |(?:^|\s)'[\w.]+'|^[\w.]+: /;
 
@@ -75,7 +81,10 @@ function withDetail(detail: string): Omit<Explanation, "message"> {
   return { detail, isDetailPlain: language.value === "en" && !forPrograms.test(detail) };
 }
 
-/** For the errors that a node did not put into words. */
+/**
+ * Returns the message for an error that no node has described, such as a proxy's refusal. Undefined for any other
+ * error.
+ */
 function ownMessage(error: unknown): string | undefined {
   const { problems, files } = text.value;
   if (error instanceof ExplainedError) return error.message;

@@ -1,6 +1,6 @@
 /**
- * Some mail scanners turn the `#` in a link to a folder into `%23`. The link's secret then arrives in the request's
- * path, instead of staying in the browser.
+ * Handles links to folders that a mail scanner has altered. Some scanners turn the link's `#` into `%23`. The link's
+ * secret then arrives in the request's path, instead of staying in the browser.
  */
 
 import type { Exchange } from "./exchange.ts";
@@ -18,13 +18,13 @@ export function redirectEscapedLink(exchange: Exchange): boolean {
   const [, rest] = escapedPath.exec(target.path) ?? [];
   if (rest === undefined || (request.method !== "GET" && request.method !== "HEAD")) return false;
   response.locals.route = "/console";
-  // The node does not know the path under which a proxy serves it.
+  // The redirect is relative, because the node does not know the path under which a proxy serves it.
   const root = "../".repeat(target.path.split("/").length - 2);
   sendEmpty(exchange, 302, { Location: `${root}console#/link/${rest}`, "Cache-Control": "no-store" });
   return true;
 }
 
-/** For a path or a name that is recorded. */
+/** Replaces a link's secret with `…`. Use it on a path or a name before that is logged or recorded. */
 export function withoutLinkSecret(text: string): string {
   return text.replace(secretInText, "$1…");
 }

@@ -177,7 +177,10 @@ export const defaultApiLimits = {
   get connections() {
     return Math.min(memoryBudgets().connections, maxSockets);
   },
-  /** No more than the connections, so that long transfers leave some of those to short requests too. */
+  /**
+   * Requests that are served at once. No more than `connections`, so that long transfers, which cannot take every
+   * request slot, cannot take every connection either.
+   */
   get requestsInFlight() {
     return Math.min(memoryBudgets().requestsInFlight, maxSockets);
   },

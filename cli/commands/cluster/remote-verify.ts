@@ -1,4 +1,6 @@
-/** `deposito remote verify`: checks a remote or a mirror, and says what its damage costs and how to end it. */
+/**
+ * `deposito remote verify`: checks a remote or a mirror. Reports which files the damage affects, and what to do next.
+ */
 
 import { timeWithSeconds } from "../../../client/display/format.ts";
 import { sizeText } from "../../../client/display/sizes.ts";
@@ -13,7 +15,8 @@ export async function verify(session: Session, name: string): Promise<void> {
   const { remotes } = session.operator();
   const all = await remotes.list({ signal });
   const named = all.find((each) => each.name.toLowerCase() === name.toLowerCase());
-  // A name that passes the check, and is no remote's, is a mirror's.
+  // The list has no mirrors. So a name that is not in it is taken for a mirror's, and the backup that the mirror copies
+  // gives the total size. The server refuses a name that is neither.
   const remote = named ?? all.find((each) => each.backup);
   const mirrorOf = named === undefined ? remote?.name : undefined;
   const totalBytes = (remote?.stored.bytes ?? 0) + (remote?.history?.bytes ?? 0);
@@ -48,21 +51,22 @@ export async function verify(session: Session, name: string): Promise<void> {
   throw new CommandError("different", message, await adviceOn(session, result, { name, mirrorOf }));
 }
 
-/** The steps after which the check passes. */
+/** Returns the hint for a check that found damage: what the user must do so that the next check passes. */
 async function adviceOn(
   session: Session,
   { damagedBackups, damagedPoints, damagedBackupIds }: RemoteVerification,
   { name, mirrorOf }: { readonly name: string; readonly mirrorOf: string | undefined },
 ): Promise<string> {
   const { remotes: texts, mirrors: mirrorTexts } = session.output.texts;
-  // The points of another remote may need a file here.
+  // The damaged points may be on another remote, if they need a file that is stored on the checked one.
   const store = damagedPoints[0]?.remote ?? name;
   const listed = await session.operator().remotes.backups(store, { signal: session.signal });
   const ids = listed.flatMap(({ id, hasDamage }) => (hasDamage && damagedBackupIds.includes(id) ? id : []));
   if (ids.length === 0)
     return damagedBackups === 0 && mirrorOf === undefined ? texts.damagedHint : texts.repairedHint(name);
   if (mirrorOf !== undefined) return mirrorTexts.damagedHint(name, mirrorOf);
-  // The newest cannot be deleted, and the next one may replace some of the others.
+  // The newest point cannot be deleted. If it is damaged, advise a new backup first, which may also replace some of the
+  // other damaged points. Otherwise advise deleting the damaged ones.
   return ids.at(-1) === listed.at(-1)?.id ? texts.newPointHint(store, name) : texts.lossesHint(store, ids);
 }
 

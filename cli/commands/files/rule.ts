@@ -46,7 +46,10 @@ const dryRun = ["--dry-run", "only show the immediate effect"] as const;
 const force = ["-f, --force", "accept the effects without a question"] as const;
 /** Printed after a change, even a forced one: files lie only on a remote, or existing files stay unencrypted. */
 const lastingEffects = new Set<RuleEffect["type"]>(["cold-rule", "only-on-remote", "stay-plain"]);
-/** The risks that the command's own words do not name, as `--after 30d delete` does. A script must accept these. */
+/**
+ * Harmful effects that the user cannot see in the command line. Even a script must accept these, with `--force`. In
+ * contrast, `--after 30d delete` says that it deletes files, so a script needs no `--force` for that.
+ */
 const unnamedRisks = new Set<RuleEffect["type"]>(["earlier-expiry", "only-on-remote"]);
 /** The kinds that `rule remove` takes, and their fields in the HTTP API. */
 const kinds = {
@@ -211,8 +214,9 @@ async function remove(
 }
 
 /**
- * A change needs consent if it has `warnings` or an unnamed risk. A terminal is also asked about the deletions that the
- * command names.
+ * Previews the edit if necessary, gets the user's consent, and applies the edit. With `--dry-run`, only prints the
+ * preview. Consent is needed for `warnings` and for `unnamedRisks`. On a terminal, it is needed for every risky effect,
+ * even for a deletion that the command line names.
  */
 async function change(
   session: Session,

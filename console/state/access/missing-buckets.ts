@@ -10,7 +10,10 @@ import { confirm } from "../consent.ts";
 import { folderExists } from "../files/top-folders.ts";
 import { newBucketsOf, type RightRow } from "./rights-draft.ts";
 
-/** @throws {ConsentRequired} if the user declines */
+/**
+ * Asks the user whether to go on if `rows` name buckets that do not exist.
+ * @throws {ConsentRequired} if the user declines
+ */
 export async function confirmMissingBuckets(client: DepositoClient, rows: readonly RightRow[]): Promise<void> {
   const missing: string[] = [];
   for (const name of newBucketsOf(rows)) if (await isMissing(client, name)) missing.push(name);
@@ -22,7 +25,10 @@ export async function confirmMissingBuckets(client: DepositoClient, rows: readon
   throw new ConsentRequired({ slug: "consent-required", status: 409, title: "declined", detail: "" }, consequences, "");
 }
 
-/** False if the caller may not know. A top-level folder with a name such as `My files` is no bucket, but will do. */
+/**
+ * Whether the bucket is known not to exist. False if the caller may not ask. For a name that no bucket can have, such
+ * as `My files`, a top-level folder of that name counts as existing.
+ */
 async function isMissing(client: DepositoClient, name: string): Promise<boolean> {
   try {
     if (!isBucketName(name)) return !(await folderExists(client, `${name}/`));

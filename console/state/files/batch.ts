@@ -35,11 +35,14 @@ export type BatchTask =
   /** Restores deleted files to the version that was deleted. */
   | { readonly type: "restore" }
   | { readonly type: "keep"; readonly replicas: number }
-  /** `names` has the name of the copy of each selected file and folder. `trash`: for new top-level folders. */
+  /**
+   * `names` has the name of the copy of each selected file and folder. `trash` says whether new top-level folders get a
+   * trash.
+   */
   | { readonly type: "copy"; readonly names: ReadonlyMap<string, string>; readonly trash: TrashChoice }
   /**
-   * `names` has the new name of each selected file and folder. `ruled`: for an undo, whose rules move back.
-   * `trash`: for the subfolders that become top-level folders.
+   * `names` has the new name of each selected file and folder. `ruled` is set by an undo, and lists the folders whose
+   * rules move back. `trash` says whether the subfolders that become top-level folders get a trash.
    */
   | {
       readonly type: "move";
@@ -76,7 +79,7 @@ export interface BatchProgress {
   readonly locked: readonly string[];
   /** The top-level folders that were emptied, but that still exist. */
   readonly buckets: readonly string[];
-  /** The deleted buckets that returned with their files. */
+  /** The buckets that had been deleted, and were restored together with their files. */
   readonly returned: readonly ReturnedBucket[];
   readonly rules: readonly FolderRulesMove[];
   /** The error that stopped the task. */
@@ -248,18 +251,21 @@ interface BatchRun {
   readonly onPartial: (folder: string) => void;
   /** Collects what becomes of the rules of moved folders. */
   readonly rules: FolderRulesMove[];
-  /** Collects the deleted buckets that return. */
+  /** Collects the deleted buckets that are restored together with their files. */
   readonly returned: ReturnedBucket[];
 }
 
-/** The cluster moves a folder. Everything else is done file by file. */
+/**
+ * Runs the task, and yields each file's result. Folders are moved by the cluster. Everything else is done file by file.
+ */
 async function* resultsOf(
   selection: readonly (Entry | Target)[],
   task: BatchTask,
   run: BatchRun,
 ): AsyncGenerator<Result> {
   const { api, stopped, onPartial } = run;
-  // A new bucket needs its trash from the start, and an empty bucket has no marker that could be copied.
+  // Create the destination first if it or its source is a bucket. A new bucket needs its trash before files arrive, and
+  // an empty bucket has no marker (an empty file with the folder's name) that could be copied.
   if (task.type === "copy")
     for (const [from, to] of foldersOf(task.names))
       if (isTopFolder(from) || isTopFolder(to)) await createFolder(to, task.trash);
@@ -271,7 +277,8 @@ async function* resultsOf(
     const to = movedName(task.names, from);
     const start = async () => {
       const move = await api.folders.move(from, to, { overwrite: false });
-      // Only now, because a period that a folder brings along takes precedence.
+      // Turn on the trash only after the move has started: the folder may bring a trash period along, which must be
+      // kept.
       if (created.includes(to)) await turnOnTrash(api, [to], task.trash);
       return move;
     };
@@ -279,7 +286,9 @@ async function* resultsOf(
   }
 }
 
-/** Follows the move to its end even after a stop, because the cluster would finish it anyway. */
+/**
+ * Yields the results of a folder's move. Goes on even after a stop, because the cluster would finish the move anyway.
+ */
 async function* followMove([from, to]: Rename, move: FolderMove, run: BatchRun): AsyncGenerator<Result> {
   let hasRefusal = false;
   for await (const { files, end } of move.steps()) {
@@ -298,7 +307,8 @@ async function* followMove([from, to]: Rename, move: FolderMove, run: BatchRun):
     }
     if (end === undefined) continue;
     if (end.isPartial) run.onPartial(from);
-    // Such as files that were stored meanwhile, or refused in a step that the leader took.
+    // Report files that stayed behind without a refusal that we saw. They were stored during the move, or were refused
+    // in a step that the leader took.
     if (end.hasFilesLeft && !hasRefusal)
       yield {
         name: from,
@@ -388,7 +398,8 @@ async function restore(
   api: DepositoClient,
   { name, version, ifMatch }: Omit<Target, "etag"> & { readonly ifMatch: string },
 ): Promise<FileReverted> {
-  // Whoever will see the file has seen it until a moment ago.
+  // Accept the consequences without asking. This undoes a deletion, so whoever will see the file could see it until a
+  // moment ago.
   const options = { overwrite: false, confirm: () => true };
   try {
     return await api.versions.revert(name, version, options);
@@ -401,7 +412,9 @@ async function restore(
   }
 }
 
-/** A folder's marker that exists already is not worth a report. */
+/**
+ * Copies one file, without replacing any. A folder's marker that already exists at the destination counts as copied.
+ */
 async function copy(api: DepositoClient, name: string, to: string, ifMatch: string): Promise<FileRecordJson> {
   try {
     return await api.copy(name, to, { ifMatch, overwrite: false });

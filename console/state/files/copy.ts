@@ -16,7 +16,10 @@ export function canCopyTo(entries: readonly Entry[], folder: string): boolean {
   return mayAddTo(folder) && !isBatchRunning.value && !isWithin(entries, folder);
 }
 
-/** Returns the name of each entry's copy in `folder`. A copy beside its original gets the first free number. */
+/**
+ * Returns the name of each entry's copy in `folder`. A copy in its original's folder gets the first free number, from
+ * 2, added to its name.
+ */
 export async function copyNames(
   entries: readonly Entry[],
   folder: string,
@@ -30,7 +33,7 @@ export async function copyNames(
       let number = 2;
       do {
         signal.throwIfAborted();
-        // A bucket's name can have neither spaces nor brackets.
+        // A bucket gets `-2` instead of ` (2)`, because its name can have neither spaces nor brackets.
         copy = isTopFolder(name) ? `${name.slice(0, -1)}-${number++}/` : withSuffix(name, number++);
       } while (await exists(api, copy));
     }
@@ -41,11 +44,14 @@ export async function copyNames(
 
 async function exists(api: DepositoClient, name: string): Promise<boolean> {
   if (name.endsWith("/")) return await folderExists(api, name);
-  // A name sorts before all others that start with it.
+  // One record is enough, because a name sorts before all others that start with it.
   return (await api.page({ prefix: name, limit: 1 })).records[0]?.name === name;
 }
 
-/** Starts the copy, unless the user declines what it would open to others. The batch tray shows the progress. */
+/**
+ * Starts the copy. If a dry run shows that others would gain access, asks the user first. The batch tray shows the
+ * progress.
+ */
 export async function startCopy(
   entries: readonly Entry[],
   names: ReadonlyMap<string, string>,
@@ -61,8 +67,8 @@ export async function startCopy(
 }
 
 /**
- * Who would gain access to the copies of single files. A node tells that only for a move, so the dry run of one file's
- * move stands for all files from its folder.
+ * Returns who would gain access to the copies of single files. A node reports that only for a move. So this makes a dry
+ * run of moving one file from each source folder, and applies the result to all selected files from that folder.
  */
 async function consequencesOfFiles(
   api: DepositoClient,

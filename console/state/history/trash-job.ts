@@ -15,7 +15,10 @@ import { take } from "../take.ts";
 import { localTimeValue } from "./past.ts";
 import { fileCount } from "./trash.ts";
 
-/** `restore` and `purge` act on a deleted file with its history, the others on one version of a name that is in use. */
+/**
+ * `restore` and `purge` act on a deleted file with its history. `restoreCopy` and `purgeVersion` act on one earlier
+ * version of a name that is in use.
+ */
 export type TrashAction = "restore" | "purge" | "restoreCopy" | "purgeVersion";
 
 /** Why a file was left in the trash, or was not in it any more. */
@@ -29,7 +32,7 @@ export interface TrashJob {
   readonly done: number;
   readonly total: number;
   readonly skipped: readonly Skipped[];
-  /** The deleted buckets that returned with their files. */
+  /** The buckets that had been deleted, and were restored together with their files. */
   readonly returned: readonly ReturnedBucket[];
   /** The names that restored copies have got. */
   readonly copies: readonly string[];
@@ -135,7 +138,10 @@ async function applyToVersion(
   }
 }
 
-/** Copies the version to a free name beside its own, so that the file which has that name now stays as it is. */
+/**
+ * Restores the version under a free name in the same folder, made of the file's name and the version's time. The
+ * current file stays as it is.
+ */
 async function restoreCopy(api: DepositoClient, { name, version, since }: FileVersion, job: RunningJob): Promise<void> {
   const time = localTimeValue(Date.parse(since)).slice(0, 16).replace("T", " ").replace(":", ".");
   for (let number = 1; ; number++) {
@@ -153,7 +159,7 @@ async function restoreCopy(api: DepositoClient, { name, version, since }: FileVe
   }
 }
 
-/** Skips the versions that a file has taken along from this name. */
+/** Returns the name's newest version. Versions of files that were moved away from this name do not count. */
 async function newestVersion(versions: DepositoClient["versions"], name: string): Promise<FileVersion | undefined> {
   for await (const entry of versions.entries(name, { followMoves: true })) if (!("type" in entry)) return entry;
   return undefined;

@@ -10,7 +10,7 @@ export const maxTrashFiles = 100_000;
 /** A deleted file, or a folder with deleted files in it. */
 export interface TrashRow {
   readonly name: string;
-  /** Only for a replaced file, whose name can have several rows. */
+  /** Tells apart the rows of one name. Set only for a replaced file, because its name can have several rows. */
   readonly id?: string;
   readonly files: readonly FileVersion[];
   readonly size: number;

@@ -18,13 +18,13 @@ export interface ZipRun {
 
 /** What a saved archive lacks. */
 export interface ZipGaps {
-  /** Whether rights hide some names. Nobody can tell if files have those names. */
+  /** Whether the key may list only a part of a selected folder. The hidden part may or may not have files. */
   readonly isPartial: boolean;
   /** The files that were listed or selected, but could not be read. */
   readonly leftOut: readonly string[];
 }
 
-/** The progress and the failure are in `downloads`, under `zipKey`. */
+/** The current or last zip download. Its progress and its failure are in `downloads`, under `zipKey`. */
 export const zipRun = signal<ZipRun | undefined>(undefined);
 /** Set when an incomplete archive is saved. */
 export const zipGaps = signal<ZipGaps | undefined>(undefined);
@@ -35,7 +35,7 @@ effect(() => {
   zipGaps.value = undefined;
 });
 
-/** Long enough for a phone to pass a tunnel, or to change its network. */
+/** How long a failing request is retried: long enough for a phone to pass a tunnel, or to change its network. */
 const retryTimeoutMs = 2 * 60_000;
 
 type Chosen = readonly Pick<Entry, "type" | "name">[];
@@ -81,7 +81,10 @@ export async function downloadZip(entries: Chosen, folder: string): Promise<void
   if (isSaved && !isSignedOut() && (gaps.isPartial || gaps.leftOut.length > 0)) zipGaps.value = gaps;
 }
 
-/** The number and the size of the files in a folder and its subfolders. A link may list files, but not ask for totals. */
+/**
+ * Returns the number and the size of the files in a folder and its subfolders. Adds up a listing, because the guest of
+ * a link may list files, but may not ask for totals.
+ */
 export async function totalsUnder(
   api: DepositoClient,
   prefix: string,
@@ -95,7 +98,10 @@ export async function totalsUnder(
   return totals;
 }
 
-/** An entry of the list lacks the original file's time and mode, so the selected files are listed again. */
+/**
+ * Yields the record of each selected file, and of each file in the selected folders. Even the selected files are listed
+ * again, because an `Entry` lacks the original file's time and mode.
+ */
 async function* recordsOf(
   api: DepositoClient,
   entries: Chosen,
@@ -103,7 +109,7 @@ async function* recordsOf(
   { onPartial, onLeftOut }: { readonly onPartial: () => void; readonly onLeftOut: (name: string) => void },
 ): AsyncGenerator<FileRecordJson> {
   const folders = new Set(entries.filter(({ type }) => type === "folder").map(({ name }) => name));
-  // The results of a search can have a folder together with its contents.
+  // Skip the entries inside a selected folder. The results of a search can have a folder together with its contents.
   const isCovered = (name: string): boolean =>
     name !== "" && (folders.has(parentOf(name)) || isCovered(parentOf(name)));
   const outermost = entries.filter(({ name }) => !isCovered(name));
@@ -120,7 +126,7 @@ async function* recordsOf(
   }
 }
 
-/** Keeps little of a record, because a folder can have millions. */
+/** Keeps only the fields that the archive needs, because a folder can have millions of records. */
 function listedFileOf({ name, size, modifiedAt, updatedAt, sourceModifiedAt, sourceMode }: FileRecordJson): ListedFile {
   return { name, size, storedMs: Date.parse(modifiedAt ?? updatedAt), sourceModifiedAt, sourceMode };
 }

@@ -19,19 +19,28 @@ export interface ZipOptions {
   /** The folder that holds all files. The names in the archive start below it. */
   readonly base: string;
   readonly signal: AbortSignal;
-  /** Called with the number of further bytes that need no more fetching. */
+  /** Reports progress: called with the size of each chunk that was added, and of each file that was left out. */
   readonly onBytes: (bytes: number) => void;
   readonly onLeftOut: (name: string) => void;
 }
 
-/** Files up to this size travel in batches. A batch that breaks off starts again, and a larger file continues. */
+/**
+ * Files up to this size are fetched in batches. Larger ones are fetched singly, because a single download can resume
+ * after a break, while a batch starts again.
+ */
 const maxBatchedBytes = 256 * 1024;
-/** A browser's stream and its files have a cost for each chunk. */
+/**
+ * The archive's pieces are joined into chunks of this size, because each chunk costs a browser time to stream and
+ * write.
+ */
 const chunkBytes = 256 * 1024;
-/** These concern one file, and asking again would not help. */
+/** The errors for which a file is left out of the archive. Each concerns only one file, and a retry would not help. */
 const slugsOfUnreadable: readonly string[] = ["forbidden", "file-not-found", "file-lost", "customer-key-needed"];
 
-/** Leaves out the files that cannot be read. The stream fails if that is every file, and on any other error. */
+/**
+ * Returns the archive's bytes. Files that cannot be read are left out. The stream fails if no file can be read, and on
+ * any other error.
+ */
 export function zipStream(options: ZipOptions): ReadableStream<Uint8Array<ArrayBuffer>> {
   return toReadableStream(joined(piecesOf(options))) as ReadableStream<Uint8Array<ArrayBuffer>>;
 }
@@ -81,7 +90,7 @@ async function* piecesOf(options: ZipOptions): AsyncGenerator<Uint8Array> {
   yield* writer.finish();
 }
 
-/** A file can be replaced after it was listed, so `sizeBytes` is the size of `content`. */
+/** `sizeBytes` is the size of `content`. It differs from the listed size if the file was replaced after the listing. */
 type Content = { readonly sizeBytes: number; readonly content: Uint8Array | AsyncIterable<Uint8Array> };
 type Fetched = { readonly file: ListedFile } & (Content | { readonly error: unknown });
 

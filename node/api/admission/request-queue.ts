@@ -15,8 +15,8 @@ interface Waiter {
 
 export interface WaitLimits {
   /**
-   * The bytes that waiting requests may hold. Several queues may share them. Omit it only if each request already holds
-   * a slot of another queue, which then bounds this one.
+   * The bytes that waiting requests may hold. Several queues may share this pool. Omit it only if each request already
+   * holds a slot of another queue, which then bounds how many can wait here.
    */
   readonly memory?: FairSharePool;
   /** Measures `maxWaitMs`. */
@@ -28,7 +28,7 @@ export interface WaitLimits {
 export interface RequestQueueOptions {
   /** The maximum number of concurrent requests, or a shared budget from which each request takes its `size`. */
   readonly concurrency: number | FairSharePool;
-  /** Without them, requests wait for as long as their clients do. */
+  /** If omitted, a request waits until its client disconnects. */
   readonly waitLimits?: WaitLimits;
   /** A larger request counts as this size, so that it fits in the budget. */
   readonly maxSize?: number;
@@ -38,7 +38,10 @@ export interface RequestQueueOptions {
 export const largeResponseBytes = 4 << 20;
 /** Long, because the requests ahead may be a thousand uploads that share one slow line. */
 export const maxWaitMs = 600_000;
-/** A client that disconnects after a shorter wait has probably changed its mind, and not lost patience. */
+/**
+ * A client that disconnects after waiting this long is reported to `overload` as turned away. After a shorter wait, it
+ * has probably just changed its mind.
+ */
 const patienceMs = 5000;
 /** The allowance for a waiting request's socket, headers and objects. */
 export const waitingRequestBytes = 32 << 10;
@@ -99,7 +102,8 @@ export class RequestQueue {
   }
 
   #wait(owner: Owner, response: ApiResponse, size: number): Promise<void> {
-    // A request that is larger than a listing may have to wait for long transfers, and the owner's listings must not.
+    // An owner's requests that need more memory than a listing get a separate lane. They may have to wait for long
+    // transfers to end, and must not hold up the owner's listings meanwhile.
     const laneName = JSON.stringify([owner, size > largeResponseBytes]);
     const { promise, resolve, reject } = Promise.withResolvers<void>();
     const lane = this.#lanes.get(laneName) ?? new Set();
@@ -165,8 +169,8 @@ export class RequestQueue {
         // The lane goes to the back, where this loop reaches it again.
         if (this.#lanes.delete(name)) this.#lanes.set(name, lane);
       } else if (!isLong(owner) && size <= this.#slots.leftByTransfers && !this.#slots.has(owner)) {
-        // The request fits once other short ones have ended, and smaller ones behind it must not starve it. One that
-        // waits for long transfers holds back nobody, because that may take hours.
+        // Admit nobody else: this request will fit once other short ones have ended, and smaller ones behind it would
+        // starve it. A request that waits for long transfers does not stop the loop, because that wait may take hours.
         break;
       }
     }
@@ -187,11 +191,15 @@ export async function continueAsLong(response: ApiResponse): Promise<void> {
   await exchangeForLong(response);
 }
 
-/** Like `continueAsLong`, but returns undefined if there is no wait. Reserved memory is exchanged too. */
+/**
+ * Like `continueAsLong`, but returns undefined if the request need not wait. Memory that the request has already
+ * reserved is released too, and reserved again as a long transfer's.
+ */
 export function exchangeForLong(response: ApiResponse): Promise<void> | undefined {
   const { slots = [], access } = response.locals;
   const owner = slots[0]?.owner;
-  // An operator's request keeps the slot of its address.
+  // Only a client's short request has a slot to exchange. An operator's request keeps its slot, whose owner is a
+  // string: the operator's address.
   if (owner === undefined || typeof owner === "string" || isLong(owner)) return undefined;
   const held = [...slots];
   releaseSlots(response);
@@ -208,7 +216,8 @@ export function exchangeForLong(response: ApiResponse): Promise<void> | undefine
 /** Whether the request's body makes it a long transfer. */
 export function hasLongBody({ headers }: Pick<IncomingMessage, "headers">): boolean {
   if (headers["transfer-encoding"] === undefined) return Number(headers["content-length"] ?? 0) > maxShortBytes;
-  // AWS SDKs send even small files in chunks, to append a checksum.
+  // A chunked body counts as long, unless this header declares a small size. AWS SDKs send even small files in chunks,
+  // to append a checksum.
   return !(Number(headers["x-amz-decoded-content-length"]) <= maxShortBytes);
 }
 

@@ -8,7 +8,10 @@ import type { OutgoingHttpHeader } from "node:http";
 /** Only the reader's own cache may store the response, and it must ask again before each use. */
 export const privateCaching = "private, no-cache";
 
-/** Overrules what the file's own `Cache-Control` allows shared caches. Takes and returns alternating names and values. */
+/**
+ * Returns the headers with a `Cache-Control` that forbids shared caches, even if the file's own header allows them.
+ * Both lists have alternating names and values.
+ */
 export function withPrivateCaching(headers: readonly (OutgoingHttpHeader | undefined)[]): OutgoingHttpHeader[] {
   let caching = privateCaching;
   const others = headers.flatMap((value, at) => {

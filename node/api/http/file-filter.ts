@@ -10,8 +10,9 @@ import type { HealthView } from "../../service/file-health/types.ts";
 import type { FileFilter } from "../../service/read/list-types.ts";
 
 /**
- * Returns undefined if there is no condition. The filter tests only what a listing shows to everyone who may list the
- * file, so it reveals nothing else. It keeps its view of the nodes, so use it for one page only.
+ * Returns a test of whether a file meets all conditions, or undefined if there is no condition. The test uses only what
+ * a listing shows to everyone who may list the file, so it reveals nothing else. It caches the nodes' health, so use it
+ * for one page only.
  */
 export function fileFilterOf(conditions: ListQuery, healthView: () => HealthView): FileFilter | undefined {
   const { prefix, name, minSize, maxSize, changedSince, changedBefore, replicas } = conditions;
@@ -41,7 +42,8 @@ function healthFilter({ state, presentReplicas, lacksReplicas }: ListQuery, view
       (lacksReplicas ?? isLacking) === isLacking
     );
   };
-  // Few placements occur, and decoding the holders of each file would take most of the scan's time.
+  // Cache the result by placement. Few different placements occur, and decoding the holders of each file would take
+  // most of the scan's time.
   const byPlacement = new Map<string, boolean>();
   return (file) => byPlacement.getOrInsertComputed(asListed(file).placementKey, () => isMet(file));
 }

@@ -336,7 +336,8 @@ function limitCaching({ request, response }: Exchange, bucket: string, isPublic:
   varyBy(response, "Authorization");
   if (isPublic || request.headers.authorization !== undefined) return;
   if (bucket === allFilesBucket) response.locals.isShareLink = true;
-  // For another presigned URL, the object's header or `response-cache-control` replaces this one, as at Amazon.
+  // Any other presigned URL is private only by default. The object's own header or `response-cache-control` replaces
+  // this one, as at Amazon.
   else response.setHeader("Cache-Control", privateCaching);
 }
 

@@ -17,8 +17,9 @@ import type { ApiResponse } from "../exchange.ts";
 /** A connection that has sent no request for this long after it was opened counts as idle. */
 const firstRequestMs = 5000;
 /**
- * Large, because all clients may come through one proxy. But not all, because a stranger can keep a connection busy
- * without a request slot, by never reading a response.
+ * The fraction of the connections that one address may have. It is large, because all clients may come through one
+ * proxy. It is below 1, because a stranger can keep a connection busy without a request slot, by never reading a
+ * response.
  */
 const addressFraction = 9 / 10;
 
@@ -125,7 +126,8 @@ export class ConnectionLimit {
 function lossOf({ latest, sinceMs }: Connection, nowMs: number): number {
   if (latest === undefined) return nowMs - sinceMs >= firstRequestMs ? losses.nothing : losses.turn;
   if (latest.writableFinished) return losses.nothing;
-  // A pipelined request has no socket while an earlier one is served.
+  // A pipelined response has no socket while an earlier request is served. Closing the connection would lose that
+  // earlier work, even though the latest request only waits.
   return latest.locals.isWaiting === true && latest.socket !== null ? losses.turn : losses.work;
 }
 

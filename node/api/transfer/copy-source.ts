@@ -16,8 +16,9 @@ export const clearedAttributes: FileAttributes = {
 };
 
 /**
- * The attributes that a copy inherits from its source: all except its lock, its ACL, its upload and `isScratch`. A
- * destination with the same bytes keeps its version, and that flag would make it skip the trash.
+ * The attributes that a copy inherits from its source: all except its lock, its ACL, its upload id and `isScratch`.
+ * That flag marks a WebDAV program's temporary file, which skips the trash. A destination that already has the same
+ * bytes keeps its version, and must not get the flag.
  */
 export function copiedAttributes({ attributes }: Pick<FileRecord, "attributes">): FileAttributes {
   const { isScratch: _, ...others } = attributes ?? {};
@@ -58,7 +59,10 @@ export async function* readSource(
   }
 }
 
-/** One signal for each response, because a batch reads hundreds of files at once. */
+/**
+ * The signal that aborts when a response's client disconnects. All reads for one response share it, because a batch
+ * reads hundreds of files at once.
+ */
 const disconnects = new WeakMap<ApiResponse, AbortSignal>();
 
 function disconnectOf(response: ApiResponse): AbortSignal {

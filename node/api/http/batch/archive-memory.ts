@@ -1,6 +1,7 @@
 /**
- * Reserves the memory of an archive download, which its client may hold for hours. The first downloads of a share read
- * far ahead, which makes small files fast. Later ones get by with little, so that many of them fit.
+ * Reserves the memory of an archive download, which its client may hold for hours. While the caller's share of the
+ * memory has room, a download reads many files ahead, which makes small files fast. Further downloads read only a few
+ * ahead, so that many of them fit.
  */
 
 import { asLong } from "../../../base/flow/fair-share-pool.ts";
@@ -17,7 +18,8 @@ const minReadAhead = 2;
 const readsFarAhead = new WeakSet<ApiResponse>();
 
 /**
- * Admits the request as a long transfer. `maxBodyBytes` limits its list of names, if it has one.
+ * Admits the request as a long transfer, and reserves its memory. `maxBodyBytes` is the limit of the request's body, if
+ * that has a list of names.
  * @throws {DepositoError} as `continueAsLong`
  */
 export async function reserveArchiveMemory(
@@ -28,14 +30,15 @@ export async function reserveArchiveMemory(
 ): Promise<void> {
   await continueAsLong(response);
   const share = asLong(grant.share);
-  // A program fetches a few batches at once and wants speed. A link may have a crowd of guests, who all want to start.
+  // A link's guest reads far ahead only if there is twice the room, because a link may have a crowd of guests who all
+  // want to start. A program fetches only a few batches at once, and wants speed.
   const wantedRoomBytes = (grant.isGuest ? 2 : 1) * memoryBudgets().maxReservationBytes;
   if (largeRequests.hasRoom(share, wantedRoomBytes)) readsFarAhead.add(response);
   const bodyBytes = Math.min(maxBodyBytes, Number(headers["content-length"] ?? maxBodyBytes));
   await largeRequests.acquire(share, response, readAheadOf({ response }) * readAheadBytes + 2 * bodyBytes);
 }
 
-/** How many files fit into the download's reservation. */
+/** How many files the download may read ahead, as `reserveArchiveMemory` has decided. */
 export function readAheadOf({ response }: Pick<Exchange, "response">): number {
   return readsFarAhead.has(response) ? maxReadAhead : minReadAhead;
 }

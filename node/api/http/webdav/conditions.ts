@@ -9,23 +9,24 @@ import { parsePreconditions, shownFileTag } from "../../headers/entity-tags.ts";
 import { type Condition, type ConditionList, parseIf } from "./if-header.ts";
 import { type DavCall, pathOfUrl, type Resource, resolve } from "./resources.ts";
 
-/** Older versions of Office know no other scheme. */
+/** The URL scheme of lock tokens. Older versions of Office know no other. */
 const tokenScheme = "opaquelocktoken:";
-/** Each goes into the log with every file that the request changes. */
+/** The most lock tokens in one request. Each token goes into the Raft log with every file that the request changes. */
 const maxTokens = 32;
 
 export function tokenUrl(token: string): string {
   return tokenScheme + token;
 }
 
-/** Undefined if the URL cannot be a token of this server. */
+/** Returns the lock token in a URL, or undefined if the URL cannot be a token of this server. */
 export function tokenOfUrl(url: string): string | undefined {
   return url.startsWith(tokenScheme) ? parseLockToken(url.slice(tokenScheme.length)) : undefined;
 }
 
 /**
- * Checks `If`, `If-Match`, `If-None-Match` and `If-Unmodified-Since`. A condition on the target's content is also left in
- * the request's `If-Match` or `If-None-Match`, so that the log checks it again when it changes that file.
+ * Checks `If`, `If-Match`, `If-None-Match` and `If-Unmodified-Since`. A condition on the target's content is also
+ * written into the request's `If-Match` or `If-None-Match`, so that the condition is checked again when the change is
+ * applied.
  * @throws {DepositoError} `invalid-header`, `precondition-failed`, `node-mismatch`
  */
 export async function checkConditions(call: DavCall, target: Resource, destination?: Resource): Promise<void> {
@@ -68,7 +69,10 @@ async function checkHttpConditions(call: DavCall, target: Resource): Promise<voi
     throw new DepositoError("precondition-failed", "If-None-Match does not hold: this name is in use");
 }
 
-/** A list without a URL is about the request's target. Programs also put the token of a destination there. */
+/**
+ * Whether all conditions of at least one list hold. `own` is the request's target, and then its destination if it has
+ * one. A list without a URL is about the target, but may also name the destination's lock token, as programs do.
+ */
 async function holdsAny(call: DavCall, lists: readonly ConditionList[], own: readonly Resource[]): Promise<boolean> {
   // A header can have thousands of lists about one URL, which is looked up only once.
   for (const [url, group] of Map.groupBy(lists, (list) => list.url)) {
@@ -87,7 +91,10 @@ function tagOf({ options }: DavCall, resource: Resource): string | undefined {
   return resource.kind === "file" ? shownFileTag(options.service.clusterKeys, resource.record) : undefined;
 }
 
-/** `Depth`, which is infinite if it is absent. @throws {DepositoError} `invalid-header` */
+/**
+ * Returns the `Depth` header, which defaults to `infinity`.
+ * @throws {DepositoError} `invalid-header` if the depth is not among `allowed`
+ */
 export function depthOf<Depth extends string>({ exchange }: DavCall, allowed: readonly Depth[]): Depth {
   const given = String(exchange.request.headers.depth ?? "infinity").toLowerCase();
   const depth = allowed.find((each) => each === given);

@@ -1,6 +1,6 @@
 /**
- * `COPY` and `MOVE`. RFC 4918 deletes the destination first. Here a file goes only when its successor is there, so a
- * request that fails or is repeated loses nothing.
+ * WebDAV's `COPY` and `MOVE`. RFC 4918 deletes the destination first. Here an existing file is removed only when its
+ * replacement is stored, so a request that fails or is repeated loses nothing.
  */
 
 import { DepositoError, hasCode } from "../../../base/errors.ts";
@@ -86,7 +86,7 @@ async function moveFile(call: DavCall, transfer: Transfer): Promise<void> {
   service.davLocks.require(grant, from, true);
   const consent = consentOf(exchange.request);
   const consequences = await service.moves.openings(grant, [{ from, to }]);
-  // Nobody learns the consequences of a move that would be refused.
+  // The dry run throws if the move would be refused, so that the caller does not learn the consequences of such a move.
   if (!covers(consent, consequences)) await service.planEdit(request);
   requireConsent(consent, consequences);
   await service.edit(request);
@@ -95,10 +95,12 @@ async function moveFile(call: DavCall, transfer: Transfer): Promise<void> {
 async function moveWholeFolder(call: DavCall, transfer: Transfer): Promise<void> {
   const { options, exchange, grant } = call;
   const { from, to } = transfer;
-  // `Overwrite` is the consent to replace files.
+  // `mayReplace: false` keeps replaced files out of the consequences, because `Overwrite` already is the consent to
+  // those.
   const request = { from, to, mayReplace: false, isAborted: () => exchange.response.destroyed };
   requireConsent(consentOf(exchange.request), await options.service.moves.consequences(grant, request));
-  // Its files would lose their trash or their encryption, and a file manager shows no warning.
+  // Refuse the move if the folder's rules would stay behind. The files would lose their trash or their encryption, and
+  // a file manager shows no warning.
   if ((await options.service.rules.move(grant, { ...request, isDryRun: true })).outcome === "stayed")
     throw new DepositoError(
       "forbidden",
@@ -123,7 +125,8 @@ async function checkedTransfer(call: DavCall, method: "copy" | "move"): Promise<
   if (isFolder) requireThroughout(call, to, ["add"]);
   else requireDeposit(grant, to);
   const isDeep = isFolder && depthOf(call, method === "copy" ? ["0", "infinity"] : ["infinity"]) === "infinity";
-  // A proxy or a program repeats a move that it has lost touch with. What has arrived so far is nothing to replace.
+  // A proxy or a program may repeat a move whose response it has lost. The destination then counts as missing, because
+  // the files there come from the same move.
   const isRepeated = method === "move" && isFolder && options.service.moves.isUnderWay(grant, { from, to });
   const existing = isRepeated ? ({ ...destination, kind: "missing" } as const) : destination;
   const mayReplace = mayReplaceOf(call, existing) && (!isFolder || existing.kind === "folder");
@@ -157,7 +160,11 @@ function destinationOf({ exchange }: DavCall): string {
   return path;
 }
 
-/** RFC 4918 §10.6 takes a missing `Overwrite` for `T`. That holds for a file, but a whole folder goes only on request. */
+/**
+ * Whether the `Overwrite` header allows replacing the destination. RFC 4918 §10.6 takes a missing header for `T`. Here
+ * that holds for a file, but a whole folder is replaced only with an explicit `T`.
+ * @throws {DepositoError} `invalid-header`; `precondition-failed` if the destination exists and may not be replaced
+ */
 function mayReplaceOf({ exchange }: DavCall, { kind }: Resource): boolean {
   const overwrite = String(exchange.request.headers.overwrite ?? (kind === "folder" ? "F" : "T")).toUpperCase();
   if (overwrite !== "T" && overwrite !== "F") throw new DepositoError("invalid-header", "Overwrite must be T or F");

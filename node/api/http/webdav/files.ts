@@ -79,7 +79,10 @@ export async function put(call: OptimisticCall): Promise<void> {
   );
 }
 
-/** Finder sends a file in chunks, and its size in this header. Some proxies drop such a body, which must not empty the file. */
+/**
+ * Returns the size that Finder declares in a header, because it sends a file in chunks. Some proxies drop a chunked
+ * body, and without a size to check, such a request would empty the file.
+ */
 function expectedLength({ exchange }: DavCall): number | undefined {
   const header = exchange.request.headers["x-expected-entity-length"];
   if (header === undefined) return undefined;
@@ -104,7 +107,7 @@ export async function remove(call: OptimisticCall): Promise<void> {
 
 /**
  * Tidies up after a file or folder was deleted or moved away: keeps its parent folder from vanishing if that is now
- * empty, and releases the WebDAV locks on the name and below it.
+ * empty, and releases the request's own WebDAV locks on the name and below it.
  */
 export async function leaveName(call: DavCall, name: string): Promise<void> {
   await keepFolder(call, parentOf(name));

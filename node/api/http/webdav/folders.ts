@@ -1,6 +1,7 @@
 /**
  * Creates, deletes, copies and moves folders for WebDAV. A folder is a prefix of names, and an empty one is kept by its
- * *marker*: an empty file with the folder's own name. A top folder is a bucket.
+ * *marker*: an empty file with the folder's own name. *The top folder* is `/dav/` itself, and each folder directly in
+ * it is a bucket.
  */
 
 import { defaultTrashDays, isBucketName } from "../../../../client/base/bucket-names.ts";
@@ -26,7 +27,10 @@ function contextOf({ exchange, grant }: DavCall): BatchContext {
   return { ...connectionStateOf(exchange.response), grant };
 }
 
-/** @throws {DepositoError} `precondition-failed` if the name is in use; as any deposit */
+/**
+ * Creates an empty file, such as a folder's marker.
+ * @throws {DepositoError} `precondition-failed` if the name is in use; as any deposit
+ */
 export async function depositEmpty(call: DavCall, name: FileName): Promise<FileRecord> {
   const file = { name, bytes: new Uint8Array(), metadata: {}, preconditions: ifAbsent };
   const [result] = await call.options.service.depositBatch(contextOf(call), [file]);
@@ -35,7 +39,10 @@ export async function depositEmpty(call: DavCall, name: FileName): Promise<FileR
   return result.value.record;
 }
 
-/** A new bucket gets a trash as in the console, because no file manager keeps what it deletes on a server. */
+/**
+ * Creates a folder's marker, or a bucket if the folder lies in the top folder. A new bucket gets a trash as in the
+ * console, because no file manager keeps what it deletes on a server.
+ */
 export async function makeFolder(call: DavCall, folder: FileName): Promise<void> {
   const { grant, options } = call;
   if (parentOf(folder) !== "") return void (await depositEmpty(call, folder));
@@ -48,8 +55,9 @@ export async function makeFolder(call: DavCall, folder: FileName): Promise<void>
 }
 
 /**
- * A folder that another protocol has filled has no marker, and would vanish with its last file. The request has already
- * done what it was asked, so it succeeds even if the key may not add a marker.
+ * Adds a marker to a folder that has just lost its last file. A folder that another protocol has filled has no marker,
+ * and would vanish. A refusal is ignored, as when the key may not add files, because the request has already done what
+ * it was asked.
  */
 export async function keepFolder(call: DavCall, folder: string): Promise<void> {
   if (await call.options.service.hasFolder(call.grant, folder)) return;
@@ -69,7 +77,11 @@ export function requireThroughout(
     if (!grant.may(right, folder, details)) throw refusalOf(grant, right, folder, undefined, details);
 }
 
-/** @throws {DepositoError} `forbidden`, `locked`, `bucket-not-empty` */
+/**
+ * Checks that the folder may be deleted or moved away: the key has the rights, and no WebDAV lock forbids it. A bucket
+ * must also have no settings and no unfinished uploads.
+ * @throws {DepositoError} `forbidden`, `locked`, `bucket-not-empty`
+ */
 export async function requireRemovable(call: DavCall, folder: FileName): Promise<void> {
   const { grant, options } = call;
   requireThroughout(call, folder, ["list", "delete"]);
@@ -77,7 +89,8 @@ export async function requireRemovable(call: DavCall, folder: FileName): Promise
   if (parentOf(folder) !== "") return;
   const details = { action: "s3:DeleteBucket" } as const;
   if (!grant.may("bucket", folder, details)) throw refusalOf(grant, "bucket", folder, undefined, details);
-  // A file manager asks its user about the files, and shows nothing of what else would go.
+  // Refuse a bucket that has settings. A file manager asks its user about the files, but does not show that the
+  // settings would be lost too.
   const { settings = {}, policy, publication, rules } = options.service.buckets.row(grant, folder) ?? {};
   if (
     Object.keys(settings).length > 0 ||
@@ -91,10 +104,14 @@ export async function requireRemovable(call: DavCall, folder: FileName): Promise
   await refuseUnfinishedUploads(options.service, grant.ofClient(), folder);
 }
 
-/** Call `requireRemovable` first. */
+/**
+ * Deletes the folder's files, links and publications, and the bucket if the folder is one. Call `requireRemovable`
+ * first.
+ */
 export async function removeFolder(call: DavCall, folder: FileName): Promise<void> {
   await changeEach(call, folder, "deleted", (name) => {
-    // No listing shows such a file, and programs delete a folder that looks empty without asking.
+    // Refuse a name with `//`. No WebDAV listing shows such a file, and programs delete a folder that looks empty
+    // without asking.
     if (name.includes("//"))
       throw new DepositoError(
         "forbidden",
@@ -106,7 +123,10 @@ export async function removeFolder(call: DavCall, folder: FileName): Promise<voi
   await removeBucket(call, folder);
 }
 
-/** Links and publications belong to the name, so they would show the next folder that gets it. */
+/**
+ * Ends the links to a deleted folder, and its publication. Both belong to the name, so they would otherwise show the
+ * next folder that gets this name.
+ */
 export async function endSharing({ grant, options: { service } }: DavCall, deletedFolder: FileName): Promise<void> {
   await service.folderLinks.endWithFolder(grant, deletedFolder);
   await service.publications.endWithFolder(grant, deletedFolder);
@@ -120,8 +140,9 @@ async function removeBucket({ grant, options: { service } }: DavCall, folder: Fi
 }
 
 /**
- * Refuses to replace a folder that has a file which `source` lacks. An earlier attempt of the same move may have put it
- * there, and then it is the only copy.
+ * Refuses to replace `folder` if it has a file without a *successor*: a file with the same path in `source`. An earlier
+ * attempt of the same move may have put that file there, and then it is the only copy. Without a `source`, the folder
+ * must be empty.
  * @throws {DepositoError} `precondition-failed`
  */
 export async function requireSuccessors(call: DavCall, folder: FileName, source: FileName | undefined): Promise<void> {
@@ -142,7 +163,7 @@ export async function requireSuccessors(call: DavCall, folder: FileName, source:
 export interface FolderTransfer {
   readonly from: FileName;
   readonly to: FileName;
-  /** Otherwise a copy only creates the folder. */
+  /** Whether the folder's contents are included. If false, a copy only creates the folder. */
   readonly isDeep: boolean;
   readonly mayReplace: boolean;
 }
@@ -160,12 +181,12 @@ export async function copyFolder(call: DavCall, { from, to, isDeep, mayReplace }
   if (!(await options.service.hasFolder(grant, to))) await makeFolder(call, to);
 }
 
-/** Has the cluster move the folder, and waits for the end. The move goes on if this request does not. */
+/** Has the cluster move the folder, and waits for the end. The move goes on even if the client disconnects. */
 export async function moveFolder(call: DavCall, { from, to, mayReplace }: FolderTransfer): Promise<void> {
   const { options, grant } = call;
   const { moves } = options.service;
   const context = contextOf(call);
-  // The caller has checked the consequences.
+  // `"all"` consents to every consequence, because the caller has already checked them.
   await moves.start(grant, { from, to, mayReplace, isAborted: () => call.exchange.response.destroyed }, "all");
   const refusals: DepositoError[] = [];
   for (let isDone = false; !isDone;) {
@@ -192,7 +213,7 @@ async function changeEach(
   const context = contextOf(call);
   for await (const names of namesIn(call, prefix)) {
     const results = await service.changeBatch(context, names.map(changeOf));
-    // Another request has deleted such a file meanwhile.
+    // `file-not-found` is no failure: another request has deleted that file since it was listed.
     const refusals = results.flatMap((each) =>
       "refusal" in each && each.refusal.code !== "file-not-found" ? each.refusal : [],
     );
@@ -200,7 +221,7 @@ async function changeEach(
   }
 }
 
-/** The files at any depth, in pages. */
+/** Yields the names of the files under `prefix`, at any depth, in pages. */
 async function* namesIn(call: DavCall, prefix: FileName): AsyncGenerator<readonly FileName[], void> {
   const request = { ...contextOf(call), prefix, delimiter: undefined, limit: filesPerBatch };
   let after: string | undefined;
@@ -212,7 +233,10 @@ async function* namesIn(call: DavCall, prefix: FileName): AsyncGenerator<readonl
   } while (after !== undefined);
 }
 
-/** Not the 207 of RFC 4918, which programs take for success. After a copy, they would delete the source. */
+/**
+ * Fails the whole request with the first refusal, if there is one. RFC 4918 prescribes a 207 response instead, but
+ * programs take that for success: after a partial copy, they would delete the source.
+ */
 function throwIfAny([first]: readonly DepositoError[], done: string): void {
   if (first !== undefined)
     throw new DepositoError(first.code, `not all files were ${done}: ${first.message}`, { cause: first });

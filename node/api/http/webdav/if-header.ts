@@ -14,7 +14,8 @@ export interface ConditionList {
 const word = /\s*(?:(?<mark>[()]|not)|<(?<url>[^<>]*)>|\[\s*(?:W\/)?(?<etag>"[^"]*")\s*\])\s*/giy;
 
 /**
- * Example: `</dav/a> (<token> ["etag"]) (Not <DAV:no-lock>)` has two lists, both about `/dav/a`.
+ * Returns the header's lists of conditions. For example, `</dav/a> (<token> ["etag"]) (Not <DAV:no-lock>)` has two
+ * lists, both about `/dav/a`.
  * @throws {DepositoError} `invalid-header`
  */
 export function parseIf(text: string): readonly ConditionList[] {

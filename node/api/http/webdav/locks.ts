@@ -24,14 +24,14 @@ export function activeLocks(locks: readonly RootedLock[], nowMs: number): string
   return locks.map(xmlOf).join("");
 }
 
-/** With a body it takes a lock, and without one it renews a lock. */
+/** Handles `LOCK`. A request with a body takes a new lock, and one without a body renews a lock. */
 export async function lock(call: DavCall): Promise<void> {
   const { options, exchange, grant } = call;
   const { davLocks } = options.service;
   const body = await readXml(call, "lockinfo");
   const target = await resolve(call, pathOf(exchange));
   await checkConditions(call, target);
-  // Programs list the periods that they would accept, such as `Infinite, Second-4100000000`.
+  // Programs list the periods that they would accept, such as `Infinite, Second-4100000000`. Only the first is read.
   const seconds = /^\s*Second-([1-9]\d*)/i.exec(String(exchange.request.headers.timeout))?.[1];
   const forMs = 1000 * Number(seconds ?? Number.POSITIVE_INFINITY);
   const held = await (body === undefined
@@ -56,7 +56,10 @@ function lockRequestOf(call: DavCall, body: XmlElement): Omit<LockRequest, "forM
   return { isExclusive, owner, isDeep: depthOf(call, ["0", "infinity"]) === "infinity" };
 }
 
-/** Locking a free name creates an empty file (RFC 4918 §7.3). The lock comes first, so that its loser creates nothing. */
+/**
+ * Takes a lock. Locking a free name also creates an empty file (RFC 4918 §7.3). The lock is taken first, so that a
+ * request which does not get it creates nothing.
+ */
 async function take(call: DavCall, { kind, name }: Resource, request: LockRequest): Promise<RootedLock> {
   const { options, grant } = call;
   const { davLocks } = options.service;

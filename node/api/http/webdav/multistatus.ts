@@ -1,4 +1,7 @@
-/** Writes the properties of files and folders as a `multistatus` document. A listing's fields are copied undecoded. */
+/**
+ * Writes the properties of files and folders as a `multistatus` document, WebDAV's XML response. For speed, a listed
+ * file's fields are copied from the catalog's bytes without decoding them.
+ */
 
 import type { ByteSlice } from "../../../catalog/codec/row-cursor.ts";
 import { modifiedAtOf } from "../../../catalog/model/record-updates.ts";
@@ -12,26 +15,32 @@ import { createEscaping, DocumentWriter } from "../../document-writer.ts";
 import { activeLocks, supportedLocks } from "./locks.ts";
 import { nameElement, propstat, startOfDocument } from "./xml.ts";
 
-/** What a `PROPFIND` asks for. The keys are those of `XmlElement`. */
+/** What a `PROPFIND` asks for. `keys` names properties in the form of `XmlElement.key`, such as `{DAV:}getetag`. */
 export interface PropertyQuery {
   readonly keys: readonly string[];
-  /** Also every property that the resource has, apart from its space. */
+  /** Whether every property of the resource is wanted besides `keys`. The two quota properties must still be named. */
   readonly wantsAll: boolean;
   readonly onlyNames: boolean;
 }
 
 export interface Entry {
-  /** The path, or its start if `rest` follows. Already encoded. */
+  /**
+   * The entry's URL path, already encoded. If `rest` is set, this is only the start, and `rest` is encoded and
+   * appended.
+   */
   readonly href: Buffer;
   readonly rest?: ByteSlice | undefined;
   /** Undefined for a folder. */
   readonly file?: ListedFile | undefined;
-  /** The file, or the folder's marker, if the caller may read what others have stored with it. */
+  /**
+   * The source of stored properties and attributes: the file, or the folder's marker. Undefined if the caller may not
+   * read it.
+   */
   readonly readable: ListedFile | undefined;
-  /** For a folder without a marker. */
+  /** The time to show for a folder that has no readable marker. */
   readonly folderAt?: number | undefined;
   readonly locks: readonly RootedLock[];
-  /** Only the folder that a request names has it. */
+  /** The used and free space, for the quota properties. Set only for the folder that the request names. */
   readonly space?: SpaceLeft | undefined;
 }
 
@@ -91,11 +100,14 @@ function lastModifiedOf({ readable, file = readable, folderAt = 0 }: Entry): num
   return file === undefined ? folderAt : modifiedAtOf(file);
 }
 
-/** How one kind of entry answers the query. Each step's `before` also closes the element of the previous step. */
+/**
+ * The prepared XML with which one kind of entry answers the query. Each step writes one computed property, and its
+ * `before` also closes the element of the previous step. `after` closes the last one.
+ */
 interface Plan {
   readonly steps: readonly { readonly before: Buffer; readonly write: LiveProperty["write"] }[];
   readonly after: string;
-  /** The keys that only a stored property can answer. */
+  /** The requested keys that no step answers. Only a property that a program has stored can answer them. */
   readonly others: readonly string[];
   /** The rest of the response if the entry has no stored property. */
   readonly usualEnd: Buffer;

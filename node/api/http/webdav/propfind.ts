@@ -19,9 +19,14 @@ import { type DavCall, hrefOf, pathOf, requireExisting, resolve } from "./resour
 import { childOf, childrenOf, ownHref, readXml, startOfDocument, xmlHeaders } from "./xml.ts";
 
 const pageSize = 1000;
-/** A page of ordinary names fits in one chunk, and is then sent with its length. */
+/**
+ * A listing is sent in chunks of about this size. A page of ordinary names fits in one, and is then sent with its
+ * length.
+ */
 const chunkBytes = 1 << 20;
-/** With longer names of properties, even one page is a long transfer. */
+/**
+ * If the requested property names are together longer than this, even a listing of one page counts as a long transfer.
+ */
 const maxShortQueryLength = 2048;
 
 export async function propfind(call: DavCall): Promise<void> {
@@ -60,14 +65,20 @@ async function readQuery(call: DavCall): Promise<PropertyQuery> {
   return { keys: childrenOf(named).map(({ key }) => key), wantsAll, onlyNames };
 }
 
-/** RFC 4918 §9.1 prescribes this document, by which programs know to list folder by folder. */
+/**
+ * Refuses to list a whole tree. RFC 4918 §9.1 prescribes this document, by which programs know to list folder by
+ * folder.
+ */
 function refuseInfiniteDepth({ exchange }: DavCall): void {
   exchange.response.locals.failure = { code: "forbidden", message: "PROPFIND needs Depth: 0 or Depth: 1" };
   const body = `${startOfDocument("error")}<D:propfind-finite-depth/></D:error>\n`;
   send(exchange, { status: 403, headers: xmlHeaders, body });
 }
 
-/** A folder has no time of its own. It shows that of its marker or its bucket, or else the client's. */
+/**
+ * Returns a folder's marker and fallback time. A folder has no time of its own, so it shows the time of its marker, or
+ * else the creation time of its bucket or of the client.
+ */
 function folderFields({ options: { service }, grant }: DavCall, name: string): Pick<Entry, "readable" | "folderAt"> {
   const marker = name === "" ? undefined : service.findFile(grant, name as FileName);
   return {
@@ -84,7 +95,7 @@ async function sendListing(call: DavCall, query: PropertyQuery, folder: string, 
   let first: ListPage | undefined = await readPage(undefined);
   const isLong = first.next !== undefined || query.keys.join("").length > maxShortQueryLength;
   const wait = isLong ? exchangeForLong(exchange.response) : undefined;
-  // A request that waits has no memory reserved.
+  // A waiting request has no memory reserved, so drop the first page and read it again after the wait.
   if (wait !== undefined) first = undefined;
   await wait;
   const locksOf = await service.davLocks.overEntries(grant, folder);
@@ -109,8 +120,8 @@ async function sendListing(call: DavCall, query: PropertyQuery, folder: string, 
 type PageReader = (after: string | undefined) => Promise<ListPage>;
 
 /**
- * Lists as S3 does with the delimiter `/`, and so by the same policies. Programs delete their copies of the names that a
- * listing lacks, so it is whole or refused.
+ * Returns a reader of the folder's pages. It lists as S3 does with the delimiter `/`, so the same policies apply. A
+ * listing that would omit names is refused, because programs delete their copies of the names that a listing lacks.
  */
 function folderReader({ options: { service }, exchange, grant }: DavCall, prefix: string): PageReader {
   const listing = { prefix: prefix.slice(bucketOf(prefix).length), delimiter: "/", "max-keys": String(pageSize) };
@@ -127,7 +138,10 @@ function folderReader({ options: { service }, exchange, grant }: DavCall, prefix
   return (after) => service.list({ grant, prefix, delimiter: "/", after: after ?? prefix, limit: pageSize, isAborted });
 }
 
-/** Like S3's list of buckets, the top folder may leave out whole buckets. */
+/**
+ * Returns a reader of the top folder, for a key that may not list everything. Like S3's list of buckets, this listing
+ * may leave out whole buckets.
+ */
 function bucketReader({ options: { service }, exchange, grant }: DavCall): PageReader {
   setPartialHeader(exchange.response, grant, "");
   const unseen = new Set(grant.folders.map(bucketOf).filter((bucket) => bucket !== ""));
@@ -149,9 +163,9 @@ async function entriesOf(call: DavCall, page: ListPage, { folder, href, locksOf 
   const { grant } = call;
   const skippedBytes = Buffer.byteLength(folder);
   const entries: Entry[] = [];
-  // Each subfolder's marker is a read of its own, which may have to wait for the disk.
+  // The loop is paced, because each subfolder's marker needs a separate read, which may have to wait for the disk.
   const pacer = grant.pacer ?? new Pacer(call.options.clock);
-  // S3 allows a folder without a name, as in `a//b`. Its URL would be that of `a/`.
+  // Skip a folder without a name, which S3 allows, as in `a//b`. Its URL would be the same as that of `a/`.
   for (const name of page.prefixes.filter((each) => each !== `${folder}/`)) {
     await pacer.next();
     const bytes = Buffer.from(name);

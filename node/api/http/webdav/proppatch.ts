@@ -26,7 +26,7 @@ import {
   xmlHeaders,
 } from "./xml.ts";
 
-/** How Explorer passes on the time of the file that it has copied. */
+/** The property in which Windows Explorer sends the modification time of a file that it has copied. */
 const windowsTime = "{urn:schemas-microsoft-com:}Win32LastModifiedTime";
 
 interface Change {
@@ -62,11 +62,12 @@ function changesOf(body: XmlElement | undefined): readonly Change[] {
   return changes;
 }
 
-/** Returns the status of each property. */
+/** Applies the changes, and returns the one HTTP status that the response gives for all the properties. */
 async function store(call: DavCall, { name }: Resource, changes: readonly Change[]): Promise<string> {
   const { options, exchange, grant } = call;
   const found = options.service.findFile(grant, name);
-  // Explorer sets properties after every upload, so an error would fail each one in a bucket with a default retention.
+  // Under Object Lock, refuse only the properties, not the request. Explorer sets properties after every upload, so an
+  // error would fail each upload to a bucket with a default retention.
   if (found !== undefined && isLocked(found, options.clock.wallMs())) return "403 Forbidden";
   const attributes = attributesAfter(changes, found?.attributes, options.clock.wallMs());
   if (
@@ -81,7 +82,8 @@ async function store(call: DavCall, { name }: Resource, changes: readonly Change
     grant,
     name,
     metadata: { attributes },
-    // Otherwise this would undo a concurrent change of another property.
+    // Edit only the version that was read, because this edit could otherwise undo a concurrent change of another
+    // property.
     preconditions: { ifMatch: { type: "tags", tags: [recordTag(version)] }, ifNoneMatch: undefined },
   });
   return "200 OK";
@@ -96,7 +98,7 @@ function attributesAfter(
   let modifiedMs: number | undefined;
   for (const { property, isRemoval } of changes)
     if (isRemoval) properties.delete(property.key);
-    // A stored property would outlive the content that it dates.
+    // Windows' time becomes `sourceModifiedAt`. As a stored property, it would stay when the content is replaced.
     else if (property.key === windowsTime)
       modifiedMs = parseHttpDate(property.content.map(serialize).join("").trim(), nowMs);
     else properties.set(property.key, serialize(property));

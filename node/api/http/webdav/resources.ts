@@ -13,14 +13,17 @@ import type { RouteOptions } from "../route.ts";
 
 export const davRoot = "/dav/";
 
-/** A request with its sender. */
+/** One WebDAV request, with the rights of its sender. */
 export interface DavCall {
   readonly options: RouteOptions;
   readonly exchange: Exchange;
   readonly grant: Grant;
 }
 
-/** `name` ends with `/` for a folder, and only then. The top folder's is empty. */
+/**
+ * What a path refers to. `name` ends with `/` for a folder, and only then; the top folder's name is empty. `hasSlash`
+ * says whether the request's path ended with `/`.
+ */
 export type Resource = { readonly name: FileName; readonly hasSlash: boolean } & (
   | { readonly kind: "file"; readonly record: FileRecord }
   | { readonly kind: "folder" | "missing" }
@@ -46,7 +49,8 @@ export function hrefOf(name: string): string {
 }
 
 /**
- * Programs name a folder with or without its slash. S3 allows a file and a folder of one name, and then the slash decides.
+ * Finds the file or folder at `path`. Programs name a folder with or without its final slash. S3 allows a file and a
+ * folder of the same name, and then a path with the slash means the folder.
  * @throws {DepositoError} `invalid-name`
  */
 export async function resolve(call: DavCall, path: string): Promise<Resource> {
@@ -71,9 +75,11 @@ export function isAscii(text: string): boolean {
 }
 
 /**
- * macOS asks for `é` as `e` and an accent (NFD), whatever a listing said, and nearly everything else stores one character
- * (NFC). Each part of the path gets the spelling that exists. A new part from macOS gets NFC, under which others will
- * look for it. Any other stays as it is, because a mount on Linux would not find its own file in a listing.
+ * Gives each part of the path the Unicode spelling under which it is stored. macOS asks for `é` as `e` and an accent
+ * (NFD), whatever a listing said, and nearly everything else stores one character (NFC).
+ *
+ * A part that does not exist yet gets NFC if the request comes from macOS, because others will look for that spelling.
+ * From any other program it stays as it is, because a mount on Linux would not find its own file in a listing.
  */
 async function respell(call: DavCall, path: string): Promise<FileName> {
   const isMacOs = /^WebDAV(FS|Lib)\//.test(call.exchange.request.headers["user-agent"] ?? "");
@@ -89,7 +95,10 @@ async function respell(call: DavCall, path: string): Promise<FileName> {
   return parseFileName(folder.slice(0, -1));
 }
 
-/** @throws {DepositoError} `file-not-found`; `forbidden` where the key cannot know, whether or not something is there */
+/**
+ * Refuses a missing resource, and a file whose path ends with `/`.
+ * @throws {DepositoError} `file-not-found`; `forbidden` if the key may not learn whether a folder has that name
+ */
 export function requireExisting({ grant }: DavCall, { kind, name, hasSlash }: Resource): void {
   if (kind === "folder" || (kind === "file" && !hasSlash)) return;
   if (grant.access.reach("list", `${name}/`) !== "none") throw fileNotFound();
@@ -98,10 +107,13 @@ export function requireExisting({ grant }: DavCall, { kind, name, hasSlash }: Re
   throw hasSlash || grant.covers(name) ? refusal : fileNotFound(refusal);
 }
 
-/** For a name that is about to be created. @throws {DepositoError} `folder-not-found`, `forbidden` */
+/**
+ * Checks that the folder for a new name exists. Passes if the key may not list that folder whole, and so cannot know.
+ * @throws {DepositoError} `folder-not-found`; `forbidden` for a file in the top folder
+ */
 export async function requireParent({ options: { service }, grant }: DavCall, name: string): Promise<void> {
   const parent = parentOf(name);
-  // Finder would leave its own files there.
+  // The top folder takes no files, because Finder would leave its own hidden files there.
   if (parent === "" && !name.endsWith("/"))
     throw new DepositoError("forbidden", "the top folder takes only buckets: put the file into one");
   if ((await service.hasFolder(grant, parent)) || grant.access.reach("list", parent) !== "all") return;

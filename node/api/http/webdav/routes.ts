@@ -22,13 +22,13 @@ const flags = { readsConditions: true } as const;
 const capabilities = {
   DAV: "1, 2",
   Allow: "OPTIONS, GET, HEAD, PUT, DELETE, PROPFIND, PROPPATCH, MKCOL, COPY, MOVE, LOCK, UNLOCK",
-  // Without it, Office opens files read-only.
+  // Without this header, Office opens files read-only.
   "MS-Author-Via": "DAV",
   "Content-Length": 0,
 };
 
 export function webdavRoutes(options: RouteOptions): readonly Route[] {
-  // Windows drops the slash of the top folder.
+  // The routes also serve `/dav`, because Windows drops the final slash of the top folder.
   return [`${davRoot}{name}`, davRoot.slice(0, -1)].flatMap((path) => {
     const route = (
       method: Route["method"],
@@ -58,7 +58,7 @@ export function webdavRoutes(options: RouteOptions): readonly Route[] {
       route("proppatch", writes, withBody, proppatch),
       route("lock", writes, withBody, lock),
       route("unlock", writes, withoutBody, unlock),
-      // Office asks without credentials, and gives up if it is refused.
+      // `OPTIONS` needs no credentials, because Office sends it without any, and gives up if it is refused.
       openRoute("webdav-options", "options", path).transfer(withoutBody, ({ exchange }) =>
         sendEmpty(exchange, 200, capabilities),
       ),

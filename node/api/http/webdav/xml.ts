@@ -20,13 +20,17 @@ export interface XmlElement {
 
 export const xmlHeaders = { "Cache-Control": "no-store", "Content-Type": "application/xml; charset=utf-8" } as const;
 
-/** Real programs send a few dozen. A listing repeats each unknown name for every file. */
+/**
+ * The most elements in a body. Real programs send a few dozen. The limit matters because a listing repeats the name of
+ * each unknown property for every file.
+ */
 const maxElements = 256;
 const maxNameLength = 256;
 const utf8 = new TextDecoder("utf-8", { fatal: true });
 
 /**
- * Returns the body's root element, which must be `DAV:`'s `root`; undefined if there is no body.
+ * Returns the body's root element, which must have the name `root` in the namespace `DAV:`. Returns undefined if there
+ * is no body.
  * @throws {DepositoError} `invalid-body`, `upload-timeout`
  */
 export async function readXml({ options, exchange }: DavCall, root: string): Promise<XmlElement | undefined> {
@@ -48,7 +52,7 @@ function parse(text: string): XmlElement | undefined {
   const top: XmlElement = { key: "", namespace: "", name: "", attributes: "", content: [] };
   const open = [top];
   let count = 0;
-  // What is stored here appears in the listings of others, which must stay well-formed XML 1.0.
+  // Accept only XML 1.0. Stored properties appear in other people's listings, which must stay well-formed XML 1.0.
   const parser = limitedXmlParser({ xmlns: true, defaultXMLVersion: "1.0", forceXMLVersion: true }, refuse);
   parser.on("opentag", ({ uri: namespace, prefix: own, local: name, attributes: given }) => {
     if (own === "xml") refuse("no element may have the prefix xml");
@@ -83,11 +87,14 @@ export function childOf(element: XmlElement | undefined, name: string): XmlEleme
   return childrenOf(element).find(({ key }) => key === `{DAV:}${name}`);
 }
 
-/** The result declares its own namespaces, so it can stand in any response. */
+/**
+ * Writes an element or a text as XML. The result declares every namespace except `DAV:`, so it fits into any response
+ * that begins with `startOfDocument`.
+ */
 export function serialize(node: XmlElement | string): string {
   if (typeof node === "string") return escapeXml(node);
   const { namespace, name, attributes, content } = node;
-  // Windows and Office look for the prefix, and not for the namespace.
+  // Elements of `DAV:` get the prefix `D:`, because Windows and Office look for the prefix, and not for the namespace.
   const [tag, declaration] = namespace === "DAV:" ? [`D:${name}`, ""] : [name, ` xmlns="${escapeXml(namespace)}"`];
   const start = tag + declaration + attributes;
   return content.length === 0 ? `<${start}/>` : `<${start}>${content.map(serialize).join("")}</${tag}>`;
@@ -103,7 +110,10 @@ export function startOfDocument(root: string): string {
   return `<?xml version="1.0" encoding="utf-8"?>\n<D:${root} xmlns:D="DAV:">`;
 }
 
-/** Programs compare it with their request's path, so it keeps that spelling. A folder's ends with a slash. */
+/**
+ * Returns the `href` of the request's own target. It keeps the spelling of the request's path, because programs compare
+ * the two. A folder's `href` always ends with a slash.
+ */
 export function ownHref({ target: { path } }: Exchange, isFolder: boolean): string {
   return escapeXml(isFolder && !path.endsWith("/") ? `${path}/` : path);
 }

@@ -17,16 +17,20 @@ interface Listing {
   readonly delimiter: string | undefined;
 }
 
-/** For a listing of objects or versions. @throws {DepositoError} `forbidden` */
+/**
+ * Refuses a listing of objects or versions that would omit names, or that would show a hidden folder's names.
+ * @throws {DepositoError} `forbidden`
+ */
 export function requireWholeListing(request: Request, listing: Listing & { readonly maxKeys: number }): void {
   const { grant, bucket } = request;
   const prefix = prefixOf(bucket) + listing.prefix;
   if (bucket === allFilesBucket) requireWholeFolders(grant, "list", prefix);
-  // Programs ask for no keys to learn whether a bucket exists.
+  // Allow `max-keys=0`, which lists nothing. Programs use it to learn whether a bucket exists.
   if (listing.maxKeys === 0) return;
   requireNoHiddenFolder(request, listing);
   if (listsWhole(grant, prefix)) return;
-  // Before `mc` opens `docs/work/`, it lists `docs/work` to learn whether that is a file or a folder.
+  // Allow a prefix that lacks only the final slash of a listable folder. Before `mc` opens `docs/work/`, it lists
+  // `docs/work` to learn whether that is a file or a folder.
   if (listing.delimiter === "/" && bucketOf(prefix) !== "" && listsWhole(grant, `${prefix}/`)) return;
   const part = grant.narrowPrefix(prefix).find((folder) => isPartOfBucket(grant, prefix, folder));
   if (part === undefined) return;
@@ -36,16 +40,23 @@ export function requireWholeListing(request: Request, listing: Listing & { reado
   );
 }
 
-/** Like the list of buckets, a listing of all files may leave out whole buckets. */
+/**
+ * Whether a listing of `prefix` that is narrowed to `folder` would show only a part of a bucket. Leaving out whole
+ * buckets is allowed in a listing of all files, as it is in the list of buckets.
+ */
 function isPartOfBucket(grant: Grant, prefix: string, folder: string): boolean {
   return bucketOf(prefix) !== "" || !listsWhole(grant, bucketOf(folder) || folder);
 }
 
-/** Refuses a listing that would show names in a folder without any access. @throws {DepositoError} `forbidden` */
+/**
+ * Refuses a listing that would show names in a hidden folder: one whose names a policy hides.
+ * @throws {DepositoError} `forbidden`
+ */
 export function requireNoHiddenFolder({ grant, bucket }: Request, { prefix, delimiter }: Listing): void {
   if (!grant.hasDocuments) return;
   const start = prefixOf(bucket) + prefix;
-  // If the rest of the folder's name has the delimiter, all its files fall under one common prefix.
+  // If the rest of the folder's name has the delimiter, the listing shows one common prefix, and none of the folder's
+  // files.
   const isShown = (folder: string) =>
     folder.startsWith(start) && (delimiter === undefined || !folder.includes(delimiter, start.length));
   const find = () => grant.access.hiddenFolders().find(({ folder }) => isShown(folder));

@@ -84,13 +84,19 @@ export function batchChangesRoute(options: RouteOptions): Route {
     );
 }
 
-/** An invalid name is refused by itself later. It must not reach the policies' patterns, because it can be very long. */
+/**
+ * Returns the change as a list of one move, or an empty list if it is no valid move. An invalid change is refused
+ * later, by itself. Its name can be very long, so it must not be matched against the policies' patterns here.
+ */
 function moveIn(json: ChangeJson): readonly Move[] {
   const change = "edit" in json ? parseOrRefuse(() => parseChange(json)) : undefined;
   return change && "newName" in change && change.newName ? [{ ...change, from: change.name, to: change.newName }] : [];
 }
 
-/** A key is not asked about a move that it may not make, and does not learn its consequences. The batch refuses it. */
+/**
+ * Refuses the batch if its moves would open files to other people without consent. Moves that the key may not make are
+ * left out, so that the key does not learn their consequences. The batch refuses each of those later.
+ */
 async function requireConsentToMoves(
   service: Service,
   grant: Grant,
@@ -102,7 +108,8 @@ async function requireConsentToMoves(
   for (const move of moves) {
     await grant.pacer?.next();
     const refusal = await service.planEdit({ ...move, grant }).then(() => undefined, asExpectedError);
-    // An earlier change of the batch can remove any other reason, such as a missing file.
+    // Leave out only a forbidden move. Any other refusal, such as for a missing file, may no longer apply once the
+    // earlier changes of the batch have run.
     if (![refusal, refusal?.cause].some((error) => hasCode(error, "forbidden"))) allowed.push(move);
   }
   requireConsent(consent, await service.moves.openings(grant, allowed));
@@ -136,14 +143,14 @@ function parseTarget({ name, ifMatch, ifNoneMatch }: ChangeJson): Pick<FileChang
   return { name: parseFileName(name), preconditions };
 }
 
-/** @throws as `parseTarget` does */
+/** Parses a change that copies a file to `json.name`. @throws as `parseTarget` does */
 function parseCopy(service: Service, exchange: Exchange, { grant }: BatchContext, json: CopyJson): FileChange {
   const target = parseTarget(json);
   const describe = () => describeCopy(service, exchange, { grant, name: target.name }, json.copy);
   return { type: "copy", ...target, from: parseFileName(json.copy.from), describe };
 }
 
-/** @throws as `parseTarget` does */
+/** Parses a removal, a deposit by digest, or an edit. @throws as `parseTarget` does */
 function parseChange(json: Exclude<ChangeJson, CopyJson>): FileChange {
   const common = parseTarget(json);
   if ("remove" in json) return { type: "remove", ...common };
