@@ -56,8 +56,8 @@ export interface EventPost {
 }
 
 /**
- * Follows no redirect. Rejects if the connection fails, and with the signal's reason as soon as that aborts. `text` is
- * the start of a refusal's body.
+ * Sends the request, and follows no redirect. Rejects if the connection fails, and with the signal's reason as soon as
+ * the signal aborts. `text` is the start of a refusal's body.
  */
 export type PostEvent = (
   post: EventPost,

@@ -236,7 +236,7 @@ export interface SmallBlob extends SpaceTerms {
 
 export type StoreResult = StoredBlob | { readonly failed: "digest-mismatch" };
 
-/** What makes a write cheaper, and never changes its result. */
+/** Hints that affect only the speed of a write or of later reads, and never the result. */
 export interface WriteHints {
   /** This node will read the blob within seconds, so its bytes stay in the page cache. */
   readonly isReadSoon?: boolean | undefined;

@@ -16,8 +16,9 @@ export interface LaterRevocations {
 }
 
 /**
- * Compares `chosen` with the first intact one of `laterIds`. Without one, `read` is that of `chosen`, and `later` is
- * undefined. The caller must correct the digest of the rows that `read` passes on.
+ * Returns a reader of the rows of `chosen`, in which the revocations of a later backup are applied. That backup is the
+ * first intact one of `laterIds`. If there is none, the rows are unchanged and `later` is undefined. The caller must
+ * correct the digest of the rows that `read` passes on.
  * @throws the errors of `RemoteStore`, and of reading `chosen`
  */
 export async function withLaterRevocations(
@@ -42,7 +43,7 @@ async function accessRows(backup: OpenedBackup): Promise<readonly Row[]> {
   return pages.flat();
 }
 
-/** No write is left over, because the meta row comes after all of them. */
+/** Merges `writes` into the rows, in key order. None is left over at the end, because the meta row sorts after them. */
 function withWrites(read: ReadRows, writes: readonly Write[]): ReadRows {
   return (onRows) => {
     const pending = writes.map(runRow);

@@ -1,4 +1,7 @@
-/** Reads which points a store holds, which of them a restore takes, and which objects they need. It uses no catalog. */
+/**
+ * Reads which recovery points a remote holds, which of them a restore takes, and which objects they need. This needs no
+ * catalog: each point has a *cover* on the remote that describes it.
+ */
 
 import type { RowPages } from "../../backup/format.ts";
 import type { DepositoError } from "../../base/errors.ts";
@@ -31,7 +34,7 @@ export interface StoredPoints {
 }
 
 interface Reading {
-  /** The cluster that the store's `owner` names. */
+  /** The cluster that the store's `owner` object names. That cluster's points count as the newest. */
   readonly ownerId?: ClusterId | undefined;
   /** The covers to read. Default: all. */
   readonly stored?: readonly StoredBackup[];
@@ -39,7 +42,7 @@ interface Reading {
   readonly earlier?: StoredPoints | undefined;
 }
 
-/** @throws the errors of `RemoteStore` */
+/** Reads the covers of the store's points, and sorts the points. @throws the errors of `RemoteStore` */
 export async function readStoredPoints(
   { store, keys }: Omit<BackupObject, "id">,
   signal: AbortSignal,
@@ -55,11 +58,12 @@ export async function readStoredPoints(
       points.push({ ...backup, cover: known?.cover ?? (await readTwice(read)) });
     } catch (error) {
       if (!isBackupDamage(error)) throw error;
-      // A running cluster may have expired it since the listing.
+      // A cover that is gone is not damaged: a running cluster may have expired the point since the listing.
       if (!(await isAbsent(store, key, signal))) damaged.push({ ...backup, error });
     }
   }
-  // A predecessor may have gone on counting after the take-over, and a rollback repeats log indexes.
+  // The log index alone cannot order the points. The cluster from which the owner took the store over may have kept
+  // running, and a rollback repeats log indexes. So the owner's points come first, and then the higher mark.
   const isOwners = ({ cover }: StoredPoint) => Number(cover.clusterId === ownerId);
   points.sort(
     (a, b) => isOwners(b) - isOwners(a) || (b.cover.mark ?? 0) - (a.cover.mark ?? 0) || b.cover.index - a.cover.index,
@@ -68,8 +72,8 @@ export async function readStoredPoints(
 }
 
 /**
- * The one that a restore takes, unless it is asked for another. Of a predecessor's points, only the one that its
- * successor has inherited counts beside the successor's backups.
+ * The point that a restore takes, unless it is asked for another. The candidates are the points of the cluster that
+ * wrote the newest one, and the point that this cluster inherited from the store's previous owner (`lastPointId`).
  */
 export function defaultPoint(newestFirst: readonly StoredPoint[]): StoredPoint | undefined {
   const newest = newestFirst[0]?.cover;
@@ -81,8 +85,9 @@ export function defaultPoint(newestFirst: readonly StoredPoint[]): StoredPoint |
 }
 
 /**
- * Yields, by id, the objects in this store that the point's files and runs are in. The rows are those of the point's own
- * time, so its newest run has the size 0. @throws {DepositoError} as `openRemoteBackup`
+ * Yields, in id order, the objects in this store that hold the point's files and runs. The objects are described as the
+ * catalog knew them when the point was made, so the point's newest run has the size 0.
+ * @throws {DepositoError} as `openRemoteBackup`
  */
 export async function* objectsOfPoint(
   backup: ReadableBackup,

@@ -91,8 +91,8 @@ const s3ActionOf = (action: Action | S3Action): S3Action => (isS3Action(action) 
 const isFolder = (path: string) => path === "" || path.endsWith("/");
 
 /**
- * Returns the path on which the action is decided. Given `photos/2024`, an action on objects keeps that path, a
- * listing or `configure` on the folder `photos/2024/`, and an action on buckets on `photos/`.
+ * Returns the path on which the action is decided. Given `photos/2024`, that is `photos/2024` for an action on objects,
+ * `photos/2024/` for a listing or `configure`, and `photos/` for an action on buckets.
  */
 function pathFor(action: Action | S3Action, text: string): string {
   if (prefixOfFolder(text) === "" || action === "s3:ListAllMyBuckets") return "";
@@ -104,8 +104,8 @@ function pathFor(action: Action | S3Action, text: string): string {
 }
 
 /**
- * People leave out a folder's slash, as they may when they give a right. So `team/secret` is the file of that name, or
- * else the folder. Undefined if neither exists, or if the asker may not learn that.
+ * Returns the existing file or folder that `path` means. People leave out a folder's slash, so `team/secret` is the
+ * file of that name, or else the folder. Undefined if neither exists, or if the asker may not learn that.
  */
 async function storedPathOf(
   { replication: { catalog } }: ServiceOptions,
@@ -121,7 +121,7 @@ async function storedPathOf(
   return (await catalog.range({ ...fileRange(clientId, folder, undefined), limit: 1 })).length > 0 ? folder : undefined;
 }
 
-/** A right or a denial can be for a folder that has no files yet. */
+/** Whether the deciding statement names this folder or something in it. Such a folder need not have files yet. */
 function isNamedByStatement(access: Access, action: Action | S3Action, folder: string): boolean {
   const right = isS3Action(action) ? (factsOf(action).answersFor[0] ?? "any") : action;
   const prefixes = decideOn(access, action, folder).statement?.prefixes(s3ActionOf(action), right) ?? [];

@@ -1,7 +1,7 @@
 /**
  * Service operations on links to folders (decision 76). A link is a service account of its maker, so it has the maker's
- * current rights, narrowed by `link-ceiling.ts`. It ends with the maker or the folder.
- * `api/http/guests.ts` has the routes that it may use.
+ * current rights, narrowed by `link-ceiling.ts`. A link ends when its maker or its folder is removed.
+ * `api/http/guests.ts` has the routes that a link may use.
  */
 
 import { DepositoError } from "../../base/errors.ts";
@@ -131,7 +131,7 @@ async function createLink(
   const missing = actions.find((action) => grant.access.reach(action, folder, { isPrefix: true }) === "none");
   if (missing !== undefined) throw lackOf(grant, missing, folder, { isPrefix: true });
   const keyId = parseClientId(credentials?.clientId ?? "") ?? newClientId(random);
-  // Mail programs leave a final `-` or `_` out of a link.
+  // A secret must not end in `-` or `_`, because mail programs would leave that character out of the URL.
   const secret = (credentials?.secret ?? newSecret(random)).slice(0, secretLength).replace(/[-_]$/, "A");
   const link = { kind, folder, limitBytes };
   const fields = {
@@ -146,7 +146,7 @@ async function createLink(
   };
   if (readAccessKey(catalog, keyId) === undefined) {
     const bucket = bucketOf(folder);
-    // A maker who may add files may also create their bucket.
+    // A link that receives files may name a new bucket, if its maker may create one. A link that shows files may not.
     if (kind === "upload") await checkNewBucket(options, grant, folder);
     else if (!isConfigured(catalog, grant.clientId, bucket) && !(await hasFiles(options, grant, bucket)))
       throw new DepositoError("bucket-not-found", `there is no bucket named ${bucket.slice(0, -1)}: create it first`);
@@ -158,8 +158,8 @@ async function createLink(
 }
 
 /**
- * Gives the bucket a row. Without one, it would vanish with its last file, and no deletion would end its links. The
- * command also cancels a deletion that has already looked for links.
+ * Gives a link's bucket a row in the catalog. A bucket without a row would vanish with its last file, and nothing would
+ * then end the link. The command also cancels a deletion of the bucket that has already looked for links.
  */
 async function keepBucket({ replication, clock }: Options, grant: Grant, bucket: string): Promise<void> {
   const { catalog } = replication;

@@ -142,8 +142,9 @@ export async function removeMachine(
 }
 
 /**
- * A dead machine's replacement often has the same name, and then looks like one more disk of that machine. This is no
- * consequence, because a script that accepts all of those would remove the replacement.
+ * Refuses to remove a machine of which some nodes are down and others run. A dead machine's replacement often has the
+ * same name, and then looks like one more disk of that machine. Consent cannot override this refusal, because a script
+ * that accepts all consequences would remove the replacement.
  */
 function refusePartlyDown(options: ServiceOptions, machine: string, members: readonly MemberRecord[]): void {
   const down = members.filter(({ id }) => !isReachable(options, id)).map(({ id }) => id);
@@ -172,13 +173,16 @@ async function buildRemoveCommand(
       `node ${up} is up and may hold the only replicas of locked files: remove it without --accept-data-loss, or stop it permanently first`,
     );
   if (!acceptLoss) refuseSetAside(options, nodes);
-  // Counting the files can take minutes, or fail.
+  // A caller that accepts everything skips the check, because counting the files for it can take minutes, or fail.
   if (consent !== "all") await requireRemovalConsent(options, nodes, consent);
   const [node, ...others] = nodes;
   return { type: "remove-member", node, acceptLoss, ...(others.length > 0 && { others }) };
 }
 
-/** Asks neither about a removal that has already begun, nor about one that the catalog would refuse. */
+/**
+ * Requires consent to the consequences of removing `nodes`. Nodes whose removal has already begun need none. If the
+ * catalog would refuse the removal, that refusal is thrown first, so that nobody is asked in vain.
+ */
 async function requireRemovalConsent(
   options: RemovalOptions,
   nodes: readonly NodeId[],

@@ -1,4 +1,7 @@
-/** What a cluster gives up with the nodes that an operator removes. A removal cannot be cancelled, so it asks first. */
+/**
+ * Works out what a cluster gives up when an operator removes nodes. A removal cannot be cancelled, so the operator is
+ * asked first.
+ */
 
 import type { NodeId } from "../../base/ids.ts";
 import { machineOf } from "../../catalog/placement/machines.ts";
@@ -12,21 +15,25 @@ import { type Consequence, consequence } from "../request/consent.ts";
 
 export type RemovalOptions = ServiceOptions & { readonly riskCounter: Pick<RiskCounter, "shortWithout"> };
 
-/** `nodes` are staying members. @throws {DepositoError} `no-quorum` */
+/**
+ * Reports files that would have too few replicas, and machines whose failure would newly stop writes. `nodes` must be
+ * members whose removal has not begun.
+ * @throws {DepositoError} `no-quorum`
+ */
 export async function removalConsequences(
   options: RemovalOptions,
   nodes: readonly NodeId[],
 ): Promise<readonly Consequence[]> {
   const files = await options.riskCounter.shortWithout(nodes);
   const quorums = currentQuorums(options);
-  // Until it is removed, a node that is down can return.
+  // Before the removal, `nodes` count as running even if they are down, because they could still return.
   const before = neededMachines(withoutNodes(withRunning(quorums, nodes), []));
   const after = withoutNodes(quorums, nodes);
   const machines = neededMachines(after);
   const subject = nodes.join(", ");
   const remaining = storingMembers(after.members).length;
   return [
-    // The files are not the count: while uploads go on, their number would outgrow every answer.
+    // The count is 1, and not the number of files. That number grows while uploads go on, so no consent would cover it.
     ...(files > 0 ? [consequence("files-stay-short", subject, 1, { files, remaining })] : []),
     ...(machines.some((machine) => !before.includes(machine))
       ? [consequence("machines-needed", subject, machines.length, { machines })]
@@ -39,7 +46,10 @@ function withRunning(quorums: Quorums, nodes: readonly NodeId[]): Quorums {
   return { ...quorums, members, up: [...new Set([...quorums.up, ...nodes])] };
 }
 
-/** The machines without which default writes would stop. Full disks are left out, because no removal fills them at once. */
+/**
+ * The machines of which each is needed for writes with the default replica count. Full disks count as writable here,
+ * because a removal does not fill a disk at once.
+ */
 function neededMachines(current: Quorums): readonly string[] {
   const quorums = { ...current, writable: storingMembers(current.members).map(({ id }) => id) };
   const running = stayingMembers(quorums.members).filter(({ id }) => quorums.up.includes(id));

@@ -44,7 +44,7 @@ interface Attempt {
 
 type Reusable = NonNullable<DepositRequest["reusable"]>;
 
-/** `isRepeated` is true if an earlier attempt of the request may have stored copies. */
+/** Stores the file by the first path that works. `isRepeated`: an earlier attempt may have stored copies. */
 export async function attemptDeposit(
   options: DepositOptions,
   request: DepositRequest,
@@ -62,7 +62,7 @@ export async function attemptDeposit(
     if (result !== undefined) return result;
     let blobId = blobIdOf(attempt, isRepeated);
     if (parts !== undefined) result = await linkParts(attempt, blobId, parts);
-    // Reading a small file costs less than a call and a sync of its own on each holder.
+    // A small source is read and sent as a body. That costs less than a separate call and sync on each holder.
     if (copySource !== undefined && !body.isSmall) {
       result ??= await copyFile(attempt, blobId, copySource);
       if (result === undefined) blobId = newBlobId(options.random);
@@ -79,12 +79,16 @@ export async function attemptDeposit(
     pending.detectType(body.isText);
     // Known only now, because the content type is detected from the body.
     if (!pending.needsBarrier) return await batchSmall(attempt, blobId, bytes);
-    // After the barrier a refusal is final, so the record and the rules must be read again.
+    // Pass the read barrier and start over. A refusal is final after the barrier, so it must rest on a fresh read of
+    // the record and the rules.
     await consistency.confirm();
   }
 }
 
-/** @throws {DepositoError} the refusal that the command would get when it is applied */
+/**
+ * Checks the request against this node's catalog, before any bytes are stored.
+ * @throws {DepositoError} the refusal that the command would get when it is applied
+ */
 function checkRequest(options: DepositOptions, request: DepositRequest, consistency: ReadConsistency): PendingDeposit {
   const pending = new PendingDeposit(options, request, consistency);
   const loss = refuseUndecryptableSource(options, pending.request.reusable?.copySource, pending.existing);
@@ -92,7 +96,10 @@ function checkRequest(options: DepositOptions, request: DepositRequest, consiste
   return pending;
 }
 
-/** The existing file, if it has the declared bytes. A body that is sent anyway must be verified first. */
+/**
+ * The existing file, if it has the declared digest and size, and the body can be skipped. A body that the client sends
+ * without waiting for `100 Continue` cannot: it must be verified first.
+ */
 function identicalByDeclaration({ request, pending }: Attempt): FileRecord | undefined {
   const { expectsContinue, declaredSha256, declaredBytes } = request;
   const canSkipBody = expectsContinue || pending.request.reusable?.copySource !== undefined;
@@ -100,15 +107,18 @@ function identicalByDeclaration({ request, pending }: Attempt): FileRecord | und
   return isIdentical ? pending.existing : undefined;
 }
 
-/** Each attempt seals anew, and an earlier one's copies may outlive it. A blob id must never name different bytes. */
+/**
+ * The blob id for this attempt. A repeated attempt at an encrypted file gets a new id: each attempt encrypts to other
+ * bytes, an earlier attempt's copies may still exist, and a blob id must never name different bytes.
+ */
 function blobIdOf({ options, request, pending }: Attempt, isRepeated: boolean): BlobId {
   const sealsAgain = isRepeated && pending.encryption !== undefined;
   return (sealsAgain ? undefined : request.blobId) ?? newBlobId(options.random);
 }
 
 /**
- * Plans before `100 Continue`, so that the client does not send a body for which there is no space. Only a streamed body
- * uses the plan. For a small one, the batcher chooses the nodes again.
+ * Chooses the nodes, and then sends `100 Continue`. In this order, the client sends no body for which there is no
+ * space. Only a streamed body uses the returned plan. For a small one, the batcher chooses the nodes again.
  */
 function acceptBody({ request, body, pending }: Attempt, blobId: BlobId): CopyPlan {
   const plan = pending.plan(blobId, request.declaredBytes ?? 0);

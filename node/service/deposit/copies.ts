@@ -20,7 +20,7 @@ import { type NodeChoice, repeatIfLate, spareFor } from "./late-copies.ts";
 
 /** Where the bytes of a deposit go. */
 export interface CopyPlan extends NodeChoice, SpaceTerms, Pick<RequestContext, "onAbort" | "hasUnreadBytes"> {
-  /** See `Grant.party`. */
+  /** Whose turn the deposit takes in the queues that requests share. See `Grant.party`. */
   readonly share: string;
   readonly blobId: BlobId;
   /** All storing nodes, best first. The log assigns the replicas that are still missing in this order. */
@@ -154,7 +154,7 @@ export async function copyReplicas(
     copyOf(plan, { node: target, writeSequence: result }),
   );
   const copiedNodes = copies.map(({ node }) => node);
-  // These holders would refuse a pull too.
+  // A holder that had no space for its copy is not asked to pull one, because it would refuse that too.
   const full = localCopies.failed.filter(({ error }) => error.code === "not-enough-space");
   const others = plan.candidates.filter(
     (node) => !copiedNodes.includes(node) && full.every(({ target }) => target !== node),
@@ -253,7 +253,11 @@ export function hasEnoughCopies(options: ServiceOptions, plan: CopyPlan, { copie
   return countUsable(options, copies) >= plan.minCopies && !wouldEvict(plan, copies.length, failed);
 }
 
-/** Unless a spare node takes a copy that a holder has refused, a repair makes it, and does not spare the undo history. */
+/**
+ * Whether accepting these copies could evict undo history, which this deposit must not cause (`sparesUndo`). That is so
+ * if a node has refused its copy for lack of space, and no spare node has taken that copy. A repair would make the
+ * missing copy later, and repairs may evict undo history.
+ */
 export function wouldEvict(plan: CopyPlan, copyCount: number, failed: readonly FailedCopy[]): boolean {
   return (
     plan.sparesUndo === true && copyCount < plan.count && failed.some(({ error }) => error.code === "not-enough-space")

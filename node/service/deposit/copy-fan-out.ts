@@ -10,7 +10,10 @@ import type { ServiceOptions } from "../options.ts";
 import { type CopyPlan, type FailedCopy, type SyncedCopy, tryEach } from "./copies.ts";
 import { repeatIfLate, spareFor } from "./late-copies.ts";
 
-/** The client hears nothing while a spare pulls the blob, so a larger blob stays with a late node. */
+/**
+ * The largest blob for which a spare replaces a late node. The client hears nothing while the spare pulls the blob, so
+ * for a larger blob the deposit waits for the late node.
+ */
 const maxReplacedBytes = 128 * 1024 * 1024;
 
 interface Target {
@@ -45,7 +48,7 @@ export class CopyFanOut {
     this.#expectedBytes = expectedBytes;
   }
 
-  /** Opens sinks on the plan's count of candidates, or on fewer if not enough accept one. */
+  /** Opens sinks on `plan.count` of the candidates, or on fewer if not enough accept one. */
   async open(openSink: (node: NodeId) => Promise<BlobSink>): Promise<void> {
     const { self, replication, delays } = this.#options;
     const { candidates, count } = this.#plan;
@@ -126,7 +129,10 @@ export class CopyFanOut {
     return succeeded;
   }
 
-  /** Waits for the target's step. A late target is given up only after another has finished: the spare needs a source. */
+  /**
+   * Waits for the target's write or commit, and rejects if a spare replaces the target. A late target is replaced only
+   * after another target has finished the same step, because the spare needs a copy to pull from.
+   */
   #unlessReplaced<R>(target: Target, steps: ReadonlyMap<Target, Promise<R>>, sizeBytes: number): Promise<R> {
     const step = steps.get(target) as Promise<R>;
     if (target.stopwatch === undefined) return step;
@@ -139,13 +145,16 @@ export class CopyFanOut {
     };
     const onLate = (): void => {
       const others = [...steps].filter(([other]) => other !== target);
-      // If all other steps fail, their own waits report that.
+      // If all other steps fail, nothing is replaced. `#onEach` awaits those steps too, and records their errors.
       Promise.any(others.map(([, other]) => other)).then(giveUp, () => undefined);
     };
     return target.stopwatch.time(outcome.promise, sizeBytes, onLate);
   }
 
-  /** One node of a blob is replaced at most, so that the step of a dropped sink never passes for a source. */
+  /**
+   * Chooses a spare for the late node, and returns whether there is one. At most one node is replaced for each blob.
+   * Otherwise a step that a dropped sink finishes could pass for a copy that the spare can pull from.
+   */
   #replace(late: NodeId): boolean {
     const isTooLarge = this.#expectedBytes === undefined || this.#expectedBytes > maxReplacedBytes;
     if (isTooLarge || this.replaced !== undefined) return false;

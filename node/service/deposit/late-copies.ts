@@ -17,16 +17,19 @@ export interface NodeChoice {
   readonly candidates: readonly NodeId[];
   /** How many copies are wanted. */
   readonly count: number;
-  /** Whether a chosen node is waited for although it is late, and a spare could take its place. */
+  /** If true, the deposit waits for a late node even where a spare could take its place. */
   readonly keepsNodes?: boolean | undefined;
 }
 
-/** The highest lateness among the chosen nodes. */
+/** The highest `PeerDelays.lateness` among the chosen nodes. 0 means that none of them is being avoided. */
 export function latenessOf({ delays }: ServiceOptions, { candidates, count }: NodeChoice): number {
   return candidates.reduce((max, node, rank) => (rank < count ? Math.max(max, delays.lateness(node)) : max), 0);
 }
 
-/** The node that can take the place of `late`. `holding` are the other nodes that make a copy, and `failed` cannot. */
+/**
+ * The node that can take the place of `late`, if any. `holding` lists the nodes that make a copy, and `failed` those
+ * that could not. Neither kind can be the spare.
+ */
 export function spareFor(
   { replication, delays }: ServiceOptions,
   plan: NodeChoice,
@@ -49,7 +52,7 @@ export interface RepeatableCall<Result> {
   /** Makes the call, and calls `onLate` if it is late. */
   readonly call: (node: NodeId, onLate?: () => void) => Promise<Result>;
   readonly findSpare: () => NodeId | undefined;
-  /** Gets the result that came second. */
+  /** If both calls succeed, disposes of the result that came second. */
   readonly discard?: (result: Result) => Promise<void>;
 }
 
@@ -69,7 +72,7 @@ export async function repeatIfLate<Result>(
     isWon = true;
     winner.resolve(result);
   };
-  /** Nobody may be waiting for a call any more when it meets a bug. */
+  /** Reports an unexpected error as fatal. Throwing would lose it, because the caller may have its result already. */
   const reportBug = (error: unknown): void => void (error instanceof DepositoError || onFatal(error));
   let repeated: Promise<void> | undefined;
   const repeat = (): void => {

@@ -18,8 +18,9 @@ import type { DepositResult } from "../types.ts";
 import { maxBufferedBodyBytes } from "./body-reader.ts";
 
 /**
- * How long a resumable upload keeps its claim without a request. It is longer than the library's pauses between
- * retries, and shorter than the time for which the library retries the upload that waits.
+ * How long a resumable upload keeps its claim without a request. This is longer than the client library's pauses
+ * between retries, so a live upload keeps its turn. It is shorter than the time for which the library keeps retrying,
+ * so a waiting upload outlasts a dead one.
  */
 const claimGraceMs = 10_000;
 
@@ -43,23 +44,27 @@ export class LinkRoom {
     this.#options = options;
   }
 
-  /** @throws {DepositoError} `too-many-requests`, and the errors of `deposit` */
+  /**
+   * Runs `deposit`. If a guest sends the whole body in this request, checks for room first, and claims it meanwhile.
+   * @throws {DepositoError} `too-many-requests`, and the errors of `deposit`
+   */
   run(request: DepositRequest, deposit: () => Promise<DepositResult>): Promise<DepositResult> {
     const { grant, declaredBytes = 0, reusable } = request;
     // A resumable upload has its claim already.
     if (!grant.isGuest || reusable?.spool !== undefined) return deposit();
     const { keyId } = grant;
-    // The deposit refuses a file over the limit itself, unless an earlier attempt has stored it.
+    // A file over the limit is not refused here, because an earlier attempt may have stored it. The deposit decides.
     if (countedBytesOf(declaredBytes) > this.#leftBytes(keyId)) return deposit();
     this.require(keyId, request, declaredBytes);
-    // A small body takes no disk space while it arrives.
+    // A small body needs no claim, because it takes no disk space while it arrives.
     if (declaredBytes <= maxBufferedBodyBytes) return deposit();
     this.hold(keyId, request, declaredBytes);
     return deposit().finally(() => this.release(keyId, request));
   }
 
   /**
-   * Returns what the link has left beside this file and the earlier claims. That is infinite for any other key.
+   * Checks that the file fits into the link's limit together with the earlier claims, and returns the bytes left over.
+   * The result is infinite for a key that has no such limit.
    * @throws {DepositoError} `not-enough-space` if the file can never fit; `too-many-requests` if it must wait
    */
   require(keyId: KeyId, claimant: Claimant, sizeBytes: number): number {
@@ -83,7 +88,10 @@ export class LinkRoom {
     return earlier;
   }
 
-  /** Claims room until `pause` or `release`. A claim that has lapsed loses its turn. Does nothing for other keys. */
+  /**
+   * Claims room until `pause` or `release`. A claim that had lapsed goes to the end of the queue. Does nothing for a
+   * key that has no limit in bytes.
+   */
   hold(keyId: KeyId, claimant: Claimant, sizeBytes: number): void {
     if (!Number.isFinite(this.#leftBytes(keyId))) return;
     const claims = this.#claims.getOrInsertComputed(keyId, () => new Map());
@@ -115,7 +123,10 @@ export class LinkRoom {
   }
 }
 
-/** Not `not-enough-space`, because the other uploads may yet fail, and one may be an earlier attempt of this request. */
+/**
+ * The error for an upload that must wait. It is not `not-enough-space`, because the other uploads may yet fail, and one
+ * of them may be an earlier attempt of this request.
+ */
 export function linkIsBusy(): DepositoError {
   return new DepositoError(
     "too-many-requests",

@@ -45,21 +45,24 @@ export type MovedFile = { readonly name: FileName } & (
 
 export interface MoveStep {
   readonly files: readonly MovedFile[];
-  /** Set once the move has ended. `rules` is unknown if another node took the last step. */
+  /** Set once the move has ended. `rules` is missing if another node took the last step, or could not move them. */
   readonly end?: { readonly hasFilesLeft: boolean; readonly rules?: RulesMoveResult };
 }
 
 const filesPerStep = 1000;
 const maxMovesPerClient = 100;
-/** Without full access. A user's own keys count as the user, so that nobody can take all of the client's moves. */
+/**
+ * The most moves under way for a key without full access, so that nobody can take all of the client's moves. A user and
+ * that user's keys count together.
+ */
 const maxMovesPerUser = 20;
 const maxWatchedMoves = 10_000;
-/** These say nothing about the file, so the step is taken again. */
+/** Errors that may pass by themselves. They say nothing about a file, so the step fails and is taken again. */
 const passingCodes: readonly ErrorCode[] = ["no-quorum", "not-enough-nodes", "node-busy", "upload-aborted"];
 
 export class FolderMoves {
   readonly #options: FolderMoveOptions;
-  /** Where each move stood at the previous call of `finishAbandoned`, by its `since`. */
+  /** Each move's `after` at the previous call of `finishAbandoned`. A move's `since` serves as its id. */
   #positions: ReadonlyMap<number, string> = new Map();
   #isFinishing = false;
 
@@ -72,7 +75,10 @@ export class FolderMoves {
     return openingsOf(this.#options, grant, renames);
   }
 
-  /** @throws {DepositoError} `forbidden`; `precondition-failed` if the move would overwrite its own files */
+  /**
+   * Checks that the move can start, and returns what the caller must consent to. Changes nothing.
+   * @throws {DepositoError} `forbidden`; `precondition-failed` if the move would overwrite its own files
+   */
   async consequences(grant: Grant, request: FolderMoveRequest): Promise<readonly Consequence[]> {
     const { from, to } = request;
     const nested = from.startsWith(to) ? from + from.slice(to.length) : undefined;
@@ -88,7 +94,8 @@ export class FolderMoves {
   }
 
   /**
-   * Returns what has become of the rules so far. Repeating the request while its move is under way changes nothing.
+   * Starts a move, and returns what has become of the folder's rules so far. No file moves before `step`. Repeating the
+   * request while its move is under way changes nothing.
    * @throws {DepositoError} `consent-required`, `limit-reached`, `node-mismatch`; as `consequences` and `rules.move`
    */
   async start(grant: Grant, request: FolderMoveRequest, consent: Consent): Promise<RulesMoveResult> {
@@ -113,7 +120,7 @@ export class FolderMoves {
     return copied;
   }
 
-  /** @throws {DepositoError} `limit-reached` */
+  /** @throws {DepositoError} `limit-reached` if the user or the client has too many moves under way */
   async #requireRoom({ clientId, keyId, hasFullAccess }: Grant): Promise<void> {
     const { catalog } = this.#options.replication;
     const moves = await readFolderMoves(catalog, maxMovesPerClient, clientId);
@@ -124,7 +131,10 @@ export class FolderMoves {
       throw new DepositoError("limit-reached", `${maxMovesPerClient} folders are being moved: wait for one to end`);
   }
 
-  /** Whether this key has started the move, and it has not ended. @throws as `start` if another is moving the folder */
+  /**
+   * Whether this key has started the move, and the move has not ended.
+   * @throws {DepositoError} `precondition-failed` if another request is moving the folder
+   */
   isUnderWay(grant: Grant, rename: Rename): boolean {
     return this.#ownMove(grant, rename) !== undefined;
   }
@@ -171,7 +181,10 @@ export class FolderMoves {
       logger.warn({ client: clientId, since }, "a folder's move has ended, and left files under the old name");
   }
 
-  /** No request reports the leader's steps to the audit log. */
+  /**
+   * Takes a step, and writes its changes and refusals to the audit log. A request would do that, but the leader has
+   * none.
+   */
   async #auditedStep(grant: Grant, move: FolderMove, signal: AbortSignal): Promise<MoveStep> {
     const { auditMove } = this.#options;
     if (auditMove !== undefined)
@@ -193,7 +206,8 @@ export class FolderMoves {
       return { files };
     }
     const rules = await this.#options.rules.move(grant, { from, to, isDryRun: false, isAborted }).catch(unlessPassing);
-    // Their guests would otherwise see whatever gets the old name next. A folder without files has not moved.
+    // End the links to the old name, whose guests would otherwise see whatever gets that name next. If the folder had
+    // no files, nothing has moved, and the links stay.
     if (records.length > 0 || move.after !== "") await this.#options.folderLinks.endWithFolder(grant, from);
     await this.#advance(move, undefined);
     return { files, end: { hasFilesLeft: await this.#hasFiles(grant, from), ...(rules && { rules }) } };
@@ -230,14 +244,18 @@ export class FolderMoves {
       if (result === undefined) continue;
       if ("value" in result && result.value.type === "edited")
         files.push({ name, record: result.value.record, hasReplaced: overwritesUpTo !== undefined });
-      // A file that is gone was deleted meanwhile, or moved by the other node that works on this page.
+      // A refusal is reported only if the file still has its old name. Otherwise the file was deleted meanwhile, or
+      // moved by the other node that works on this page.
       if ("refusal" in result && !unlessPassing(result.refusal) && read(name) !== undefined)
         files.push({ name, refusal: result.refusal });
     }
     return files;
   }
 
-  /** @throws {DepositoError} `precondition-failed` if another request is moving the folder */
+  /**
+   * The row of this key's move, or undefined if the folder is not being moved.
+   * @throws {DepositoError} `precondition-failed` if another request is moving the folder
+   */
   #ownMove(grant: Grant, { from, to }: Rename): FolderMove | undefined {
     const move = readFolderMove(this.#options.replication.catalog, grant.clientId, from);
     const sessionLimits = grant.sessionLimits && JSON.stringify(grant.sessionLimits);
@@ -259,7 +277,7 @@ export class FolderMoves {
     return this.#note({ type: "advance-move", clientId, from, since, after });
   }
 
-  /** The row is only bookkeeping. The log checks the key for each file. */
+  /** Writes the move's row, without credentials. The row is only bookkeeping: the log checks the key for each file. */
   async #note(command: MoveCommand): Promise<void> {
     await proposeAudited(undefined, this.#options.replication, command);
   }
@@ -271,12 +289,12 @@ function requireSomewhere(grant: Grant, right: "list" | "add" | "delete", folder
     throw lackOf(grant, right, folder, { isPrefix: true });
 }
 
-/** @throws the error, unless it says that the key may not go on */
+/** Swallows an error that says that the key has lost its secret or its rights. Rethrows any other. */
 function unlessWithdrawn(error: unknown): undefined {
   if (!hasCode(error, "forbidden") && !hasCode(error, "unauthenticated")) throw error;
 }
 
-/** @throws the error, if trying again can help or the key's secret is gone */
+/** Swallows a final refusal. Rethrows the error if it is one of `passingCodes`, or if the key's secret is gone. */
 function unlessPassing(error: unknown): undefined {
   const { code } = asExpectedError(error);
   if (passingCodes.includes(code) || code === "unauthenticated") throw error;

@@ -45,7 +45,7 @@ async function linksReached(options: FolderOptions, grant: Grant, renames: reado
     await options.ticks.acquire();
     const isNew = (folder: string) =>
       (to.startsWith(folder) || (to.endsWith("/") && folder.startsWith(to))) && !from.startsWith(folder);
-    // Only whoever may store there learns of the link, and not which folder it has.
+    // Only a caller who may add files at the destination learns of the link, and never which folder the link shows.
     if (shown.values().some(isNew) && grant.access.reach("add", to, { isPrefix: to.endsWith("/") }) !== "none")
       reached.push({ from, to });
   }
@@ -97,14 +97,18 @@ function isDestroyedBy(options: FolderOptions, grant: Grant, source: FileRecord,
   const { replication, clusterKeys } = options;
   const { trashMs = 0, s3Versions } = rulesOf(replication.catalog, target);
   if (trashMs > 0 || s3Versions === "enabled") return false;
-  // The move leaves a file that the key may not see or replace, so it must not be named either.
+  // The move skips a file that the key may not list or replace, so the consequence must not name that file.
   if (!grant.mayAlso("list", source.name) || !grant.mayAlso("put", target.name)) return false;
-  // A key that may not read the target must not learn what it contains.
+  // Replacing a file by the same bytes destroys nothing. But a key that may not read the target must not learn that the
+  // bytes are the same, so it is warned in any case.
   const mayCompare = grant.mayAlso("get", target.name);
   return !mayCompare || shownSha256(clusterKeys, source.blob) !== shownSha256(clusterKeys, target.blob);
 }
 
-/** For example, `logs/keep/` is exempt from the 30 days of `logs/`, and that rule cannot follow it to `logs/kept/`. */
+/**
+ * The folders whose files would expire sooner, because their rule cannot follow them to the new name. For example,
+ * `logs/keep/` is exempt from the 30 days of `logs/`, and the exemption stays behind in a move to `logs/kept/`.
+ */
 async function periodsLeft(options: MoveOptions, grant: Grant, request: FolderMoveRequest): Promise<Consequence[]> {
   const { catalog } = options.replication;
   const { clientId } = grant;
@@ -119,7 +123,7 @@ async function periodsLeft(options: MoveOptions, grant: Grant, request: FolderMo
   return outcome === "stayed" ? [consequence("deleted-earlier", shortened[0].prefix, shortened.length, { to })] : [];
 }
 
-/** A publication belongs to the name, so it would show whatever is stored there next. */
+/** The publications that stay on the old name, and so would show whatever is stored there next. */
 function publicationsLeft({ replication: { catalog } }: FolderOptions, grant: Grant, from: string): Consequence[] {
   const left = foldersIn(catalog, grant.clientId, bucketOf(from)).filter((folder) => {
     const report = folder.prefix.startsWith(from) && reportOf(catalog, grant.clientId, folder);

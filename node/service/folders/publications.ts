@@ -32,7 +32,7 @@ import { type Exposure, exposuresOf } from "./exposure.ts";
 import { checkFolderLimit } from "./limits.ts";
 import type { FolderOptions } from "./options.ts";
 
-/** S3 and the import give no `consent`, and are not asked. */
+/** Without `consent`, as from S3 and the import, all consequences count as accepted. */
 type PublishContext = SettingContext & { readonly consent?: Consent };
 
 /** Changing a publication requires the action `configure` on its folder. Any right shows what is public where it applies. */
@@ -48,8 +48,8 @@ export interface PublicationOperations {
    */
   set(grant: Grant, folder: string, change: PolicyChange, context?: PublishContext): Promise<Publication | undefined>;
   /**
-   * After a folder's deletion, unpublishes it and its subfolders where no file remains, as far as the key may. A bucket
-   * exists without files, so its publication lasts until the bucket is deleted.
+   * After a folder's deletion, unpublishes the folder and those of its subfolders in which no file remains. Skips what
+   * the key may not unpublish. A bucket exists without files, so its publication lasts until the bucket is deleted.
    */
   endWithFolder(grant: Grant, folder: string): Promise<void>;
   /** See `policyChange`. Pass the result to `set`. */
@@ -124,7 +124,7 @@ export function publicationOperations(options: FolderOptions, barrier: SharedBar
         if (publication === undefined || prefix === bucket || !prefix.startsWith(folder)) continue;
         if ((await catalog.range({ ...fileRange(grant.clientId, prefix, undefined), limit: 1 })).length > 0) continue;
         await operations.set(grant, prefix, { name: null }).catch((error: unknown) => {
-          // The key may not publish, or the whole bucket is public.
+          // The publication stays if the key may not change it, or if the whole bucket is public.
           if (!hasCode(error, "forbidden") && !hasCode(error, "precondition-failed")) throw error;
         });
       }
@@ -216,7 +216,10 @@ function requireNoPublicWrites({ replication: { catalog } }: FolderOptions, { cl
 
 const namesPerPage = 1000;
 
-/** Whether this is a subfolder whose ACLs no new epoch can end, because its bucket has too many epochs. */
+/**
+ * Whether unpublishing this subfolder must first check that none of its files has a public ACL. Usually the subfolder
+ * gets a new *epoch*, a log index before which no ACL counts. But a bucket can list only so many epochs.
+ */
 function needsAclScan(
   options: FolderOptions,
   { clientId }: Grant,

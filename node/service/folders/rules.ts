@@ -185,7 +185,7 @@ export function ruleOperations(options: FolderOptions) {
       };
       return moveRules(options, grant, access, request);
     },
-    /** The rules in and above the bucket that `lifecycle/own-rules.ts` may report. */
+    /** The rules in and above the bucket, from which `lifecycle/own-rules.ts` picks those that S3 programs see. */
     reportableToS3(grant: Grant, bucket: string): readonly FolderRules[] {
       return rulesIn(foldersAround(options.replication.catalog, grant.clientId, bucket));
     },
@@ -261,7 +261,7 @@ async function checkChange(
     requireConfigure(grant, folder, rulesAction, "s3:PutBucketObjectLockConfiguration");
   else if (change.s3Versions !== undefined) requireConfigure(grant, folder, rulesAction, "s3:PutBucketVersioning");
   if (change.encryption !== undefined) requireConfigure(grant, folder, rulesAction, "s3:PutEncryptionConfiguration");
-  // Without a key, the rule would make the cluster refuse every deposit in the folder.
+  // Throws if no encryption key is at hand. Without one, the rule would refuse every deposit in the folder.
   if (change.encryption) options.clusterKeys.current();
   await checkNewBucket(options, grant, folder);
   const { catalog } = options.replication;

@@ -67,7 +67,7 @@ interface Permit {
   readonly answer: "all" | "some" | "not-denied";
 }
 
-/** Where a check's grounds lie: in the bucket with this folder, or `anywhere`. */
+/** Whose policy a check depends on: a bucket's folder such as `photos/`, or `anywhere` for all buckets. */
 type Place = string;
 const anywhere: Place = "";
 /** The place of the files outside buckets. No bucket has this folder. */
@@ -79,9 +79,12 @@ interface Check {
 }
 
 interface Grounds {
-  /** The `Principal.id` that has last answered there. */
+  /** The id of the principal that answered the latest question about this place. */
   readonly askedOf: symbol;
-  /** See `PrincipalParts.madeOf`. Undefined if it is unknown, or has not been the same for all answers. */
+  /**
+   * What the answers about this place rested on (`PrincipalParts.madeOf`). Undefined if that is unknown, or was not the
+   * same for all answers.
+   */
   readonly madeOf: readonly unknown[] | undefined;
 }
 
@@ -168,7 +171,8 @@ export class Access {
     this.#permits ??= new Map();
     const kept = this.#permits;
     const place = this.#notePlace(permit);
-    // A question across buckets has room of its own. If it were dropped, any bucket's policy would end the request.
+    // A permit that spans buckets may exceed the limit, up to twice `maxChecks`. If such a permit were dropped, a
+    // change of any bucket's policy would end the request.
     if (kept.size >= (place === anywhere ? 2 : 1) * maxChecks) return void (this.#dropped ??= new Set()).add(place);
     const checkOf = (each: Permit): Check => ({
       passes: () => this.#isPermitted(each),
@@ -180,7 +184,7 @@ export class Access {
     if (answer !== "some") {
       if (kept.has(keyOf(bucketOf(name)))) return;
       const allowed = this.prefixes(right, details).filter((prefix) => name.startsWith(prefix));
-      // A wider permit than for the bucket would make the request rely on buckets that it never uses.
+      // A permit is never widened beyond its bucket, or the request would rely on buckets that it never uses.
       const folders = [bucketOf(name), ...allowed, name.slice(0, name.lastIndexOf("/") + 1)].filter((folder) =>
         folder.startsWith(bucketOf(name)),
       );
@@ -227,7 +231,8 @@ export class Access {
     );
     if (this.#dropped?.isDisjointFrom(changed) === false) return false;
     const isAffected = ({ places }: Check) => places.some((place) => changed.has(place));
-    // The affected checks come first, because only they need the steps.
+    // The checks whose grounds have changed run first. Once `maxFollowSteps` is used up, such a check fails, while any
+    // other passes without being run.
     const checks = [...this.#checks, ...(this.#permits?.values() ?? [])].sort(
       (one, other) => Number(isAffected(other)) - Number(isAffected(one)),
     );
@@ -253,7 +258,7 @@ export class Access {
       if (decision.allows === "none") return decision;
       if (weakest === undefined || weakest.allows === "all") weakest = decision;
     }
-    // With `isSomeEnough`, the answer `all` ignores the buckets' denials, and the request does not rely on it.
+    // With `isSomeEnough`, the answer `all` ignores the buckets' denials, so the permit records only `some`.
     const answer = weakest?.allows === "all" && details.isSomeEnough !== true ? "all" : "some";
     this.#permitsOfRunningCheck?.push({ right, name, details, answer });
     return weakest as Decision;

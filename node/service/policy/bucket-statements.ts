@@ -33,7 +33,7 @@ export interface CompiledBucketPolicy extends BucketPolicy {
   readonly anonymous: () => readonly Statement[];
   /** What `about` gives this user, as data that can be compared. */
   readonly writtenAbout: (userName: string) => readonly PolicyStatement[];
-  /** What `denials` gives, likewise. */
+  /** What `denials` gives, as data that can be compared. */
   readonly writtenDenials: readonly PolicyStatement[];
 }
 
@@ -85,7 +85,10 @@ function compile(folder: string, document: string, key = folder): CompiledBucket
   return compiled.set(key, policy, compiledBytes(document));
 }
 
-/** A statement says the same to a user wherever it stands in its policy, and whomever else it names. */
+/**
+ * The statement without its label and principals, for comparisons. Neither changes what it says to a user whom it
+ * names.
+ */
 function contentOf(statement: PolicyStatement): PolicyStatement {
   return { ...statement, label: "", principals: [] };
 }
@@ -174,7 +177,7 @@ export class ClientPolicies {
     ];
   }
 
-  /** Takes a bucket's folder. */
+  /** The policy of the bucket with this folder, such as `photos/`. */
   policyOf(folder: string): CompiledBucketPolicy | undefined {
     return this.#isLookedUp(folder)
       ? readPolicyOver(this.view, this.#client.clientId, folder)
@@ -202,7 +205,8 @@ function inSomeBucket(text: string, variables: Variables): readonly Statement[] 
     bucket: "",
     applies: (question) => statement.applies({ ...question, name: "" }),
     prefixes: () => [""],
-    // The entry no longer says which claims count, so it must not mean the same for two tokens that differ in any.
+    // The original statement tested a person's claims, and this wider form does not say which. So its `meaning`
+    // includes all claims: two tokens that differ in any claim must not compare as equal.
     ...(text.startsWith(`{"Sid":"${onClaimsSid}"`) && {
       meaning: () =>
         JSON.stringify([

@@ -34,7 +34,8 @@ const bucketWideChanges: readonly S3Action[] = [
 ];
 
 /**
- * `rights` must be normalized. `hasVersions` says which of them reach earlier versions.
+ * Writes the policy document that gives `rights`, which must be normalized, and closes the `denied` folders.
+ * `hasVersions` says which rights reach earlier versions.
  * @throws {DepositoError} `invalid-body` for what no document can say
  */
 export function documentOfFolders({ rights, denied }: PolicyFolders, hasVersions = reachesVersions): string {

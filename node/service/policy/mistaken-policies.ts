@@ -39,11 +39,11 @@ function limitsOf(policy: string, bucket: string): Limits {
   const document = JSON.parse(policy) as { readonly Statement?: WrittenStatement | readonly WrittenStatement[] };
   const statements = [document.Statement ?? []].flat();
   const parsed = publicPartIfValid(document, bucket);
-  // A `Principal` that named nobody or a service was taken for everyone.
+  // The first mistake: a `Principal` that named nobody or a service was taken for everyone.
   const isEveryone = ({ Principal }: WrittenStatement) =>
     [typeof Principal === "string" ? Principal : Principal?.AWS].flat().includes("*");
   if (parsed?.isWholePolicy !== true && !statements.every(isEveryone)) return { reads: [], lists: [] };
-  // A `*` in `StringEquals` was taken for a wildcard.
+  // The second mistake: a `*` in `StringEquals` was taken for a wildcard.
   const hasStar = ({ Condition }: WrittenStatement) => JSON.stringify(Condition?.StringEquals ?? {}).includes("*");
   return statements.some(hasStar) ? { lists: parsed?.lists ?? [] } : {};
 }

@@ -14,8 +14,8 @@
  * 3. The exceptions say why an answer is not `all`. `get` is `denied` on `docs/hr/`, because a `Deny` covers all of
  *    that prefix. `add` and `put` are `limited` on `docs/inbox/`, because no prefix can express `*.pdf`.
  *
- * Each prefix is put only to the statements that overlap it, so the work grows with the policies, and not with their
- * square.
+ * Each prefix is tested only against the statements that overlap it. So the work grows with the size of the policies,
+ * and not with the square of that size.
  */
 
 import { BoundedCache } from "../../base/bounded-cache.ts";

@@ -9,7 +9,7 @@ import { fileRange } from "../../catalog/tables/keys.ts";
 import { readFile } from "../../catalog/tables/read-rows.ts";
 import type { Grant } from "../request/grant.ts";
 
-/** Undefined if there is no such file, or the key may neither read nor list it. */
+/** The file's record. Undefined if there is no such file, or the key may neither read nor list it. */
 export function findFile(catalog: CatalogView, grant: Grant, name: FileName): FileRecord | undefined {
   const record = readFile(catalog, grant.clientId, name);
   if (record === undefined || grant.mayAlso("get", name)) return record;
@@ -17,8 +17,9 @@ export function findFile(catalog: CatalogView, grant: Grant, name: FileName): Fi
 }
 
 /**
- * A folder exists if it has a file or is a bucket, and the key may list at least a part of it. So do the folders of the
- * key's rights, and those around them: a user with a right on `home/ana/` must be able to store the first file there.
+ * Whether the folder exists for this key. It does if it has a file or is a bucket, and the key may list at least a part
+ * of it. The folders that the key's rights name always exist, as do their parents: a user with a right on `home/ana/`
+ * must be able to store the first file there.
  */
 export async function hasFolder(catalog: CatalogReader, grant: Grant, folder: string): Promise<boolean> {
   const { clientId } = grant;

@@ -26,6 +26,7 @@ export class LateReadError extends DepositoError {
 }
 
 /**
+ * Yields the range from `node`. Gives up if `node` is late, and `next` is a responding holder that has been less late.
  * A chunk is valid only until the iterator is advanced.
  * @throws {DepositoError} `LateReadError`, and the errors of `PeerClient.readBlob`
  */
@@ -52,7 +53,7 @@ export async function* readFromPeer(
       if (value === undefined) return;
       lastBytes = value.length;
       at += lastBytes;
-      // The reader need not ask for anything after the last chunk.
+      // Stop before the last chunk is yielded, because the reader may never advance the iterator again.
       if (at === range.end) stopwatch.stop();
       yield value;
     }

@@ -63,7 +63,7 @@ export function retrieve(options: RetrieveOptions, grant: Grant, name: FileName)
  *   (small     ✗ at byte k    ✗ at byte m
  *   blobs)     [start, k)     [k, m)         [m, end)      the reader gets one unbroken range
  *
- * Reads from a remote take the share of `reader`, or else that of the file's client.
+ * Reads from a remote count towards the fair share of `reader` (`Grant.share`), or else of the file's client.
  */
 export function retrievalOf(
   options: RetrieveOptions,
@@ -171,7 +171,7 @@ async function* readFromEachSource(options: RetrieveOptions, read: Read): AsyncG
     } catch (error) {
       if (signal.aborted || !(error instanceof DepositoError)) throw error;
       if (isRemoteLoss(error)) onAnswer?.();
-      // A late peer has not failed: it may yet be the only one that can serve the rest.
+      // A late peer is tried again after the next source. It has not failed, and may be the only one with the rest.
       if (error instanceof LateReadError) sources.splice(index + 2, 0, source);
       else noteFailure(options, failures, { source, blobId, at: read.at, error });
     }
@@ -239,7 +239,7 @@ function noteFailure(
   if (source === self) reportLoss({ reportLost }, blobId, error);
 }
 
-/** Opens the rest of the read at `source`. `next` is the source to which a late peer would yield. */
+/** Opens the rest of the read at `source`. If `source` is a peer and is late, `next` may take over. */
 async function open(
   options: RetrieveOptions,
   read: Read,

@@ -1,6 +1,7 @@
 /**
- * Adds a store: tries it, commits the record, and then claims the prefix. In this order, a request that breaks off
- * leaves no `owner` object whose key nobody has. The leader claims a mirror, which has the backup's key.
+ * Adds a remote or a mirror: tests the store, commits its record, and then claims the prefix by writing the `owner`
+ * object. In this order, a request that breaks off leaves no `owner` object whose key nobody has. A mirror uses the
+ * backup's key, and the leader claims its prefix later.
  */
 
 import { hash } from "node:crypto";
@@ -51,7 +52,10 @@ function addressOf(request: Omit<NewRemote, "credentials">): RemoteAddress {
   return { url, bucket, prefix, region, addressing, caCertificate: caCertificate || undefined };
 }
 
-/** Tries a new store, and returns its row's place. The store must be empty, unless it has a copy of `backup`. */
+/**
+ * Tests a new store, which must be empty unless it holds a copy of `backup`. Returns `place`, the name, address and
+ * sealed credentials for its record, and `isMarked`, whether such a copy has marks (`remote/marks.ts`).
+ */
 async function admit(options: ServiceOptions, name: string, trial: Trial, backup?: RemoteRecord) {
   const { address, credentials } = trial;
   const secrets = await options.remotes.secrets();
@@ -90,7 +94,7 @@ export async function addMirror(
     requireFreeName(options, name);
     await refuseTakenPlace(options, address, credentials);
     const { place, ...tried } = await admit(options, name, { address, credentials }, backup);
-    // Nothing shows whether this cluster left the marks, or a copy of it that still runs.
+    // A store with marks needs consent: nothing shows whether this cluster left them, or a copy of it that still runs.
     const taken = tried.isMarked ? [consequence("store-taken", name, 1)] : [];
     requireConsent(context.consent, [...onDataDisk(address, sharesDisk), ...taken]);
     deletion = tried.deletion;
@@ -112,7 +116,8 @@ export async function addRemote(
   if (isStandby) requireStandbyFit(request);
   const interval = isStandby && { backupEveryMs: backupEveryMs.standby };
   const settings = { ...defaultSettings, ...interval, ...request.settings };
-  // A repetition without a period matches any: an operator may have changed the default since.
+  // `fields` recognizes a repeated request. A request without `historyMs` matches a backup with any history, because an
+  // operator may have changed the history since the first attempt.
   const standby = isStandby && ("following" as const);
   const fields = { name, ...address, settings, standby, ...(historyMs !== undefined && { historyMs }) };
   const sharesDisk = await checkFolder(options, address, credentials, request);

@@ -1,4 +1,7 @@
-/** Changes a store's address, credentials, settings, key or owner. What could cut the cluster off is tried first. */
+/**
+ * Changes the address, credentials, settings, key or owner of a remote or a mirror. A change that could lock the
+ * cluster out is tested against the store before it is committed.
+ */
 
 import { asExpectedError, DepositoError, hasCode } from "../../base/errors.ts";
 import type { ClusterId } from "../../base/ids.ts";
@@ -151,11 +154,11 @@ async function tryChange(options: ServiceOptions, changed: Store, change: Remote
     if (address === undefined && (mirror !== undefined || (takeOver ?? rotateKey) === undefined)) return undefined;
     const found = await inStep("read the remote's owner", () => openOwner(store, keys, signal, otherKeys));
     if (address === undefined) return found;
-    // A mirror that counts no point yet may start anew.
+    // A mirror that has no recovery point yet may move to an empty address.
     if (found === undefined && mirror?.backups.length === 0) await requireEmpty(store, signal);
     else if (found === undefined)
       throw new DepositoError("remote-unusable", "the remote's objects are not at this address: copy them there first");
-    // The leader copies what a mirror lacks.
+    // Only a remote must be complete at the new address. The leader copies what a mirror lacks.
     else if (mirror === undefined && change.acceptLoss !== true)
       await requireComplete(new RemoteContext(options, before, signal), store);
     return found;
@@ -178,7 +181,10 @@ async function tryChange(options: ServiceOptions, changed: Store, change: Remote
   };
 }
 
-/** A restored server changes the record as it completes its own take-over, which must not fail the operator's. */
+/**
+ * The `seen` field, which makes the command fail if the record has changed since the test. A plain take-over has none:
+ * a restored server changes the record as it completes its own take-over, and that must not fail the operator's.
+ */
 function seenOf({ changedBy }: RemoteRecord, { takeOver, ...others }: RemoteChange): Tried["seen"] {
   const changesMore = Object.values({ ...others, ...others.settings, settings: undefined }).some(
     (each) => each !== undefined,

@@ -28,12 +28,13 @@ export async function listBackups(
 ): Promise<BackupList> {
   await replication.barrier();
   const nowMs = clock.wallMs();
-  // A mirror keeps a point for the backup's reasons.
+  // A mirror has no retention settings. It keeps a point for the same reasons as the backup does.
   const { record, mirror, backup: source = record } = findStore(replication.catalog, name);
   const reasons = reasonsToKeep(source, nowMs);
   return {
     ...listOf(record, listedBackups(record)),
-    // A restore takes the other cluster's point.
+    // No listed point is the default if a restore would take one that this cluster does not know, such as a new
+    // owner's.
     ...((mirror?.isOutranked ?? (record.isForeign && !record.isReadOnly)) && { defaultId: undefined }),
     reasons: new Map(source.backups.map((backup) => [backup.id, reasons.get(backup) ?? []])),
     expiringIds: expiringBackups(source, retention, nowMs).map(({ id }) => id),
@@ -58,8 +59,9 @@ function expiringBackups(record: RemoteRecord, retention: Retention, nowMs: numb
 }
 
 /**
- * What these settings cost, if they shorten how far back the remote reaches. New backups replace counted ones all the
- * time, so losing a few of those sooner is no consequence while the oldest point stays.
+ * The consequence of settings that shorten how far back the remote reaches: a shorter history, or the loss of the
+ * oldest point. Losing other backups sooner is no consequence, because new backups replace those that only
+ * `keepBackups` keeps all the time.
  */
 export function shortenedReach(record: RemoteRecord, retention: Retention, nowMs: number): readonly Consequence[] {
   const expiring = expiringBackups(record, retention, nowMs).filter(isFinished);
@@ -68,7 +70,7 @@ export function shortenedReach(record: RemoteRecord, retention: Retention, nowMs
   return isShortened ? pointsDeleted(record.name, expiring) : [];
 }
 
-/** `backups` are sorted from oldest to newest. */
+/** The consequence of deleting `backups`, which are sorted from oldest to newest. */
 export function pointsDeleted(name: string, backups: readonly RemoteBackup[]): readonly Consequence[] {
   const [oldest, newest] = [backups[0], backups.at(-1)].map((backup) => backup && new Date(backup.at).toISOString());
   if (oldest === undefined || newest === undefined) return [];

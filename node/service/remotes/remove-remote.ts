@@ -1,4 +1,7 @@
-/** Starts and cancels the removal of a store, and reports what it takes. The leader carries it out. */
+/**
+ * Starts and cancels the removal of a remote or a mirror, and reports what the removal needs and destroys. The leader
+ * carries the removal out.
+ */
 
 import { DepositoError } from "../../base/errors.ts";
 import type { ClientId } from "../../base/ids.ts";
@@ -33,7 +36,7 @@ export async function removeRemote(options: ServiceOptions, name: string, reques
   await replication.barrier();
   const store = (isDryRun ? findStore : storeNamed)(replication.catalog, name, request);
   if (store !== undefined) requireRemovable(options, store, request);
-  // Without a store, only the retry of a removal that has finished gets a response.
+  // If no store has this name, this may be the retry of a finished removal. Any other request fails in `findStore`.
   const removal = store === undefined ? emptyRemoval(name) : await describeRemoval(options, store, request);
   if (isDryRun) return removal;
   const fingerprint = request.onlyMirrors
@@ -45,7 +48,7 @@ export async function removeRemote(options: ServiceOptions, name: string, reques
     if (acceptLoss || state === "lost")
       return { type: "forget-remote", remoteId, acceptLoss: true, ...protectionFields(options) };
     requireSpace(removal);
-    // The route for mirrors deletes only copies, and only those that it names.
+    // The route for mirrors needs no consent: it deletes only copies of the backup, and only on request.
     if (!request.onlyMirrors) requireConsent(request.consent, removal.consequences);
     if (mirror !== undefined)
       return { type: "set-mirror", mirrorId: mirror.id, request: deletesObjects ? "empty" : "remove" };
@@ -84,7 +87,8 @@ function requireRemovable(options: ServiceOptions, { record, backup }: Store, re
   if (request.acceptLoss || record.state === "lost") return;
   const { catalog } = options.replication;
   const protectedRemote = readProtected(catalog);
-  // Without any backup, the remote has only replicas, which return to the nodes first.
+  // Below level 11, a removal always deletes the remote's objects. That is harmless if no remote has a recovery point,
+  // because the replicas return to the nodes first.
   const hasPoints = readRemotes(catalog).some(({ backups }) => backups.length > 0);
   if (request.deletesObjects) requireUnprotected(protectedRemote);
   else if (protectedRemote === undefined && hasPoints && !canDetach(options))
@@ -103,7 +107,9 @@ function requireSpace({ name, lacksSpace, onlyThere, freeBytes, backup }: Remova
   );
 }
 
-/** Lists none for a removal that is refused anyway, so that nobody is asked in vain. */
+/**
+ * The consequences of removing a remote. A removal that is refused anyway has none, so that nobody is asked in vain.
+ */
 function consequencesOf(
   record: RemoteRecord,
   removal: Omit<Removal, "consequences">,
@@ -113,7 +119,8 @@ function consequencesOf(
   if (removal.lacksSpace || removal.mirrors !== undefined) return [];
   const mayFill = record.state === "active" && neededBytes > freeBytes;
   const filling = mayFill ? [consequence("nodes-may-fill", name, 1, { neededBytes, freeBytes })] : [];
-  // Cold storage keeps a deleted file only for the points that the cluster knows.
+  // Cold storage keeps a deleted file only for the points that the cluster knows. Removing the backup makes the cluster
+  // forget its points, so those files are released.
   const released = others
     .filter((other) => record.isBackup && mayNeed(record, other))
     .map((other) => consequence("cold-files-released", name, 1, { remote: other.name }));
@@ -160,7 +167,7 @@ function emptyRemoval(name: string): Removal {
   };
 }
 
-/** No file and no rule names a mirror. */
+/** Describes a mirror's removal. Its counts of files and rules are 0, because neither can name a mirror. */
 function describeMirrorRemoval(store: Store & FoundMirror, { deletesObjects }: RemovalRequest): Removal {
   const { name, backups, unknownBackups } = store.mirror;
   return {
@@ -178,7 +185,7 @@ async function describeRemoval(options: ServiceOptions, store: Store, request: R
   const { replication, gossip, self, limits } = options;
   const { record } = store;
   const totals = readRemoteTotals(replication.catalog, record.id);
-  // An earlier request may have chosen otherwise.
+  // Ignore whether an earlier request chose to leave the objects (`isDetaching`). This request chooses again.
   const { stored, leavesObjects, history } = summaryOf(replication.catalog, {
     record: { ...record, isDetaching: undefined },
   });

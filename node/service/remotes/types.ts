@@ -17,11 +17,11 @@ export type RemoteName = Pick<RemoteRecord, "id" | "name" | "state">;
 export type RemotePlace = Pick<RemoteRecord, "url" | "bucket" | "prefix">;
 export type SettingsChange = Partial<RemoteSettings & MirrorSettings>;
 
-/** The backup, cold storage or a mirror. A mirror's `record` shows it as a remote without files. */
+/** The backup, cold storage or a mirror. For a mirror, `record` presents it as a remote that holds no files. */
 export type Store = { readonly record: RemoteRecord } & (FoundMirror | Partial<Record<keyof FoundMirror, undefined>>);
 
 export interface StoreContext extends MembershipContext {
-  /** The request names a mirror, so it finds no other store. Its retries have ids of their own. */
+  /** Set by the routes for mirrors. The name then matches only a mirror, and retries have other fingerprints. */
   readonly onlyMirrors?: true;
 }
 
@@ -80,7 +80,7 @@ export interface KeyRotation {
 export interface RemovalRequest extends StoreContext {
   readonly isDryRun?: boolean;
   readonly acceptLoss?: boolean;
-  /** Otherwise the store keeps its objects and backups. */
+  /** Also deletes the objects and backups on the store. By default they stay there. */
   readonly deletesObjects?: boolean;
 }
 
@@ -98,7 +98,7 @@ export interface Removal {
   /** The nodes have no room for the files that only the remote holds, so the removal is refused. */
   readonly lacksSpace?: true;
   readonly leavesObjects?: boolean;
-  /** Nothing is deleted there. */
+  /** The cluster only stops using the store, and deletes nothing on it. */
   readonly detaches?: true;
   /** The removal is refused while it has these, and accepting loss forgets them too. */
   readonly mirrors?: string[];
@@ -152,7 +152,7 @@ export interface PromotionRequest extends MembershipContext {
   readonly acceptLoss?: boolean;
 }
 
-/** The operations for all stores, limited to mirrors, and those that only a mirror has. */
+/** The operations of the routes for mirrors. Those from `RemoteOperations` find only mirrors here. */
 interface MirrorOperations extends Pick<RemoteOperations, "list" | "set" | "remove" | "cancel"> {
   /** @throws `name-taken`, `node-mismatch`, `precondition-failed` */
   add(mirror: NewRemote, context?: MembershipContext): Promise<AddedStore>;
@@ -161,9 +161,9 @@ interface MirrorOperations extends Pick<RemoteOperations, "list" | "set" | "remo
 }
 
 /**
- * All but the first two are for operators, and pass the read barrier. Names ignore case, and all but `resolve`, `forget`
- * and `backUp` take a mirror's too. Operations throw `remote-unknown` for a wrong name, and `remote-unusable` if the
- * store fails.
+ * All operations but `names` and `resolve` are for operators, and pass the read barrier. Names ignore case. A mirror's
+ * name is accepted too, except by `resolve`, `forget` and `backUp`. Operations throw `remote-unknown` for a wrong name,
+ * and `remote-unusable` if the store fails.
  */
 export interface RemoteOperations {
   /** The remotes that a rule or a storage class can name, which the backup is not. */
@@ -183,7 +183,7 @@ export interface RemoteOperations {
   ): Promise<RemoteSummary & { readonly rotation?: KeyRotation; readonly keptBackups?: number | undefined }>;
   /** Starts to drain the remote, or gives it up. The leader does the rest. @throws `node-mismatch`, `not-enough-space` */
   remove(name: string, request?: RemovalRequest): Promise<Removal>;
-  /** Ends a removal, or a mirror's promotion. */
+  /** Cancels a removal, or a mirror's promotion. */
   cancel(name: string, context?: StoreContext): Promise<RemoteSummary>;
   /** Checks the replicas after the cursor `after`, for a few seconds. */
   verify(name: string, after: string | undefined, signal: AbortSignal): Promise<VerifiedPage>;

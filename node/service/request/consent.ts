@@ -33,7 +33,7 @@ export function consequence(code: string, subject: string, count = 1, values: Co
 }
 
 export class ConsentRequired extends DepositoError {
-  /** All of them, also those that the caller has accepted already. */
+  /** All consequences of the request, also those that the caller has accepted already. */
   readonly consequences: readonly Consequence[];
 
   constructor(consequences: readonly Consequence[]) {

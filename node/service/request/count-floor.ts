@@ -21,7 +21,10 @@ export interface CountTarget {
   readonly rules: Rules;
 }
 
-/** An explicit count stays as the file ages, so it must meet the count of every age. */
+/**
+ * Whether the key must not give the file this count. An explicit count stays as the file ages, so it is compared with
+ * the highest count that the rules give at any age.
+ */
 function isBelowFloor(replicas: number, { grant, name, rules }: CountTarget): boolean {
   if (replicas >= (highestCountByRule(rules) ?? replicas)) return false;
   const folder = name.slice(0, name.lastIndexOf("/") + 1);

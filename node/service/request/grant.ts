@@ -129,7 +129,9 @@ export class Grant {
    * paced.
    */
   pacer: Pacer | undefined;
-  /** Set for a request through WebDAV, whose writes respect the locks of others. */
+  /**
+   * The lock tokens that a WebDAV request has sent. If set, even to `[]`, its writes respect all other WebDAV locks.
+   */
   lockTokens: readonly string[] | undefined;
   #identity: Identity;
   #session: SessionClaims | undefined;
@@ -157,14 +159,15 @@ export class Grant {
   }
 
   /**
-   * Whose share of a node's slots, queues and memory the request takes (see `FairSharePool`): that of its group, its
-   * person and its key. Links, service accounts and temporary keys count as the person who made them. Anonymous readers,
-   * guests and users are groups of their own, so that they cannot shut out each other or the owner.
+   * Whose share of a node's slots, queues and memory the request takes (see `FairSharePool`). A share has three levels:
+   * group, person and key. Links, service accounts and temporary keys count as the person who made them. Anonymous
+   * readers, guests and users are separate groups, so that they cannot shut out each other or the owner.
    */
   get share(): { readonly names: readonly [group: string, person: string, key: string] } {
     const { anonymous, key, keyId, clientId } = this;
     if (anonymous !== undefined) return { names: [`readers of ${clientId}`, anonymous.name, anonymous.name] };
-    // A folder link or a service account must not crowd out its siblings with temporary keys.
+    // A link or a service account shares its part with its temporary keys, or it could crowd out its maker's other
+    // keys.
     if (key?.parent !== undefined) return { names: [this.#group, key.parent, keyId] };
     return { names: [this.#group, keyId, this.temporaryKey?.accessKeyId ?? keyId] };
   }

@@ -13,7 +13,9 @@ import type { Grant } from "../request/grant.ts";
 export interface SpaceLeft {
   /** What counts towards the quota of the folder's bucket, or of the client at the top. 0 if the key may not know. */
   readonly usedBytes: number;
-  /** The least that the quotas and the disks leave. It is rounded down where it depends on files of others. */
+  /**
+   * The smallest of what the quotas and the disks leave. It is rounded down where it depends on other people's files.
+   */
   readonly availableBytes: number;
 }
 
@@ -45,7 +47,10 @@ function leftOf(quotaBytes: number | undefined, usedBytes: number, isExact: bool
   return isExact ? leftBytes : approximateBytes(leftBytes);
 }
 
-/** No node takes two replicas of a file. So nodes with 900, 50 and 50 bytes free take 100 bytes with two replicas. */
+/**
+ * How many bytes of files fit on nodes with this free space. No node takes two replicas of a file, so nodes with 900,
+ * 50 and 50 bytes free take 100 bytes with two replicas.
+ */
 function fittingBytes(freeBytes: readonly number[], replicas: number): number {
   const sorted = freeBytes.toSorted((one, other) => other - one);
   const count = Math.max(1, Math.min(replicas, sorted.length));

@@ -8,8 +8,9 @@
  * The last byte is never stored with the upload, so the offset reaches the full size only when the file is deposited. A
  * client that missed the response sends that byte again to get it.
  *
- * A link's upload that gets no requests first loses its turn (`deposit/link-room.ts`), and later counts as abandoned. It
- * can still be resumed, until another upload of that link needs its room.
+ * If a guest's upload through a link gets no requests, it first loses its claim on the link's limit
+ * (`deposit/link-room.ts`), and later counts as abandoned. An abandoned upload can still be resumed, until another
+ * upload of that link needs its room.
  */
 
 import { DepositoError, hasCode } from "../../base/errors.ts";
@@ -51,11 +52,14 @@ export interface LocalUploadsOptions
   readonly linkRoom: LinkRoom;
   /** @throws {DepositoError} `not-enough-space`: the file plus `otherUploadBytes` exceeds the client's quota. */
   readonly checkQuota: (facts: UploadInfo, otherUploadBytes: number) => void;
-  /** Whether the upload's key must not cause an eviction. */
+  /** Whether the upload must be refused if it could fill the disk so far that undo history is evicted. */
   readonly sparesUndo: (facts: UploadInfo) => boolean;
 }
 
-/** A proxy may collect a whole part before it passes it on, so a live upload can be silent for as long as a part takes. */
+/**
+ * A link's upload counts as abandoned after this long without new bytes. A proxy may collect a whole part before it
+ * passes the part on, so a live upload can be silent for as long as a part takes.
+ */
 const abandonedAfterMs = 120_000;
 
 /** A lease with what authenticated its request. */
@@ -248,7 +252,7 @@ export class LocalUploads implements UploadHolder {
     return defaultEncryption(catalog, rulesOf(catalog, { clientId: ownerOf(facts), name }), name);
   }
 
-  /** Keeps a link's upload live during a request, and for a while after it. */
+  /** Holds the upload's claim on its link's limit during a request, and for a while after the request. */
   #claim(uploadId: UploadId, { clientId, sizeBytes }: UploadInfo): Disposable {
     const { linkRoom } = this.#options;
     linkRoom.hold(clientId, uploadId, sizeBytes);
@@ -256,8 +260,9 @@ export class LocalUploads implements UploadHolder {
   }
 
   /**
-   * Deletes a link's abandoned uploads until the others fit into its limit beside this one. Uploads that have only
-   * paused, or wait for their turn, may still be live, so their parts stay, and may take up the limit a second time.
+   * Makes room for this upload in its link's limit, by deleting abandoned uploads of the link. Uploads that have only
+   * paused, or wait for their turn, may still be live, so their parts stay. Those parts may exceed the room by as much
+   * as the link has left. Beyond that, this upload must wait.
    * @throws {DepositoError} `not-enough-space`, `too-many-requests`
    */
   async #freeLink(uploadId: UploadId, facts: UploadInfo): Promise<void> {
@@ -272,12 +277,12 @@ export class LocalUploads implements UploadHolder {
       if (upload.keptBytes > 0 && (await this.#deleteIfUnused(upload))) excessBytes -= upload.keptBytes;
     }
     if (excessBytes <= leftBytes) return;
-    // It waits for the others, so they must not wait for it.
+    // This upload now waits for the others, so it gives up its claim. Otherwise they would wait for each other.
     linkRoom.release(facts.clientId, uploadId);
     throw linkIsBusy();
   }
 
-  /** The link's unfinished uploads, longest idle first. Empty for other keys. */
+  /** The unfinished uploads of the same link, longest idle first. Empty if the upload's key is not a link. */
   #ofLink(facts: UploadInfo): readonly StoredUpload[] {
     const isLink = readAccessKey(this.#options.replication.catalog, facts.clientId)?.link !== undefined;
     return isLink ? this.#index.unfinishedOfKey(facts) : [];
@@ -395,7 +400,7 @@ export class LocalUploads implements UploadHolder {
     this.#options.linkRoom.release(key.clientId, key.uploadId);
   }
 
-  /** A request may have resumed the upload since it was chosen. */
+  /** Deletes the upload, unless a request has resumed it since it was chosen. Returns whether it was deleted. */
   async #deleteIfUnused(key: UploadKey): Promise<boolean> {
     if (!this.#isUnused(key)) return false;
     await this.#locks.withLock(key.uploadId, () => this.#delete(key));

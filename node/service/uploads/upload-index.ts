@@ -77,7 +77,7 @@ export class UploadIndex {
     return this.#ofOwner(ownerOf(facts)).filter(matches).map(keyOf);
   }
 
-  /** Longest idle first. */
+  /** The unfinished uploads of the same key, longest idle first. */
   unfinishedOfKey(facts: Pick<UploadInfo, "clientId" | "owner">): readonly StoredUpload[] {
     return this.#ofOwner(ownerOf(facts))
       .filter(({ clientId, isFinished }) => clientId === facts.clientId && !isFinished)

@@ -1,4 +1,7 @@
-/** Finds the entries of files' histories for a purge, with the function that also shows them to the user. */
+/**
+ * Finds the entries that a purge deletes from the histories of files. It follows moves with the same function that
+ * shows a history to the user (`ownEntries`), so that both agree.
+ */
 
 import type { FileName } from "../../catalog/model/names.ts";
 import type { HistoryEntry } from "../../catalog/versions/history-entries.ts";
@@ -18,7 +21,7 @@ interface Entry {
   readonly isMovedIn?: boolean;
 }
 
-/** `ownEntries` of the library, which lies above this layer. */
+/** The type of the client library's `ownEntries`. It is passed in, because this layer may not import the library. */
 export type OwnEntries = (
   name: string,
   entriesOf: (name: string) => AsyncIterator<Entry, void>,
@@ -28,8 +31,8 @@ export type OwnEntries = (
 export type FileHistory = ReadonlyMap<FileName, ReadonlySet<number>>;
 
 /**
- * Follows only the moves up to the position `upTo`. A file that was moved to the name later is not the one that the
- * caller has seen.
+ * Reads the history of the file `name`, also under its earlier names. Follows only the moves up to the position `upTo`,
+ * because a file that was moved to the name later is not the one that the caller has seen.
  */
 export async function readFileHistory(
   source: HistorySource,
@@ -48,9 +51,10 @@ export async function readFileHistory(
       sizeHint: 64,
     });
     for (let entry = await reader.next(); entry !== undefined; entry = await reader.next()) {
-      // The HTTP API shows the move event in place of this marker.
+      // Skip the marker that a move leaves, as the HTTP API does. The move event stands for it.
       if (entry.type === "marker" && entry.movedTo !== undefined) continue;
-      // A file that was deleted without a trash left no entry that leads back here, so its move counts as a deletion.
+      // A move counts as a deletion if the file was later deleted without a trash, because no entry then leads back
+      // here.
       const { movedFrom, ...fields }: Entry =
         chains.endOf(entry) === "nothing"
           ? { name: entry.name, version: entry.position, type: "deleted" }
@@ -80,7 +84,7 @@ export interface FolderHistories {
   readonly next: FileName | undefined;
 }
 
-/** Reads whole names until `scope.sizeHint` entries are reached. */
+/** Reads one page of about `scope.sizeHint` entries. A page never ends between two entries of one name. */
 export async function readFolderHistories(source: HistorySource, scope: HistoryScope): Promise<FolderHistories> {
   const reader = new HistoryReader(source, scope);
   const positions = new Map<FileName, Set<number>>();

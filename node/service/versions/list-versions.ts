@@ -129,15 +129,20 @@ export async function listVersions(source: HistorySource, request: VersionsReque
 }
 
 /**
- * Finds a name's version in the trash among its noncurrent entries, newest first. A file that was moved away took along
- * the entries back to a deletion, or to its own arrival by a move (as in `follow-moves.ts`). The version below those is
- * in the trash, also if that arrival replaced it.
+ * Finds which version of a name is in the trash. `read` takes the name's noncurrent entries, newest first.
+ *
+ * The entries of a file that was moved away belong to that file, and are skipped. They reach back to a deletion, or to
+ * the move that brought the file to this name (as in `follow-moves.ts`). The next older version is in the trash, also
+ * if that move replaced it.
  */
 class TrashFinder {
   readonly #catalog: CatalogView;
   readonly #clientId: ClientId;
   #name: FileName | undefined;
-  /** What the previous entry of the name says about the next version. `copied` is the S3 version that a move leaves. */
+  /**
+   * What the entry read last says about the next older version. `deleted`: it was deleted, or replaced by a move.
+   * `moved`: it belongs to a file that has moved away. `copied`: it is the S3 version that a move leaves behind.
+   */
   #next: "unknown" | "deleted" | "copied" | "moved" = "unknown";
 
   constructor(catalog: CatalogView, clientId: ClientId) {

@@ -1,7 +1,8 @@
 /**
- * Brings a deleted bucket back before its first file, from a recovery point or with its trash. What protects or limits
- * files returns. What grants access, deletes files or sends data elsewhere does not, and is named. One command creates
- * the bucket with all of it, so an interrupted revert never leaves a bucket that exists without its protections.
+ * Creates a deleted bucket again before its first file is restored, from a recovery point or from the trash. The
+ * settings that protect or limit files return (`returning`). Those that grant access, delete files or send data
+ * elsewhere do not (`omitted`), and the response names them. One command creates the bucket with all its settings, so
+ * an interrupted revert never leaves a bucket without its protections.
  */
 
 import { readDeletedBucket } from "../../catalog/folders/deleted-buckets.ts";
@@ -71,7 +72,8 @@ interface Scope {
 type SavedFolders = Pick<PointReader, "foldersIn">;
 
 /**
- * Call it before a version in the history is restored as `name`. Returns the bucket if it was deleted, and has settings.
+ * Creates the bucket of `name` again if it was deleted. Call it before a version in the history is restored as `name`.
+ * The result lists the bucket only if it was deleted and had settings.
  * @throws {DepositoError} as creating a bucket does
  */
 export async function returnBucketOf(
@@ -175,15 +177,16 @@ function protectionsOf(bucket: string, folders: readonly Folder[]) {
 }
 
 /**
- * A remote rule does not return, so the counts of its bucket do not either. In cold storage a count of 1 means the
- * remote's replica, and would now leave one copy on a node.
+ * The replica counts that return with a folder. None does if any folder of the bucket had a remote rule, because that
+ * rule does not return. In cold storage a count of 1 means the remote's replica, and would now leave one copy on a
+ * node.
  */
 function countsOf(rules: Rules, folders: readonly Folder[]): Pick<Rules, "replicas" | "later"> {
   const usesRemote = folders.some((folder) => (folder.rules?.remote ?? "none") !== "none");
   return usesRemote ? {} : { replicas: rules.replicas, later: ownLater(rules) };
 }
 
-/** The lifecycle configuration does not return, so neither does a rule that came from it. */
+/** The folder's own rule for the count of older files. One from a lifecycle configuration does not return. */
 function ownLater({ later, own }: Rules): Rules["later"] {
   return own?.later === undefined ? later : (own.later ?? undefined);
 }

@@ -87,7 +87,7 @@ interface Saved {
   readonly values: Map<string, Uint8Array>;
 }
 
-/** The rows of a layer that are read, and were in no window yet. */
+/** The rows that were read ahead in a layer, and have not been part of a window yet. */
 interface Ahead {
   rows: readonly Row[];
   /** Whether the layer has no further rows in the range. */
@@ -217,7 +217,7 @@ async function readWindow(
   return { window: entries.map(([, saved]) => saved), lastKey };
 }
 
-/** All rows in the range, or at least `aheadRows`. */
+/** Reads the layer's first rows in the range: at least `aheadRows`, or all if there are fewer. */
 async function firstRows(layer: Layer, range: KeyRange): Promise<readonly Row[]> {
   let rows: readonly Row[] = [];
   for await (const page of layer.rowsIn(range)) {

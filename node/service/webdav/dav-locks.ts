@@ -25,13 +25,16 @@ import type { Grant } from "../request/grant.ts";
 import { refusalOf } from "../request/permissions.ts";
 import { proposeAudited } from "../request/propose.ts";
 
-/** A program that has crashed holds others back for this long. Windows asks for exactly an hour. */
+/**
+ * The longest that a lock lasts without renewal, and so how long a crashed program holds others back. Windows asks for
+ * exactly an hour.
+ */
 const maxLockMs = 3_600_000;
 
 type Options = Pick<ServiceOptions, "replication" | "clock" | "random">;
 export type LockRequest = Pick<DavLock, "isExclusive" | "isDeep" | "owner"> & { readonly forMs: number };
 
-/** A folder's name ends with `/`. The caller decides who may see a name's locks. */
+/** In all methods, a folder's name ends with `/`. The caller decides who may see a name's locks. */
 export class DavLocks {
   readonly #options: Options;
   #isRemoving = false;
@@ -63,7 +66,10 @@ export class DavLocks {
     return locksOver(this.#options.replication.catalog, clientId, name, this.now());
   }
 
-  /** Returns `over` for the folder's own entries. It reads nothing while nothing in the folder is locked. */
+  /**
+   * Returns a function like `over` for the files and folders directly in `folder`. While nothing in the folder is
+   * locked, that function reads no row, and does not call `entry` for the name.
+   */
   async overEntries(grant: Grant, folder: string): Promise<(entry: () => string) => readonly RootedLock[]> {
     const { catalog } = this.#options.replication;
     const inherited = this.over(grant, folder).filter(({ isDeep }) => isDeep);
@@ -72,7 +78,11 @@ export class DavLocks {
     return (entry) => [...readDavLocks(catalog, grant.clientId, entry(), this.now()), ...inherited];
   }
 
-  /** Refuses a write early; the log has the last word. See `refuseLockedName`. @throws {DepositoError} `locked` */
+  /**
+   * Refuses a write to a locked name early; the log checks again. `isMembership` means that the write adds the name to
+   * its folder or removes it.
+   * @throws {DepositoError} `locked`
+   */
   require(grant: Grant, name: string, isMembership: boolean): void {
     throwIf(refuseLockedName(this.#options.replication.catalog, this.#claim(grant), name, isMembership));
   }
@@ -83,7 +93,7 @@ export class DavLocks {
     for await (const locks of this.#within(grant, name)) throwIf(refuseUnlessHeld(locks, this.#claim(grant)));
   }
 
-  /** @throws {DepositoError} `forbidden`, `locked` */
+  /** Locks the name for `forMs`, but at most for `maxLockMs`. @throws {DepositoError} `forbidden`, `locked` */
   async take(grant: Grant, name: string, { forMs, ...kind }: LockRequest): Promise<RootedLock> {
     requireMayLock(grant, name);
     if (kind.isDeep && name.endsWith("/") && name.split("/").length > maxLockDepth + 1)
@@ -109,7 +119,10 @@ export class DavLocks {
     return await this.#store(grant, lock, forMs);
   }
 
-  /** An administrator may release anybody's lock. @throws {DepositoError} `forbidden`, `lock-not-found` */
+  /**
+   * Releases the lock with this token. An administrator may release anybody's lock.
+   * @throws {DepositoError} `forbidden`, `lock-not-found`
+   */
   async release(grant: Grant, name: string, token: string): Promise<void> {
     const lock = this.over(grant, name).find((each) => each.token === token);
     if (lock === undefined) throw new DepositoError("lock-not-found", "no lock on this name has that token");
@@ -150,7 +163,7 @@ export class DavLocks {
     }
   }
 
-  /** For the name and each name in it, the locks that were taken on it. */
+  /** Yields the locks that were taken on the name and, for a folder, on each name below it. One list for each name. */
   async *#within({ clientId }: Grant, name: string): AsyncGenerator<readonly RootedLock[], void> {
     const { replication } = this.#options;
     if (!name.endsWith("/")) return yield readDavLocks(replication.catalog, clientId, name, this.now());

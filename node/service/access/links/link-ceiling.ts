@@ -28,7 +28,9 @@ import { questionAboutAll } from "../../policy/principal.ts";
 import { readHolding } from "../../policy/read-principal.ts";
 import type { Grant } from "../../request/grant.ts";
 
-/** @throws {DepositoError} `limit-reached` */
+/**
+ * The ceiling of a new link with these actions. @throws {DepositoError} `limit-reached` if it is too large for a key
+ */
 export function ceilingOf(
   catalog: CatalogView,
   grant: Grant,
@@ -85,7 +87,7 @@ function statementsIn(
   const ownRights = holder?.isUser && !isOfAdministrator ? (holder.rights ?? []) : allRights;
   const ofBucket = readPolicyOver(catalog, grant.clientId, folder)?.document;
   return [
-    // The link's `rights` bound the listing. A statement can only name its bucket.
+    // Listing is allowed everywhere here: a `Resource` cannot narrow it to a folder, and the link's `rights` do that.
     { Effect: "Allow", Action: "s3:ListBucket", Resource: "arn:aws:s3:::*" },
     ...allowing(ownRights, folder, actions),
     ...sources.flatMap(({ written: { isExact, document, rights = [] } }) =>
@@ -95,7 +97,10 @@ function statementsIn(
   ];
 }
 
-/** A wildcard in a prefix does no harm here, because the link's `rights` have the prefix itself. */
+/**
+ * Writes the rights inside `folder` as an `Allow` statement. A `*` or `?` in a prefix becomes a wildcard. That does no
+ * harm, because the link's `rights` still limit it to the exact prefix.
+ */
 function allowing(rights: Rights, folder: string, actions: readonly Action[]): readonly object[] {
   const Resource = actions
     .filter((action) => action !== "list")

@@ -1,4 +1,7 @@
-/** The consequences when files arrive where a publication or a link shows them: from guests, or from the trash. */
+/**
+ * Works out the consequences (`request/consent.ts`) of requests that let a publication or a link show files which the
+ * caller may not expect: the uploads of guests, or files that return from the trash.
+ */
 
 import type { ClientId } from "../../../base/ids.ts";
 import { bucketOf, type Folder } from "../../../catalog/folders/folder.ts";
@@ -10,6 +13,7 @@ import type { Grant } from "../../request/grant.ts";
 import { accessWithin, reportOf } from "../public-report.ts";
 import { type LinkOptions, linksAround, linksUnder } from "./link-reach.ts";
 
+/** The consequences of a new link: it shows what guests upload, or others can see what it receives. */
 export async function consequencesOfLink(
   options: LinkOptions,
   { clientId }: Grant,
@@ -33,7 +37,10 @@ export async function consequencesOfLink(
   ];
 }
 
-/** `after` is the folder's row with its new publication. Links whose files are public already do not count. */
+/**
+ * The consequence of a publication that opens what guests upload through links. `after` is the folder's row with its
+ * new publication. Links whose files are public already do not count.
+ */
 export async function consequencesOfPublication(
   options: LinkOptions,
   { clientId }: Grant,
@@ -50,7 +57,10 @@ export async function consequencesOfPublication(
   return length === 0 ? [] : [consequence("publishes-uploads", after.prefix, length)];
 }
 
-/** The trash can hold files that were deleted long before their folder was published or shared. */
+/**
+ * The consequence of restoring a file from the trash to a name that a publication or a link shows. The file may have
+ * been deleted long before its folder was published or shared.
+ */
 export async function consequencesOfUndelete(
   options: LinkOptions,
   { clientId }: Grant,
@@ -62,11 +72,15 @@ export async function consequencesOfUndelete(
     (await linksAround(options, clientId, name)).some(
       ({ link }) => link.kind === "view" && name.startsWith(link.folder),
     );
-  // The bucket stands in for the folder, which the caller may not learn. One consent then covers a whole job.
+  // The subject is the bucket, because the caller may not be allowed to know which folder is open. One consent then
+  // also covers all files that are restored in that bucket.
   return isOpen ? [consequence("undeleted-in-open", bucketOf(name), 1, { example: name })] : [];
 }
 
-/** Guests write only to subfolders whose names begin with a date, and cannot set an ACL. */
+/**
+ * Whether the publication in `row` opens what guests upload to `folder`. Guests cannot set an ACL, and write only to
+ * subfolders whose names begin with a date, so only the names that begin with a digit are tested.
+ */
 function publishesUploads(catalog: CatalogView, clientId: ClientId, row: Folder, folder: string): boolean {
   const visits = Array.from({ length: 10 }, (_, digit) => `${folder}${digit}`);
   return folder.startsWith(row.prefix) && publishesAny(catalog, clientId, row, visits);

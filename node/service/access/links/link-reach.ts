@@ -1,6 +1,6 @@
 /**
- * Finds links by their folders, and ends them with those folders. A link names a prefix, so it would otherwise open
- * whatever gets that name next.
+ * Finds links by their folders, and ends the links when those folders are removed. A link names only a prefix, so a
+ * link that stayed would open whatever gets that name next.
  */
 
 import type { ClientId } from "../../../base/ids.ts";
@@ -42,7 +42,10 @@ export async function endLinksUnder(options: LinkOptions, grant: Grant, prefix: 
   await endLinks(options, grant, await linksUnder(options, grant.clientId, prefix));
 }
 
-/** The commands carry no credentials, because the log lets a restricted key remove only its own links. */
+/**
+ * Removes the links, whoever made them. The caller must have checked the grant's rights. The commands carry no
+ * credentials, because the log would let a restricted key remove only its own links.
+ */
 export async function endLinks(
   { replication }: LinkOptions,
   { onChange }: Grant,

@@ -1,4 +1,7 @@
-/** The problems that every store can have: the backup, cold storage and a mirror. A code begins with the store's kind. */
+/**
+ * The problems that the backup, cold storage and mirrors have in common. Each of these is called a *store* here. A
+ * problem's code begins with the store's kind, as in `mirror-failing`.
+ */
 
 import type { RemoteRecord, StorePlace } from "../../../catalog/model/remote-types.ts";
 import type { RemoteView } from "../../../maintenance/health/remote-state.ts";
@@ -27,17 +30,17 @@ export function advise(code: string, values: Values = {}): Step {
   return { code, values, reversible: true };
 }
 
-/** A step that is `deposito remote WORDS`. */
+/** A step whose command is `deposito remote`, followed by `words`. */
 export function run(code: string, words: string, reversible = true): Step {
   return { code, values: {}, command: `deposito remote ${words}`, reversible };
 }
 
-/** For a command that would only fail while the store does. */
+/** Offers the step only while the store is up, because its command would otherwise fail. */
 export function ifUp({ condition }: Store, step: Step): readonly Step[] {
   return condition === "up" ? [step] : [];
 }
 
-/** What most problems of the store have in common. */
+/** The fields that most findings about a store share: a warning that clients may see, without steps. */
 export function warningAbout({ kind, record: { name } }: Store): Omit<Finding, "code"> {
   return { severity: "warning", subject: name, values: { [kind]: name }, steps: [], forClients: true };
 }
@@ -50,7 +53,10 @@ function takeOver({ record }: Store): Step {
   return run("take-over-remote", `set ${record.name} --take-over`, false);
 }
 
-/** A rehearsal is foreign by design. A take-over would take the store from a server that is in use. */
+/**
+ * Whether this cluster was restored only to rehearse, so that the original still owns the store. No take-over is
+ * advised then, because it would take the store from a server that is in use.
+ */
 function isRehearsal({ record, condition }: Store): boolean {
   return record.isReadOnly === true && condition === "foreign";
 }
@@ -78,7 +84,7 @@ export function repairsOf(store: Store, facts: Facts): readonly Step[] {
     }
     case "foreign":
       if (isRehearsal(store)) return [advise("end-rehearsal")];
-      // An `owner` that cannot be read does not show that this cluster owns the store either.
+      // The store also counts as foreign if its `owner` object is in an archive tier, and so cannot be read.
       if (lastError?.message.includes("archive tier")) return [advise("leave-archive")];
       return [...(kind === "mirror" ? [run("remove-foreign-mirror", `remove ${record.name}`)] : []), takeOver(store)];
   }
@@ -92,12 +98,15 @@ export function failure<OfKind extends Kind>(store: Store<OfKind>, steps: readon
     code: `${kind}-failing`,
     values: { ...values, ...(lastError && { error: lastError.message }) },
     steps,
-    // The error may contain the store's address.
+    // Clients do not get the error's text, because it may contain the store's address.
     forClients: { values },
   };
 }
 
-/** The problems of a store that would be lost with the data, or that a copy of this cluster uses too. */
+/**
+ * Yields the problems of a store that shares a disk or a machine with the data, or that a copy of this cluster uses
+ * too. The latter is a warning only if `isCrowded`: the points that stay for that copy are filling the store's list.
+ */
 export function* sharing<OfKind extends Kind>(
   store: Store<OfKind>,
   isCrowded: () => boolean = () => false,
@@ -120,7 +129,7 @@ export function* sharing<OfKind extends Kind>(
     };
 }
 
-/** For what lies on the store without being in the catalog. */
+/** The finding for objects and backups on the store that the catalog does not know. */
 export function unknownContent(
   store: Store,
   counts: { readonly objects?: number; readonly backups: number },

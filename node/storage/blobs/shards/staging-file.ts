@@ -25,7 +25,10 @@ export interface StagingFileOptions {
   readonly isReadSoon?: boolean | undefined;
 }
 
-/** Large buffers leave this much of the writers' memory to small ones, because a slow client holds its buffer for long. */
+/**
+ * A file gets a large buffer only while this much of the writers' memory is free, and otherwise a small one. A slow
+ * client holds its buffer for a long time.
+ */
 const reservedBytes = 8 * largeChunkBytes;
 const smallBufferBytes = 256 * 1024;
 /**
@@ -49,7 +52,10 @@ export class StagingFile {
   readonly #fd: number;
   #uncachedFd: number | undefined;
   #bypassesCache: boolean;
-  /** A copy, because writing only the header would make the kernel read the rest of its page from the disk. */
+  /**
+   * A copy of the first page, which is written again with the header. Writing only the header would make the kernel
+   * read the rest of that page from the disk.
+   */
   readonly #firstPage = Buffer.alloc(pageBytes);
   #window: Window | undefined;
   /** The length of the file, including the bytes in buffers. */
@@ -113,7 +119,7 @@ export class StagingFile {
     await this.#syncInFlight.catch(() => undefined);
   }
 
-  /** Call it once, after `sync` or `settle`. */
+  /** Closes the descriptors and returns the buffer. Call it once, after `sync` or `settle`. */
   close(): void {
     const { disk } = this.#options;
     this.#window?.loan.end(true);
@@ -163,11 +169,14 @@ export class StagingFile {
     await this.#syncIfDue(this.#sizeBytes);
   }
 
-  /** Returns false if the pages must go through the cache. Then so does the rest of the file. */
+  /**
+   * Writes whole pages past the cache. Returns false if that is not possible or not wanted. The caller must then write
+   * these pages through the cache, and the rest of the file goes the same way.
+   */
   async #tryWriteUncached(pages: Uint8Array, position: number): Promise<boolean> {
     const { disk, stagePath } = this.#options;
     if (!this.#bypassesCache) return false;
-    // Whatever the reason of a failed open, the ordinary descriptor reveals any real problem.
+    // Any failure to open only turns the bypass off. A real fault of the disk shows on the ordinary descriptor too.
     this.#uncachedFd ??= await disk.open(stagePath, "uncached").catch(() => undefined);
     try {
       if (this.#uncachedFd === undefined) this.#bypassesCache = false;
