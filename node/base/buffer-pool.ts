@@ -59,7 +59,10 @@ export function takeBuffer(sizeBytes: number): Buffer<ArrayBuffer> {
   return Buffer.from(shelf.idle.pop() ?? Buffer.allocUnsafeSlow(capacityOf(shelf)).buffer, 0, sizeBytes);
 }
 
-/** Like `takeBuffer`, but returns the whole buffer. V8 maps a resizable buffer by pages, which aligns it. */
+/**
+ * Like `takeBuffer`, but the buffer starts at a page boundary, and is returned whole. It is resizable only because V8
+ * aligns such buffers to pages.
+ */
 function takeAligned(sizeBytes: number): Buffer<ArrayBuffer> {
   const shelf = shelfFor(sizeBytes, true);
   invariant(shelf !== undefined, () => `the pool has no aligned buffer of ${sizeBytes} bytes`);
@@ -74,7 +77,7 @@ function takeAligned(sizeBytes: number): Buffer<ArrayBuffer> {
 export function recycle(buffer: ArrayBuffer): void {
   const shelf = shelfFor(buffer.byteLength, buffer.resizable);
   if (shelf === undefined || capacityOf(shelf) !== buffer.byteLength) return free(buffer);
-  // `transfer` would copy a resizable buffer.
+  // An aligned buffer is detached by `structuredClone`, because its `transfer` method would copy the bytes.
   shelf.idle.push(shelf.isAligned ? structuredClone(buffer, { transfer: [buffer] }) : buffer.transfer());
   while (idleBytes() > memoryBudgets().idleBufferBytes) {
     const fullest = shelves.reduce((one, other) => (bytesOn(other) > bytesOn(one) ? other : one));
@@ -139,7 +142,10 @@ export class BufferAccount {
     return this.canLend(sizeBytes) ? this.lend(sizeBytes) : undefined;
   }
 
-  /** Like `tryLend`, for whole pages from a page boundary on. The loan has a page more than the power of two asked for. */
+  /**
+   * Like `tryLend`, but the bytes start at a page boundary. Their length is `sizeBytes` rounded up to a power of two,
+   * plus one page.
+   */
   tryLendAligned(sizeBytes: number): Loan | undefined {
     return this.canLend(sizeBytes) ? this.#lend(takeAligned(sizeBytes), costOf(sizeBytes)) : undefined;
   }

@@ -1,6 +1,6 @@
 /**
- * Indexes the keys, groups and policies from below level 10 (`catalog/apply/access/decide-index-access.ts`).
- * They are few, so the next leader starts again.
+ * Indexes the keys, groups and policies from below level 10 (`catalog/apply/access/decide-index-access.ts`). No
+ * progress is stored: these rows are few, so a new leader starts from the beginning.
  */
 
 import { accessKeyRange, groupRange, parseAccessKeyKey, parseBucketKey, policyRange } from "../catalog/tables/keys.ts";
@@ -12,7 +12,7 @@ import type { Replication } from "../consensus/types.ts";
 const pageRows = 64;
 const emptyPage = { type: "index-access", keyIds: [], groups: [], policies: [], isLast: false } as const;
 
-/** Yields its progress. */
+/** Proposes the indexing one page at a time, and yields a progress message after each. */
 export async function* indexAccess(options: {
   readonly cluster: Pick<Replication, "catalog" | "propose">;
 }): AsyncGenerator<string, void> {

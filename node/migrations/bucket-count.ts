@@ -13,7 +13,7 @@ import type { Replication } from "../consensus/types.ts";
 /** Kept small: every node applies a page in one step, and answers no heartbeat meanwhile. */
 const pageRows = 256;
 
-/** Yields its progress. */
+/** Proposes the uncounted files one page at a time, and yields a progress message after each. */
 export async function* countFiles(options: {
   readonly cluster: Pick<Replication, "catalog" | "propose" | "totals">;
 }): AsyncGenerator<string, void> {

@@ -27,7 +27,10 @@ export interface ConversionOptions extends RowMigrationOptions {
   readonly logger: Logger;
 }
 
-/** Raising the level writes the key of each step that is due, and the step deletes it. The count needs the first step. */
+/**
+ * The steps, in order. Raising the level writes the catalog key of each step that is due, and a step deletes its key
+ * when it ends. `countFiles` needs the folders and versions to be migrated first.
+ */
 const steps = [
   { key: migrationKey, run: migrateFoldersAndVersions },
   { key: recountKey, run: countFiles },
@@ -36,7 +39,7 @@ const steps = [
 
 const pollMs = 100;
 const logEveryMs = 5000;
-/** Each attempt blocks the writes of the older nodes for up to an election timeout. */
+/** The least time between two hand-overs. Each blocks the writes of the older nodes for up to an election timeout. */
 const handOverEveryMs = 30_000;
 
 export class Conversion {
@@ -45,7 +48,7 @@ export class Conversion {
   #onWait: ((reason: string) => void) | undefined;
   #loggedAtMs = 0;
   #nextHandOverMs = 0;
-  /** What this node is doing as the leader. Its status carries this to the other nodes. */
+  /** What this node is doing as the leader. The node's status carries this text to the other nodes. */
   progress: string | undefined;
 
   constructor(options: ConversionOptions) {
@@ -81,7 +84,7 @@ export class Conversion {
     return promise;
   }
 
-  /** Resolves when no proposal is in flight. The caller must make sure that pending proposals settle. */
+  /** Stops the job, and resolves when no proposal is in flight. The caller must make sure that pending ones settle. */
   async stop(): Promise<void> {
     await this.#job?.close();
   }
@@ -89,7 +92,8 @@ export class Conversion {
   #state(): string {
     const { cluster, gossipOf } = this.#options;
     const { leader } = cluster.raft();
-    // A leader of an older release raises the level late, and never while a member is absent.
+    // The connected nodes that hold up the conversion. The leader counts if its level is below this release's, because
+    // such a leader raises the level late, and never while a member is absent.
     const old = this.#connectedBelow((id) => (id === leader ? currentLevel : oldestServedLevel));
     if (old.length > 0)
       return `waiting until the older release stops on ${old.join(", ")}; then only a backup leads back`;
@@ -112,7 +116,10 @@ export class Conversion {
     return [...this.#connectedLevels()].flatMap(([id, level]) => (level < needed(id) ? id : []));
   }
 
-  /** The older nodes still serve. Repair, expiry and backups are the leader's jobs, and this node has not started them. */
+  /**
+   * Hands the leadership to a node of the older release, which still serves. Repair, expiry and backups are the
+   * leader's jobs, and this node does not start them before the conversion.
+   */
   #handOver(): void {
     const { cluster, clock } = this.#options;
     const successor = this.#connectedBelow(() => oldestServedLevel).find((id) =>
@@ -137,9 +144,11 @@ export class Conversion {
   }
 
   /**
-   * Does not wait for absent members, because one dead node would keep the store closed. If such a node returns with an
-   * older release, it exits at this entry. The level goes as high as it can, because a second raise would replace the
-   * backup that leads back to the older release.
+   * Saves a backup, and then raises the level to the highest that all connected members support. It goes that high
+   * because a second raise would replace the backup that leads back to the older release.
+   *
+   * Absent members are not waited for, because one dead node would keep the store closed. If such a node returns with
+   * an older release, it exits when it reaches the log entry of the raise.
    */
   async #raiseLevel(): Promise<void> {
     const { cluster, levelBackup, logger } = this.#options;
@@ -152,7 +161,7 @@ export class Conversion {
       const { failure } = levelBackup;
       if (!levelBackup.skipIfNoRoom())
         return this.#report(failure ? `cannot save a backup: ${failure}` : "saving a backup");
-      // Only a store that serves lets its users delete files, so waiting would not end.
+      // Waiting for space would never end, because users can delete files only once the store serves.
       logger.warn("the disk is too full for a backup of the metadata: converting without one");
     }
     await cluster.propose({ type: "raise-level", level });
@@ -165,7 +174,7 @@ export class Conversion {
     this.#onWait?.(reason);
     if (clock.wallMs() - this.#loggedAtMs < logEveryMs) return;
     this.#loggedAtMs = clock.wallMs();
-    // A server shows only warnings by default, and its operator is waiting for it.
+    // Logged as a warning, because a server hides lower levels by default, and its operator is waiting for the start.
     logger.warn(reason);
   }
 }

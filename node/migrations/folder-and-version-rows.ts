@@ -43,7 +43,7 @@ export interface RowMigrationOptions extends CountGrowthOptions {
 /** Kept small: every node applies a page in one step, and answers no heartbeat meanwhile. */
 const pageRows = 64;
 
-/** Yields its progress. */
+/** Proposes the whole migration, client by client, and yields progress messages. */
 export async function* migrateFoldersAndVersions(options: RowMigrationOptions): AsyncGenerator<string, void> {
   const { cluster } = options;
   let versions = 0;
@@ -61,7 +61,9 @@ export async function* migrateFoldersAndVersions(options: RowMigrationOptions): 
   await cluster.propose({ type: "finish-migration" });
 }
 
-/** A marker file sorts first in its bucket, so the scan skips the rest of each bucket. */
+/**
+ * Migrates the client's marker files. A marker sorts first in its bucket, so the scan skips the rest of each bucket.
+ */
 async function* migrateMarkers(cluster: ClusterView, clientId: ClientId): AsyncGenerator<string, void> {
   for (let range = fileRange(clientId, "", undefined); ;) {
     const rows = await cluster.catalog.range({ ...range, limit: pageRows });

@@ -37,15 +37,21 @@ const unitBytes = 256 * 1024;
 const minUnitMs = 2.5;
 /** A long transfer is judged anew after each 16 MiB, so that its start does not decide for all the rest. */
 const sectionUnits = 64;
-/** A peer whose previous call was late has at least this share of late calls. */
+/**
+ * The least share of late calls at which a peer is late *again*. It is also the weight of the last call in `lateShare`,
+ * so a peer whose previous call was late always reaches this share.
+ */
 const repeatedShare = 0.25;
-/** An older measurement says nothing about the present load. */
+/** How long a measurement is used for comparisons. An older one says nothing about the present load. */
 const comparableForMs = 60_000;
 const scores = { perLateCall: 2, slowFrom: 6, slowUntil: 3, max: 8 } as const;
-/** A little less than the interval of pings. The many calls that wait for one stall count once. */
+/**
+ * The least time between two steps of a score, so that the many calls that wait for one stall count once. It is a
+ * little less than the interval of pings.
+ */
 const scoreEveryMs = 900;
 const maxAvoidedMs = 60_000;
-/** Without calls of a kind, nothing shows that a peer has recovered. */
+/** A score is reset this long after the last late call. Without further calls, nothing else would show a recovery. */
 const forgetAfterMs = 180_000;
 
 export interface PeerDelaysOptions {
@@ -116,7 +122,7 @@ export class PeerDelays {
     );
   }
 
-  /** Call it when the peer's process has ended: the next one starts without a past. */
+  /** Drops the peer's measurements. Call it when the peer's process has ended, so that its next one starts afresh. */
   forget(peer: NodeId): void {
     this.#peers.delete(peer);
   }
@@ -144,7 +150,8 @@ export class PeerDelays {
         units += sizeBytes / unitBytes;
         let [isWaiting, hasFailed] = [true, true];
         let cancel: (() => void) | undefined;
-        // Deferred, so that responses are read first. After a pause of this process, every timer is overdue.
+        // The check is deferred, so that responses which have arrived are read first. After a pause of this process,
+        // every timer is overdue, and the peer would seem late.
         const checkAt = (totalMs: number): void => {
           cancel = clock.after(Math.max(0, totalMs - waitedMs - (clock.monotonicMs() - startedMs)), () =>
             clock.defer(() => check(totalMs)),
@@ -177,8 +184,8 @@ export class PeerDelays {
   }
 
   /**
-   * The medians of the comparable peers. Undefined if there are no such peers, and without `lateShare` if none has made
-   * such a call lately.
+   * What to expect of a call: the medians of the comparable peers' measurements. Undefined if there are no such peers.
+   * `lateShare` is undefined if this node has made no call of this kind to any of them lately.
    */
   #expected(
     peer: NodeId,
@@ -193,7 +200,10 @@ export class PeerDelays {
     return { unitMs: Math.max(minUnitMs, medianOf("unitMs") ?? 0), lateShare: medianOf("lateShare") };
   }
 
-  /** Without `othersShare`, the whole network may be slow. Avoiding the peer briefly gets the others measured. */
+  /**
+   * Raises the peer's score for a late call. Without `othersShare`, the whole network may be slow, so the score is
+   * raised only to that of a first late call. The peer is then avoided briefly, which gets the other peers measured.
+   */
   #noteLate(peer: NodeId, kind: CallKind, othersShare: number | undefined): void {
     const measured = this.#measured(peer, kind);
     const nowMs = this.#options.clock.monotonicMs();

@@ -1,6 +1,6 @@
 /** Divides a limited resource, such as slots or bytes, among competing owners so that no owner can exhaust it. */
 
-/** An owner that has parts of its identity in common with others. */
+/** An owner that is identified by several names, some of which other owners may have too. */
 export interface Share {
   /** For example a store, a user and one of the user's links. A name is compared only with those at its position. */
   readonly names: readonly string[];
@@ -20,10 +20,11 @@ const shortFraction = 1 / 5;
  * the pool, and a new owner always finds some free (dynamic thresholds, Choudhury and Hahne 1998).
  *
  * The usage of a `Share` is the mean of the usages of its names. For example, with the names store, user and link, one
- * link can take 1/2 of the pool, all links of a user 3/5, and all users of a store 3/4. So more links gain their maker
- * little, and whoever has fewer names in common with a greedy owner finds more free.
+ * link can take 1/2 of the pool, all links of a user 3/5, and all users of a store 3/4. So a user gains little by
+ * making more links. And the fewer names an owner has in common with a greedy one, the more it may still acquire.
  *
- * Long transfers are counted apart from the short work of the same names, and together leave it `shortFraction`.
+ * An owner's long transfers and its short work have separate usages. All long transfers together leave `shortFraction`
+ * of the pool to short work.
  */
 export class FairSharePool {
   readonly #short = new Usage();
@@ -37,7 +38,7 @@ export class FairSharePool {
     this.#longCapacity = Math.ceil(count * (1 - shortFraction));
   }
 
-  /** What short work can have without waiting for a long transfer, even after a `charge` beyond the transfers' part. */
+  /** How many units long transfers leave to short work. What they `charge` beyond their part is not subtracted. */
   get leftByTransfers(): number {
     return this.#capacity - Math.min(this.#long.total, this.#longCapacity);
   }
@@ -52,7 +53,8 @@ export class FairSharePool {
   canAcquire(owner: Owner, count = 1): boolean {
     const free = this.leftByTransfers - this.#short.total;
     if (!isLong(owner)) return this.#short.of(owner) + count <= free;
-    // With twice the room, one transfer's owner still gets half of the pool, and the thresholds still fall to zero.
+    // The threshold falls to zero as long transfers use up their part of the pool. `room` is doubled so that a single
+    // owner can still take half of the whole pool.
     const room = this.#longCapacity - this.#long.total;
     return count <= room && this.#long.of(owner) + count <= Math.min(free, 2 * room);
   }

@@ -89,7 +89,7 @@ function beginBackup(
   return { ...begin, index, sizeBytes: undefined, ...(plan?.isAwaited === true && { isAwaited: true }) };
 }
 
-/** Gives the rows that `addRun` has made their size, now that the run is written. */
+/** Records the size of a run that has now been written, in the rows that `addRun` has made for its objects. */
 function finishRun(draft: Draft, remote: RemoteRecord, { run }: Note): void {
   for (const objectId of run?.objectIds ?? []) {
     const object = readObject(draft, remote.id, objectId);
@@ -98,7 +98,7 @@ function finishRun(draft: Draft, remote: RemoteRecord, { run }: Note): void {
   }
 }
 
-/** What the note says about the remote itself. `backups` is its new list. */
+/** The fields of the remote's own record that the note changes. `backups` is the remote's new list of backups. */
 function findingsOf(
   draft: Draft,
   index: LogIndex,

@@ -96,7 +96,10 @@ export function decideRemotes(draft: Draft, index: LogIndex, command: RemoteComm
   }
 }
 
-/** The commands about a store's owner and scrub take a mirror's id too. */
+/**
+ * Decides a command whose id names no remote. The id may be a mirror's, which `note-scrub`, `note-owner` and
+ * `mark-remote` accept. Otherwise the remote has been removed.
+ */
 function decideWithoutRemote(
   draft: Draft,
   index: LogIndex,
@@ -113,12 +116,15 @@ function decideWithoutRemote(
   return putMirrorEvidence(draft, found, { ...newMark(index, command), ...doubt });
 }
 
-/** Gives an existing backup what a new one gets, once the level has been raised from `before`. */
+/**
+ * Updates the backup remote when the level has been raised from `before`. For example, a backup whose operator has
+ * chosen nothing about keeping points gets the default history.
+ */
 export function upgradeBackup(draft: Draft, index: LogIndex, before: number): void {
   const backup = readBackupRemote(draft);
   if (backup === undefined) return;
   const gains = (feature: Feature) => hasFeature(readLevel(draft), feature) && !hasFeature(before, feature);
-  // Earlier releases left the rules of a removed remote.
+  // Earlier releases kept the folder rules that name a removed remote. The scan removes those rules.
   if (gains("harmlessRemovals")) putRemoteScanDue(draft, index);
   const { historyMs, protection, settings } = backup;
   const isUnchosen = (historyMs ?? protection) === undefined && settings.keepBackups === defaultKeepBackups;
@@ -275,7 +281,10 @@ function setRemote(draft: Draft, index: LogIndex, before: RemoteRecord, change: 
   return outcome;
 }
 
-/** The latest request decides whether a removal deletes. */
+/**
+ * Returns the remote without the flags that this request ends. `acknowledgesLoss` ends the report of lost history. A
+ * request that sets `state` clears `isDetaching`, so the latest request decides whether a removal deletes the objects.
+ */
 function withoutEnded(before: RemoteRecord, { state, acknowledgesLoss }: CommandOf<"set-remote">): RemoteRecord {
   const remote = acknowledgesLoss ? withLossAcknowledged(before) : before;
   return state === undefined ? remote : { ...remote, isDetaching: undefined };

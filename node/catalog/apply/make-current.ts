@@ -253,7 +253,8 @@ function timesOf(draft: Draft, target: WriteTarget, content: NewVersion, source:
   const at = Math.max(timeAfter(current, time.at, level), timeAfter(source, time.at, level));
   const notLater = (ms: WallMs) => (hasFeature(level, "presentTimes") ? Math.min(ms, at) : ms);
   const createdAt = notLater(content.createdAt ?? current?.createdAt ?? time.at);
-  // A companion that the trash does not keep counts as never having existed. A revert would otherwise report it as lost.
+  // A replaced companion (such as `.DS_Store`, see `scratch-files.ts`) that the trash does not keep counts as never
+  // having existed. A revert would otherwise report it as lost.
   const isNew = current === undefined || (isCompanion(current) && !asNoncurrent(target, current, "replaced"));
   const firstNamedAt = source === undefined && current === undefined ? createdAt : at;
   const namedAt = inheritedNamedAt(draft, target) ?? (isNew ? firstNamedAt : notLater(namedAtOf(current)));

@@ -135,10 +135,10 @@ export type RemoteCommand =
     } & OfRemote &
       ByOperator)
   /**
-   * Removes a remote that has no files and no objects. The rules that name a draining remote do not hold this up:
-   * `assign-remote` removes them afterwards. With `acceptLoss`, a remote that has files or objects becomes `lost`; the
-   * leader then clears those and proposes this command again. A drained remote that is to keep its objects becomes
-   * `lost` too.
+   * Removes a remote that has no files and no objects. Folder rules that name a draining remote do not prevent its
+   * removal: `assign-remote` removes those rules afterwards. With `acceptLoss`, a remote that has files or objects
+   * becomes `lost`; the leader then clears them from the catalog and proposes this command again. A drained remote that
+   * is to keep its objects becomes `lost` too.
    */
   | ({ readonly type: "forget-remote"; readonly acceptLoss: boolean; readonly at?: WallMs | undefined } & OfRemote &
       ByOperator)
@@ -146,7 +146,7 @@ export type RemoteCommand =
   | {
       readonly type: "assign-remote";
       readonly blobIds: readonly BlobId[];
-      /** First, each of these folders loses its remote rule if that names a remote which is gone. */
+      /** Before the files are assigned, each of these folders loses its remote rule if the rule's remote is gone. */
       readonly folders?: readonly RuledFolder[] | undefined;
     }
   /** Ends the scan that was due since `dueSince`. Ignored if a later change has made another one due. */

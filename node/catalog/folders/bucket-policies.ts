@@ -37,15 +37,20 @@ import { bucketPoliciesKey, policySubjectKey } from "../tables/keys.ts";
 import type { Folder } from "./folder.ts";
 
 export const maxListedPolicies = 100;
-/** The limits of a subject's row. A request may compile all its entries at once. The log applies them to `denials`. */
+/**
+ * The limits of a subject's row, because one request may compile all of the row's entries. `formIn` applies the limits
+ * to `denials` in the log, so they must never change.
+ */
 export const maxSubjectEntries = 500;
 export const maxSubjectLength = 100_000;
-/** The `Sid` of a wider form whose statement has tested a person's claims. */
+/**
+ * The `Sid` that a wider form (`formsOf`) gets if the original statement tests a claim of a person's token (`jwt:`).
+ */
 export const onClaimsSid = "OnClaims";
 
 /** The row of a client's buckets with a policy. It decodes to a new object whenever one of their policies has changed. */
 export interface PolicyBuckets {
-  /** The log index of the latest change. */
+  /** The log index of the latest change to one of the policies. */
   readonly changedBy: number;
   /** The buckets' folders. */
   readonly listed: readonly string[];
@@ -146,9 +151,9 @@ function enter(draft: Draft, clientId: ClientId, folder: Folder, change: 1 | -1)
 /**
  * The entry that counts a denial: the narrowest form that the row has or, for a new denial, has room for.
  *
- * A denial may be entered under a wide form, and leave under the narrow one that another bucket has entered since. The
- * wide form then stays, and stands for that other bucket. So each denial is always covered, and the last takes the last
- * count with it.
+ * Suppose that bucket A's denial was entered under a wide form, and bucket B has since entered the same denial under
+ * its narrow form. When A's policy goes, the narrow entry is taken out. The wide entry stays, and now stands for B. So
+ * each denial is always covered, and the row is empty once the last denial is gone.
  */
 function formIn(entries: SubjectEntries, denial: string, change: 1 | -1): string {
   const { withoutConditions, everything } = formsOf(denial);
@@ -157,7 +162,7 @@ function formIn(entries: SubjectEntries, denial: string, change: 1 | -1): string
     entries.size < share * maxSubjectEntries &&
     entries.keys().reduce((sum, { length }) => sum + length, text.length) <= share * maxSubjectLength;
   if ((entries.get(denial) ?? 0) > 0 || fits(denial, 1)) return denial;
-  // The second form has room of its own, because a row that is full of the first has none left.
+  // `withoutConditions` may exceed the row's limits by a quarter, because it is needed only when the row is full.
   return (entries.get(withoutConditions) ?? 0) > 0 || fits(withoutConditions, 1.25) ? withoutConditions : everything;
 }
 

@@ -4,8 +4,9 @@
  *
  *   3B clientId bucket    [[prefix, the folder's fields], …]
  *
- * The row ends when anything else creates a bucket of that name. It also ends with the bucket's last kept period, which
- * the leader forgets when the trash is empty. So a bucket with such a row always has a kept period, if only one of 0.
+ * The row is deleted when a bucket of that name is created again. It is also deleted with the bucket's last kept period
+ * (`kept-periods.ts`), which the leader forgets when the trash is empty. So a remembered bucket always has a kept
+ * period, even if that period is 0 ms long.
  */
 import type { ClientId, LogIndex } from "../../base/ids.ts";
 import { decodeFields, encodeFields, listOf } from "../codec/fields.ts";
@@ -19,7 +20,10 @@ import type { KeptPeriod } from "./kept-periods.ts";
 
 const foldersField = repeated(folderField);
 
-/** Empty if the bucket is not remembered. @throws {DepositoError} `catalog-damaged` */
+/**
+ * The folders that a deleted bucket had. Empty if the bucket is not remembered.
+ * @throws {DepositoError} `catalog-damaged`
+ */
 export function readDeletedBucket(view: CatalogView, clientId: ClientId, bucket: string): readonly Folder[] {
   const value = view.get(deletedBucketKey(clientId, bucket));
   if (value === undefined) return [];
@@ -28,8 +32,9 @@ export function readDeletedBucket(view: CatalogView, clientId: ClientId, bucket:
 }
 
 /**
- * `around` has the bucket's folders and those that contain it, as they were. `kept` has the client's kept periods after
- * the deletion. Returns those, with one for the bucket if it is remembered.
+ * Stores the folders of a bucket that is being deleted, if the bucket may have a trash. `around` has the bucket's
+ * folders and those that contain it, as they were before the deletion. `kept` has the client's kept periods after the
+ * deletion. Returns `kept`, with a period for the bucket if the bucket is remembered.
  */
 export function rememberBucket(
   draft: Draft,
@@ -59,7 +64,10 @@ export function forgetBucket(draft: Draft, clientId: ClientId, bucket: string): 
   if (draft.get(key) !== undefined) draft.write(key, undefined);
 }
 
-/** Nothing was stored in the bucket while it was deleted, so a period that returns unchanged leaves no gap. */
+/**
+ * Gives each folder of a recreated bucket its old `historySince` and `versionedAt`, if its periods are as before the
+ * deletion. Nothing was stored in the bucket while it was deleted, so the version history has no gap.
+ */
 export function withUnbrokenHistory(rows: readonly Folder[], deleted: readonly Folder[]): readonly Folder[] {
   const before = new Map(deleted.map((row) => [row.prefix, row]));
   const periods = ["trashMs", "s3VersionsMs", "s3Versions"] as const;

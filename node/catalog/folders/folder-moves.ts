@@ -17,10 +17,13 @@ export interface MoveOrder {
   /** The files are moved with this key's rights, and only while it keeps this secret. */
   readonly keyId: KeyId;
   readonly secret: SecretFingerprint | undefined;
-  /** The JSON of the limits of the key's session. */
+  /** If the move was requested in a session: that session's limits on the key's rights, as JSON. */
   readonly sessionLimits: string | undefined;
   readonly mayReplace: boolean;
-  /** The log index at which the consequences were checked. A file that has changed since is never replaced. */
+  /**
+   * The log index at which the move's consequences were checked. A file under `to` is replaced only if neither it nor
+   * the moved file has changed since.
+   */
   readonly checkedAt: LogIndex;
 }
 

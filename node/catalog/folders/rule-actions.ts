@@ -74,8 +74,8 @@ export function highestCountByRule({ later, replicas }: Rules): ReplicaCount | u
 }
 
 /**
- * The count that a file has without an explicit one. As for a new file, it is capped at the number of nodes and the
- * file's remote.
+ * The replica count that a file gets when its explicit count is dropped. As for a new file, the count is capped at the
+ * number of nodes, plus one if the file's remote counts as a replica.
  */
 export function countAfterReset(
   rules: Rules,
@@ -89,8 +89,9 @@ export function countAfterReset(
 }
 
 /**
- * The lower count that the rules of its name give a noncurrent version, if any. A rule by age lowers none, as at Amazon.
- * No rule raises one, because those replicas would take the space of current files.
+ * The replica count to which the rules lower a noncurrent version, or undefined if its count stays. A rule by age
+ * (`later`) never lowers a version's count, as at Amazon. No rule raises a version's count, because the new replicas
+ * would take the space of current files.
  */
 export function dueVersionCount(
   rules: Rules,

@@ -254,31 +254,31 @@ export const featureLevels = {
   authors: 10,
   /** A move stores the time of a file that has no `sourceModifiedAt` as that attribute (`apply/decide-edit.ts`). */
   datedMoves: 10,
-  /** A removal can leave a remote's objects, and the rules that name a remote go with it. */
+  /** A remote can be removed without deleting its objects, and the folder rules that name it are removed too. */
   harmlessRemovals: 11,
   /** A backup for which nobody has chosen a history gets one when the cluster reaches this level. */
   historyForOldBackups: 11,
   /** The cluster records a folder's move, and finishes it (`folders/folder-moves.ts`). */
   folderMoves: 11,
-  /** The delete marker of a move that copies an S3 version says so, and a purge of the old name stops there. */
+  /** A move that copies an S3 version sets `isMove` on its delete marker. A purge of the old name stops there. */
   copiedMoves: 11,
   /** A deleted bucket's settings last as long as its trash (`folders/deleted-buckets.ts`). */
   deletedBuckets: 11,
-  /** A store on the machine that has taken over remembers its address for other machines. */
+  /** After a take-over on a remote's own machine, the remote keeps its address for other machines (`networkUrl`). */
   networkUrls: 11,
   /** An edit can drop a file's explicit replica count. */
   countResets: 11,
   /** A remote remembers lost history until an operator acknowledges it (`remotes/lost-history.ts`). */
   acknowledgedLosses: 11,
-  /** A mirror's row says whether it has objects in an archive class. */
+  /** A mirror's row says whether the mirror has objects in an archive storage class. */
   archivedMirrors: 11,
   /** A rule lowers the replica count of noncurrent versions too (`dueVersionCount`). */
   versionCounts: 11,
-  /** A mirror has marks and a scrub as the backup does, and the backup has a least rank for its points. */
+  /** A mirror has ownership marks and a scrub, as the backup does. The backup has `RemoteRecord.minRank`. */
   oneKindOfStore: 11,
-  /** Locks, properties, scratch files and saves by renaming (`webdav/`). */
+  /** WebDAV's locks, properties, scratch files and saves by renaming (`webdav/`). */
   webdav: 11,
-  /** A full index of denials counts a further one in a wider form (`folders/bucket-policies.ts`). */
+  /** When the index of denials is full, a new denial is counted in a wider form (`folders/bucket-policies.ts`). */
   widenedDenials: 11,
 } as const satisfies Readonly<Record<string, number>>;
 

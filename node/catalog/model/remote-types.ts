@@ -89,7 +89,7 @@ export interface RemoteBackup {
   readonly hasDamage?: true | undefined;
   /** Those objects. Undefined below level 10, and if they are too many: `hasDamage` then stays for good. */
   readonly damagedObjects?: readonly ObjectId[] | undefined;
-  /** An operator has acknowledged the damage that it has. */
+  /** An operator has acknowledged this backup's damage. New damage clears the flag. */
   readonly isAcknowledged?: true | undefined;
   /** The remote's `agedMs` when the backup began. Undefined below level 10. */
   readonly agedMs?: number | undefined;
@@ -168,13 +168,13 @@ export interface ScrubPosition {
   readonly since: number;
 }
 
-/** What the cluster has learnt about any store. A mirror has it from level 11 on. */
+/** The part of `RemoteEvidence` that mirrors have too, from level 11 on. */
 export type StoreEvidence = Pick<
   RemoteEvidence,
   "mark" | "markedAt" | "isForeign" | "doubtedAt" | "scrub" | "provenInTerm" | "contestedAt"
 >;
 
-/** Has every field, so that it replaces all of another store's. */
+/** Copies a store's evidence. Unset fields are included, so spreading the result replaces all of another store's. */
 export function evidenceOf(record: StoreEvidence): StoreEvidence {
   const { mark, markedAt, isForeign, doubtedAt, scrub, provenInTerm, contestedAt } = record;
   return { mark, markedAt, isForeign, doubtedAt, scrub, provenInTerm, contestedAt };
@@ -238,12 +238,18 @@ export interface RemoteRecord extends RemoteInfo, RemoteEvidence {
   /** How far the history may have aged, whatever the clock says. It grows only while a leader runs, at most twice as fast. */
   readonly agedMs?: number | undefined;
   readonly protection?: Protection | undefined;
-  /** New points have at least this rank, whatever the mark is, so that a restore takes them on every store. */
+  /**
+   * The least rank of new points (`rankOf`). It is raised above the rank of points that the catalog does not list, so
+   * that a restore prefers the new points, from the backup and from each mirror.
+   */
   readonly minRank?: number | undefined;
   readonly standby?: StandbyState | undefined;
   /** The store has taken over on the machine that holds this remote. A new address ends that. */
   readonly isOnOwnMachine?: true | undefined;
-  /** With `isOnOwnMachine`: the `url` at which the predecessor reached it. A restore elsewhere goes back to that. */
+  /**
+   * With `isOnOwnMachine`: the `url` at which the cluster reached this remote before the take-over. A restore on
+   * another machine uses this address again.
+   */
   readonly networkUrl?: string | undefined;
   readonly state: RemoteState;
   /** The remote is being removed, and keeps its objects and backups. */
@@ -285,15 +291,18 @@ export interface MirrorRecord extends StorePlace, StoreEvidence {
   readonly changedBy: LogIndex;
   readonly settings: MirrorSettings;
   readonly addedAt: number;
-  /** The backup's mark when the store became a mirror, until its `owner` says so. */
+  /**
+   * Set until the cluster has claimed the mirror, by writing the mirror's `owner`. The value is the name of the
+   * backup's mark at the time when the store became a mirror.
+   */
   readonly unclaimedAt?: string | undefined;
   /** The backups that are there with all their objects, as they were when they were copied. Oldest first. */
   readonly backups: readonly RemoteBackup[];
   /** The other backups whose covers may be there. The last one is being copied. */
   readonly pendingIds: readonly string[];
-  /** How many covers there are in neither list. */
+  /** How many covers on the mirror are not in `backups`, in `pendingIds` or in the backup's own list. */
   readonly unknownBackups?: number | undefined;
-  /** A restore from it may take a point that `backups` lacks. */
+  /** A restore from this mirror may take a point that `backups` lacks. */
   readonly isOutranked?: true | undefined;
   readonly suspects?: Suspects | undefined;
   /** The last comparison found objects there in an archive class, where a restore cannot read them. */

@@ -1,12 +1,13 @@
 /**
- * Says whether a remote has lost history that no operator has acknowledged. While a damaged point is listed, its own
- * row says so, and a repair ends that. Once it expires, the remote's `hasLostPoints` stands for it.
+ * Says whether a remote has lost history that no operator has acknowledged. While a damaged point is listed, the
+ * point's own row shows the loss, and a repair clears it. Once the point expires, the remote's `hasLostPoints` shows
+ * the loss.
  */
 
 import type { RemoteBackup, RemoteRecord } from "../model/remote-types.ts";
 import { isPoint, isUnreadable } from "./backups.ts";
 
-/** Whether it is a point that cannot be read, or may lack files. */
+/** Whether the backup is a recovery point that cannot be read, or may lack files. */
 export function isDamagedPoint(backup: RemoteBackup): boolean {
   return isPoint(backup) && (backup.hasDamage === true || isUnreadable(backup));
 }
@@ -19,7 +20,10 @@ export function hasUnacknowledgedLoss({ hasLostPoints, backups }: RemoteRecord):
   return hasLostPoints === true || backups.some(isUnacknowledged);
 }
 
-/** Whether the list would forget a loss with these backups. Damage that a remaining point shares may still be repaired. */
+/**
+ * Whether expiring `expiredIds` would remove the last sign of an unacknowledged loss. Damage does not count if a point
+ * that stays lists the same damaged objects, because those objects may still be repaired.
+ */
 export function hidesLoss(backups: readonly RemoteBackup[], expiredIds: readonly string[]): boolean {
   const damaged = backups.filter(isUnacknowledged);
   const staying = damaged.filter(({ id }) => !expiredIds.includes(id));
@@ -29,7 +33,7 @@ export function hidesLoss(backups: readonly RemoteBackup[], expiredIds: readonly
   );
 }
 
-/** New damage to a point clears its `isAcknowledged` again. */
+/** Marks all of the remote's present losses as acknowledged. New damage to a point clears its flag again. */
 export function withLossAcknowledged(remote: RemoteRecord): RemoteRecord {
   const acknowledged = (each: RemoteBackup): RemoteBackup =>
     isDamagedPoint(each) ? { ...each, isAcknowledged: true } : each;

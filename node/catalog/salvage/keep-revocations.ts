@@ -1,6 +1,7 @@
 /**
- * Closes the access of a restored catalog that a later catalog no longer gives in the same way. Nothing is granted from
- * the later one, because it may be an intruder's work. An operator can open each item again.
+ * Keeps the restore of an earlier backup from bringing back access that was revoked later. The restored catalog is
+ * compared with the catalog of a later backup, and access that differs is closed. Nothing is granted from the later
+ * catalog, because its changes may be an intruder's work. An operator can open each item again.
  *
  *   in the later catalog                            in the restored one
  *   a key or a link is gone                         it is removed
@@ -49,7 +50,10 @@ interface Comparison {
   readonly index: LogIndex;
 }
 
-/** Takes the rows of `revocationRanges`. The writes are in key order, and the same on every node. */
+/**
+ * Returns the writes that close access in the restored catalog, and a list of what they close. Pass each catalog's rows
+ * in `revocationRanges`. The writes are in key order, and the same on every node.
+ */
 export function keepRevocations(
   restoredRows: readonly Row[],
   laterRows: readonly Row[],
@@ -57,7 +61,8 @@ export function keepRevocations(
 ): { readonly writes: readonly Write[]; readonly revocations: readonly Revocation[] } {
   const restored = viewOf(restoredRows);
   const both = { restored, later: viewOf(laterRows), draft: new Draft(restored), index };
-  // A later `Deny` may be the first setting of its bucket.
+  // Folders that have a row only in the later catalog are compared too, if their bucket is in the restored one. A later
+  // `Deny` may have been the bucket's first setting.
   const newlyConfigured = laterRows.filter(({ key }) => {
     if (key[0] !== table.folder || restored.get(key) !== undefined) return false;
     const { clientId, bucket } = parseBucketKey(key);
@@ -86,14 +91,16 @@ function closeClient({ later, draft }: Comparison, client: ClientRecord): readon
 
 function closeKey({ restored, later, draft }: Comparison, key: AccessKey): readonly Revocation[] {
   const now = readAccessKey(later, key.keyId);
-  // A person's row lapses by itself, and the provider decides about the next sign-in.
+  // A person who is missing from the later catalog is left alone. Such rows expire by themselves, and the identity
+  // provider decides about the next sign-in.
   if (now === undefined && key.person !== undefined) return [];
   const subject = { kind: kindOf(key), name: key.person?.displayName ?? publicIdOf(key) };
   if (now === undefined && subject.kind === "key") {
     draft.removeAccessKey(key);
     return [{ ...subject, action: "removed" }];
   }
-  // The root key stays, because the next one would get a new client without it.
+  // A root key that is gone later keeps its row, and loses only its secret. Without the row, the next root key would
+  // get a new client.
   const endsSecret = now === undefined ? key.isRoot === true : now.secretHash !== key.secretHash;
   const isSame = now !== undefined && isDeepStrictEqual(termsOf(restored, key), termsOf(later, now));
   const disables = !isSame && key.isRoot !== true && key.isDisabled !== true;
@@ -118,14 +125,14 @@ function termsOf(view: CatalogView, key: AccessKey): unknown {
   const attached = [...policies, ...groups.flatMap((group) => group?.policies ?? [])];
   return {
     own: [rights, policyDocument, isAdministrator, isNotAdmin, isDisabled],
-    // Each sign-in of a person moves the end.
+    // A person's `endsAt` is not compared, because each sign-in changes it.
     endsAt: key.person === undefined ? key.endsAt : undefined,
     groups: [key.groups ?? [], groups.map((group) => group?.isDisabled)],
     policies: attached.map((name) => [name, readPolicy(view, clientId, name)?.document]),
   };
 }
 
-/** Nobody knows a secret whose hash is the complement of another hash. */
+/** Replaces a secret with one that nobody knows: the new hash is the bitwise complement of the old hash. */
 function unknownSecret({ secretHash }: Pick<AccessKey, "secretHash">): Pick<AccessKey, "secretHash" | "sealedSecret"> {
   const complement = Buffer.from(Buffer.from(secretHash, "hex").map((byte) => ~byte));
   return { secretHash: complement.toString("hex") as Sha256, sealedSecret: undefined };
@@ -158,7 +165,7 @@ function closeFolder({ restored, later, draft, index }: Comparison, row: Row): r
   return [{ kind: "folder", name: prefix, action: "made-private" }];
 }
 
-/** If both do not fit into one policy, the later denials win. */
+/** One policy with the denials of both. If that would be too long, it has only the denials of `later`. */
 function mergedDenials(earlier: string | undefined, later: string | undefined): string | undefined {
   const both = denialsOf(earlier, later);
   return Buffer.byteLength(both ?? "") <= maxPolicyBytes ? both : denialsOf(later);

@@ -26,8 +26,8 @@ export interface RootedLock extends DavLock {
 }
 
 /**
- * A deep lock is taken at most this many folders down. Each write reads a row for each of them, and a name can have 500
- * segments. It is a rule of the level, and must not change.
+ * A deep lock can be taken at most this many folders down. Each write reads a row for each of those folders, and a name
+ * can have 500 segments. The log applies this limit, so it must not change.
  */
 export const maxLockDepth = 16;
 
@@ -49,7 +49,7 @@ function decode(root: string, value: Uint8Array): readonly RootedLock[] {
   return decodeFields(value, "catalog-damaged", "the locks of a name", row.read).map((lock) => ({ ...lock, root }));
 }
 
-/** Also the expired ones. @throws {DepositoError} `catalog-damaged` */
+/** Decodes a row of locks, including the expired ones. @throws {DepositoError} `catalog-damaged` */
 export function davLocksOfRow({ key, value }: Row): { clientId: ClientId; locks: readonly RootedLock[] } {
   const { clientId, bucket: root } = parseBucketKey(key);
   return { clientId, locks: decode(root, value) };
@@ -74,18 +74,21 @@ export function locksOver(view: CatalogView, clientId: ClientId, name: string, a
   return locks;
 }
 
-/** `a/b/` for both `a/b/c` and `a/b/c/`. Empty at the top. */
+/** The folder that contains the name: `a/b/` for both `a/b/c` and `a/b/c/`. Empty at the top. */
 export function parentOf(name: string): string {
   return name.length < 2 ? "" : name.slice(0, name.lastIndexOf("/", name.length - 2) + 1);
 }
 
-/** Refuses a write unless it has one of the locks, which all apply to one name. */
+/** Refuses a write to a locked name, unless the claim has the holder's key and the token of one of `locks`. */
 export function refuseUnlessHeld(locks: readonly RootedLock[], { holder, tokens }: LockClaim): Refusal | undefined {
   const isHeld = locks.some((lock) => lock.holder === holder && tokens.includes(lock.token));
   return locks[0] === undefined || isHeld ? undefined : refuseLocked(locks[0]);
 }
 
-/** Refuses a write to the name. With `isMembership`, the write adds the name to its folder or removes it. */
+/**
+ * Refuses a write to the name if a lock holds it back. Set `isMembership` if the write adds the name to its folder or
+ * removes it, because the folder's shallow locks then count too.
+ */
 export function refuseLockedName(
   view: CatalogView,
   claim: LockClaim,
@@ -106,7 +109,7 @@ export function refuseConflict(lock: DavLock, others: readonly RootedLock[]): Re
   return other && refuseLocked(other);
 }
 
-/** It has no name, because the lock may be on a file in the folder that the caller may not see. */
+/** The message does not name the locked file, which may be one in the folder that the caller may not see. */
 function refuseLocked({ expiresAt }: DavLock): Refusal {
   const until = new Date(expiresAt).toISOString();
   return refuse("locked", `another program has a lock on this, until ${until} unless it renews or releases the lock`);

@@ -10,10 +10,13 @@ import { davLocksKey } from "../tables/keys.ts";
 import { readFile } from "../tables/read-rows.ts";
 import { encodeDavLocks, locksOver, readDavLocks, refuseConflict, refuseLockedName } from "./dav-locks.ts";
 
-/** Each change rewrites the name's row. */
+/** The most locks that one name can have. Each change rewrites the row that holds them all. */
 const maxSharedLocks = 64;
 
-/** Takes a lock, or renews the one with the same token. `decide` cannot scan, so the proposer looks inside a folder. */
+/**
+ * Takes a lock, or renews the one with the same token. Conflicts with locks inside a folder are not found here, because
+ * `decide` cannot scan. The node that proposes a deep lock looks for those afterwards.
+ */
 export function decideLockName(draft: Draft, { clientId, name, lock, at }: CommandOf<"lock-name">): Outcome {
   const others = readDavLocks(draft, clientId, name, at).filter(({ token }) => token !== lock.token);
   const refusal = refuseConflict(lock, locksOver(draft, clientId, name, at));
@@ -24,14 +27,17 @@ export function decideLockName(draft: Draft, { clientId, name, lock, at }: Comma
   return { type: "done" };
 }
 
-/** Also drops the name's expired locks. */
+/** Releases the locks with these tokens, and drops the name's expired locks. */
 export function decideUnlockName(draft: Draft, { clientId, name, tokens, at }: CommandOf<"unlock-name">): Outcome {
   const kept = readDavLocks(draft, clientId, name, at).filter(({ token }) => !tokens.includes(token));
   draft.write(davLocksKey(clientId, name), encodeDavLocks(kept));
   return { type: "done" };
 }
 
-/** Checked in the log's order, because somebody may take a lock while another's upload is still arriving. */
+/**
+ * Refuses a WebDAV write that lacks the token of a lock on its name. The check runs when the command is applied,
+ * because somebody may take a lock while another's upload is still arriving.
+ */
 export function refuseByDavLocks(
   view: CatalogView,
   key: AccessKey | undefined,

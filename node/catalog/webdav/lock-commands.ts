@@ -10,10 +10,10 @@ import type { WallMs } from "../model/types.ts";
 import type { KeyId } from "../tables/access-keys.ts";
 
 export interface DavLock {
-  /** Others can see it, so it opens the lock only together with the holder's key. */
+  /** Others can see the token, so it permits a write only together with the holder's key. */
   readonly token: string;
   readonly holder: KeyId;
-  /** Otherwise it is shared: others may take a shared lock too, and then write as well. */
+  /** If false, the lock is shared: others may take a shared lock too, and then write as well. */
   readonly isExclusive: boolean;
   /** Whether a folder's lock covers everything in the folder, and not only the list of its names. */
   readonly isDeep: boolean;

@@ -17,12 +17,15 @@ import { historyPeriodMs, readEvent } from "../versions/history-entries.ts";
 import { asNoncurrent, changeEvent, type NameChange, retireVersion } from "../versions/write-history.ts";
 import { parentOf } from "./dav-locks.ts";
 
-/** From the first move to the deletion. */
+/** The longest time from a save's first move to its deletion. */
 const maxSaveMs = 60_000;
-/** From the creation of the temporary file to its move, which includes the upload. */
+/** The longest time from the creation of the temporary file to its move, which includes the upload. */
 const maxDraftMs = 600_000;
 
-/** Deletes `backup` as the last step of a save. Returns false, and changes nothing, if the deletion is no such step. */
+/**
+ * Deletes `backup`, the renamed old content (`~WRL2.tmp` above), as the last step of a save. Returns false, and changes
+ * nothing, if the deletion is no such step.
+ */
 export function finishSave(
   draft: Draft,
   deletion: NameChange & { readonly client: ClientRecord | undefined },
@@ -34,7 +37,7 @@ export function finishSave(
   const saved = readFile(draft, clientId, name);
   const move = saved && readEvent(draft, clientId, name, { type: "moved", position });
   if (move?.type !== "moved" || saved === undefined || time.at - move.at > maxSaveMs) return false;
-  // macOS puts the old content into a new folder, such as `plan.txt.sb-1a2b/`.
+  // The old content must be in the document's folder, or in one such as `plan.txt.sb-1a2b/`, where macOS puts it.
   if (parentOf(backup.name) !== parentOf(name) && !backup.name.startsWith(`${name}.sb-`)) return false;
   const rules = rulesOfClient(draft, client, name);
   const hasS3Versions = (rules.s3Versions ?? deletion.rules.s3Versions) !== undefined;
@@ -45,14 +48,16 @@ export function finishSave(
   const replacement = { ...deletion, name, rules, time: { at: originOf(saved).at } };
   changeEvent(draft, move, undefined);
   retireVersion(draft, replacement, backup, asNoncurrent(replacement, beforeMove, "replaced"));
-  // Once the old content is evicted, only `namedAt` tells a revert that the name had a file, and must not be emptied.
+  // The document gets its old `namedAt` back. Once the old content is evicted, only that time tells a revert that the
+  // name had a file before the save, and that the revert must not delete the document.
   draft.changeFile(saved, { ...saved, namedAt, ...(isFromDraft(draft, saved) && { movedFrom: undefined }) });
   return true;
 }
 
 /**
- * Whether the file got its name from a temporary one, and so has no history elsewhere. It then counts as uploaded under
- * this name. Otherwise the next rename of the document would take along only what came after this save.
+ * Whether the file got its name from a temporary one, and so has no history elsewhere. `finishSave` then treats the
+ * file as uploaded under its present name. Without that, the next rename of the document would take along only the
+ * history since this save.
  */
 function isFromDraft(draft: Draft, { clientId, movedFrom }: FileRecord): boolean {
   const move = movedFrom && readEvent(draft, clientId, movedFrom.name, { type: "moved", position: movedFrom.position });

@@ -5,8 +5,8 @@
  *   replaced, but does when it is deleted, because then it was somebody's empty file.
  * - A *companion*, such as `._report.pdf` or `.DS_Store`. The trash never keeps it.
  *
- * A file is a scratch file from its upload through WebDAV, or never. So nobody can get a document past the trash by
- * giving it a companion's name. These rules belong to level 11, and so do the names.
+ * Only an upload through WebDAV makes a scratch file. So nobody can get a document past the trash by renaming it to a
+ * companion's name. The log applies these rules and the names below from level 11 on, so neither may change.
  */
 
 import { withAttributes } from "../model/attributes.ts";
@@ -18,7 +18,10 @@ const companionName = /(?:^|\/)(?:\._[^/]*|\.DS_Store|Thumbs\.db|~\$[^/]*|\.~loc
 
 type NamedBlob = Pick<FileRecord, "name" | "blob" | "attributes">;
 
-/** The attributes of a new version. `mayBeScratch` holds for an upload through WebDAV, and a scratch file that moves. */
+/**
+ * Returns a new version's attributes, with `isScratch` set or cleared. `mayBeScratch` holds for an upload through
+ * WebDAV, and for a scratch file that is moved.
+ */
 export function withScratchFlag(file: NamedBlob, mayBeScratch: boolean): FileAttributes | undefined {
   const isScratch = mayBeScratch && (sizeOf(file) === 0 || companionName.test(file.name));
   return isScratch || file.attributes?.isScratch ? withAttributes(file.attributes, { isScratch }) : file.attributes;

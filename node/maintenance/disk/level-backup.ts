@@ -1,7 +1,7 @@
 /**
- * The metadata backup that the leader saves before it raises the cluster's level by itself, because only a backup then
- * leads back to the older release. The file has the names of files that may be deleted later, so it goes after 30 days,
- * or when the node erases what encryption has left.
+ * The metadata backup that the leader saves before it raises the cluster's level by itself. After the raise, restoring
+ * a backup is the only way back to the older release. The backup holds the names of files that users may delete later.
+ * So it is deleted after 30 days, or earlier when the node erases the plain data that encryption has left behind.
  */
 
 import { readBackupHeader } from "../../backup/read.ts";
@@ -28,11 +28,14 @@ export interface LevelBackupOptions extends Pick<MaintenanceOptions, "clients" |
 
 const hourMs = 3_600_000;
 const keptMs = 30 * 24 * hourMs;
-/** The leader asks every second, so an older backup is one whose raise has not happened. */
+/**
+ * How long a request to save, or a saved backup, counts as recent. The leader calls `save` at least every second until
+ * it raises the level, so an older backup was made for a raise that did not happen.
+ */
 const freshMs = 60_000;
 const spacePollMs = 5000;
 
-/** Has no job until there is a backup to save or to delete. */
+/** Saves and deletes the backup. The job that does so is added only once there is a backup to save or to delete. */
 export class LevelBackup {
   readonly #options: LevelBackupOptions;
   readonly #path: string;
@@ -103,7 +106,7 @@ export class LevelBackup {
     this.#job.wake();
   }
 
-  /** The node can run without this file. */
+  /** Turns a system error into an expected failure of the job, because the node can run without this file. */
   #rethrow(cause: unknown): never {
     if (cause instanceof DepositoError || systemErrorCode(cause) === undefined) throw cause;
     throw new DepositoError("storage-unreadable", `cannot write ${this.#path}: ${String(cause)}`, { cause });
@@ -133,7 +136,7 @@ export class LevelBackup {
     const view = await snapshotCatalog();
     try {
       const chunks = verifiedBackup(view, new Date(clock.wallMs()), { throttle: clients.urgentThrottle, signal });
-      // The file may be in place although its last sync fails.
+      // Set before the write, because the file may be in place even if its last sync fails.
       this.#hasFile = true;
       await replaceWholeFile(disk, this.#path, chunks);
       onSaved(readMeta(view).applied.index);

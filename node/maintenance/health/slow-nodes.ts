@@ -9,7 +9,10 @@ import { machineOf } from "../../catalog/placement/machines.ts";
 import type { Gossip } from "../../consensus/types.ts";
 import type { NodeStatus } from "../../peers/streams/node-status.ts";
 
-/** The live peers with which `self` compares `peer`. No peer across a network is as quick as one on the same machine. */
+/**
+ * The live peers with which `self` compares `peer`. Peers on the machine of `self` are compared only with each other,
+ * because no peer across a network is as quick.
+ */
 export function comparablePeers(
   self: NodeId,
   peer: NodeId,
@@ -25,7 +28,7 @@ export function comparablePeers(
 
 export interface SlowNode {
   readonly node: NodeId;
-  /** The nodes that it has kept waiting. */
+  /** The nodes that `node` has kept waiting. */
   readonly seenBy: readonly NodeId[];
   /** The kinds of call that were late. */
   readonly kinds: readonly string[];

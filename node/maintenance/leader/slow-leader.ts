@@ -18,7 +18,7 @@ export interface SlowLeaderOptions {
   readonly logger: Logger;
 }
 
-/** An attempt that fails holds up all writes for an election timeout. */
+/** The least time between two attempts to hand over. One that fails holds up all writes for an election timeout. */
 const retryMs = 5000;
 
 export class SlowLeaderWatch {
@@ -29,7 +29,7 @@ export class SlowLeaderWatch {
     this.#options = options;
   }
 
-  /** Polled while this node leads. */
+  /** Hands over if other nodes find this one slow, and a successor is fit. Polled while this node leads. */
   check(): void {
     const { cluster, clock, logger } = this.#options;
     const successor = clock.monotonicMs() - this.#triedAtMs < retryMs ? undefined : this.#successorIfSlow();

@@ -1,6 +1,7 @@
 /**
- * Keeps a mirror's `isArchived`. An object in an archive class is never uploaded again: the lifecycle rule would archive
- * the new copy too, and the provider would bill each one for months.
+ * Keeps a mirror's `isArchived` up to date: whether the provider has moved objects to an archive storage class, where a
+ * restore cannot read them. Such an object is never uploaded again: the bucket's lifecycle rule would archive the new
+ * copy too, and the provider would bill each one for months.
  */
 
 import type { MirrorId } from "../../catalog/model/remote-types.ts";
@@ -12,7 +13,10 @@ export async function noteArchive(context: RemoteContext, id: MirrorId): Promise
   if (!requireMirror(context, id).mirror.isArchived) await noteMirror(context, id, { isArchived: true });
 }
 
-/** Whether an object under these prefixes is archived, which it then notes. @throws the errors of `RemoteStore` and of `propose` */
+/**
+ * Returns whether an object under these prefixes is archived. If one is, sets the mirror's `isArchived`.
+ * @throws the errors of `RemoteStore` and of `propose`
+ */
 export async function findArchive(
   context: RemoteContext,
   id: MirrorId,
@@ -28,7 +32,11 @@ export async function findArchive(
   return false;
 }
 
-/** Needs nothing of the backup, so that a mirror can replace a dead one. @throws like `findArchive` */
+/**
+ * Clears `isArchived` if no object on the mirror is archived any more. This sends no request to the backup, so that a
+ * mirror can replace a backup that is dead.
+ * @throws like `findArchive`
+ */
 export async function noteEndOfArchive(context: RemoteContext, id: MirrorId): Promise<void> {
   if (!requireMirror(context, id).mirror.isArchived) return;
   if (!(await findArchive(context, id, backupsPrefix, dataPrefix)))

@@ -1,6 +1,8 @@
 /**
- * A mirror as `remote verify` and the scrub see it. They take the blobs' ids from the mirror's own points, so they need
+ * A mirror as `remote verify` and the scrub see it. Both take the blobs' ids from the mirror's own points, so they need
  * the backup only to repair what they find damaged.
+ *
+ * A point's *cover* is its own object, which names the *runs* that hold its rows (`remote/backups/runs.ts`).
  */
 
 import { asExpectedError } from "../../base/errors.ts";
@@ -51,7 +53,10 @@ export class CheckedMirror implements CheckedStore {
     return new HistoryReader(this.context, cache, this);
   }
 
-  /** The catalog has the rows for the points that the backup lists. Any other point names its objects itself. */
+  /**
+   * Yields the objects that the mirror's points need, by id. For the points that the backup still lists, the objects
+   * come from the catalog. For the points that the backup has expired, they are read from those points themselves.
+   */
   async *objectsFrom(history: HistoryReader, first: ObjectId | undefined): AsyncGenerator<RemoteObject, void> {
     for (let from = first; ;) {
       const objects = new Map<ObjectId, RemoteObject>();
@@ -79,7 +84,8 @@ export class CheckedMirror implements CheckedStore {
     await context.barrier();
     const { backups } = this.record();
     if (backups.every((each) => each.id !== id)) return true;
-    // The leader deletes the cover of an expired point before it says so, but keeps the newest whole one.
+    // An expired point's cover may be absent without damage, because the leader deletes it before recording the
+    // deletion. The leader never deletes the cover of the mirror's newest whole point.
     const mayBeDeleted = this.#isExpired(id) && backups.findLast(isWhole)?.id !== id;
     if (mayBeDeleted && (await isAbsent(mirror.store, backupKey(id), context.signal))) return true;
     await this.#repair([backupKey(id), dataPrefix], async (target) =>
@@ -96,9 +102,10 @@ export class CheckedMirror implements CheckedStore {
     if (await isIntact(run.objectId)) return true;
     await context.barrier();
     const points = await history.pointsWith(run);
-    // A damaged cover names no run, but the row does.
+    // The damage does not matter if no point needs the run. `pointsWith` misses a point whose cover is damaged, so the
+    // run's row in the catalog is asked too.
     if (points.length === 0 && (run.sizeBytes === 0 || !this.#needsRow(context.object(run.objectId)))) return true;
-    // Either copy is enough for a restore.
+    // Each run is stored twice, and either copy is enough for a restore.
     const hasCopy = await isIntact(copiesOf(run.objectId).find((id) => id !== run.objectId) ?? run.objectId);
     await this.#repair([dataKey(run.objectId)], async (target) =>
       copyRun({ source: hasCopy ? mirror : await context.open(), target }, run.objectId, run.sizeBytes, context.signal),
@@ -116,7 +123,7 @@ export class CheckedMirror implements CheckedStore {
     if (found.length === 0) return new Map();
     const { context } = this;
     await context.barrier();
-    // The leader may have deleted it with its last point.
+    // The object is not damaged if no point needs it any more: the leader may have deleted it with its last point.
     if (!this.#needsRow(context.object(object.objectId)) && (await lossesOf(history, object, found)).size === 0)
       return undefined;
     const sources = [this.reader, context, ...mirrorReaders(context, this.#id)];
@@ -137,7 +144,10 @@ export class CheckedMirror implements CheckedStore {
     return row?.state === "stored" && this.record().backups.some((each) => mayRefer(each, row));
   }
 
-  /** The leader copies an object with a row again. Without a row, the points stay marked until they are deleted. */
+  /**
+   * Records damage that was not repaired. If the catalog still has the object's row, the leader will copy the object
+   * again. Otherwise `points` are marked as damaged, and stay so until they are deleted.
+   */
   async #noteDamage({ objectId }: RemoteObject, points: readonly PlacedBackup[]): Promise<void> {
     const { context } = this;
     if (this.#needsRow(context.object(objectId)))
@@ -145,7 +155,10 @@ export class CheckedMirror implements CheckedStore {
     for (const id of new Set(points.map((each) => each.id))) await noteMirror(context, this.#id, { damagedCover: id });
   }
 
-  /** The damage is reported whether or not this succeeds. Returns undefined if it fails, or an object under `prefixes` is archived. */
+  /**
+   * Runs `write` to repair the mirror, and returns its result. Returns undefined if the repair fails, or is skipped
+   * because an object under `prefixes` is archived. A failure is only logged, so the caller still reports the damage.
+   */
   async #repair<Result>(
     prefixes: readonly string[],
     write: (target: OpenRemote) => Promise<Result>,

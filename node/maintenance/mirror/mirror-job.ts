@@ -3,8 +3,11 @@
  *
  *   choose the backups ─► copy objects ─► copy covers ─► delete covers ─► delete the surplus objects
  *
- * Each round first lists the covers, which shows a mirror that was emptied or rolled back. Listing the objects, for what
- * is absent and for the surplus, is left to one round a day. The job only reads the backup.
+ * A *cover* is a backup's own object, from which a restore starts. A *surplus* object is one that nothing needs any
+ * more (`prune-mirror.ts`).
+ *
+ * Each round first lists the covers, which shows a mirror that was emptied or rolled back. Only one round a day lists
+ * the objects, to find the absent and the surplus ones. The job only reads the backup.
  */
 
 import { setMaxListeners } from "node:events";
@@ -32,10 +35,10 @@ import { emptyMirror, MirrorPruner, outdatedPointId } from "./prune-mirror.ts";
 import { expiredIds, MirrorSurveyor } from "./survey-mirror.ts";
 import { maxPauseRetries, pollsWhileAway, probeStep } from "./watch-mirror.ts";
 
-/** Resolves once `signal` has aborted and its jobs have ended. */
+/** Runs the mirror's jobs: owner check, copying and scrub. Resolves once `signal` has aborted and they have ended. */
 export async function runMirror(options: MaintenanceOptions, found: FoundMirror, signal: AbortSignal): Promise<void> {
   if (signal.aborted) return;
-  // Every job and every request in flight listens to it.
+  // Every job and every request in flight listens to the signal, so Node's warning about many listeners is turned off.
   setMaxListeners(0, signal);
   const { id, name } = found.mirror;
   const context = new RemoteContext(options, { ...found.backup, name }, signal);
@@ -65,13 +68,18 @@ class MirrorJob {
   readonly #surveyor: MirrorSurveyor;
   readonly #pruner: MirrorPruner;
   readonly #reserve: BackupReserve;
-  /** The mirror's `doubtedAt` at the last comparison. It changes when the mirror may have lost anything. */
+  /**
+   * The mirror's `doubtedAt` at the start of the last round. A new value means that the mirror may have lost objects.
+   */
   #doubtedAt: number | undefined;
   #roundMs = Number.NEGATIVE_INFINITY;
   #comparedMs = Number.NEGATIVE_INFINITY;
   #lastRoundTookMs = Number.POSITIVE_INFINITY;
   #hasFailed = true;
-  /** The last round copied only the newest point, so the next copies the rest, however soon that point expires. */
+  /**
+   * Set if the last round copied only the newest point (`#firstPoint`). The next round then copies the other points,
+   * even if that newest point has expired meanwhile.
+   */
   #hadFirstPoint = false;
   /** The backup has returned the cover of a point from before its late uploads, and may go on doing so. */
   #hasStaleCover = false;
@@ -112,7 +120,10 @@ class MirrorJob {
     return requireMirror(this.#context, this.#id);
   }
 
-  /** Until a new leader knows that no copy uses the mirror, it could not delete what the backup must not inherit. */
+  /**
+   * Whether a promotion is requested and may proceed. It waits until the leader has proved that no copy of this cluster
+   * uses the mirror. Before that, the leader may not delete the objects that the new backup must not inherit.
+   */
   get #isPromoting(): boolean {
     return this.#found.mirror.promotion !== undefined && sharedUpTo(this.#context.options, this.#id) === undefined;
   }
@@ -201,7 +212,7 @@ class MirrorJob {
       if (isCopied) await this.#pruner.prune({ isFull: false });
       return isCopied && first === undefined && !this.#pruner.isDue;
     } catch (error) {
-      // The disk may be away for another whole history.
+      // The mirror's disk may now stay away until all its points have expired, so `#firstPoint` may be needed again.
       this.#hadFirstPoint = false;
       if (hasCode(error, "remote-full")) await this.#pruner.prune({ isFull: true }).catch(asExpectedError);
       throw error;
@@ -209,8 +220,9 @@ class MirrorJob {
   }
 
   /**
-   * A mirror that returns after the whole history has passed may have no room for both histories. So it gets the newest
-   * point by itself, which then frees the old ones.
+   * The point to copy by itself in this round, if any. A mirror that returns after all its points have expired may have
+   * no room for both the old history and the new one. So it first gets only the newest point, after which the old
+   * points can be deleted.
    */
   #firstPoint(): RemoteBackup | undefined {
     const found = this.#found;
@@ -219,7 +231,10 @@ class MirrorJob {
     return isOutdated && !this.#hadFirstPoint && lacking.length > 1 ? lacking.at(-1) : undefined;
   }
 
-  /** Without a new mark, a full mirror could not be freed. */
+  /**
+   * Reserves space on the mirror for ownership marks (`remote/marks.ts`). Deleting needs a new mark, so a mirror that
+   * is completely full could never be freed.
+   */
   #keepRoomForMarks(target: OpenRemote): Promise<void> {
     const store = mirrorAsRemote(this.#found);
     const withoutBackups = { ...store, backups: [], settings: { ...store.settings, backupEveryMs: 0 } };
@@ -249,12 +264,13 @@ class MirrorJob {
     if (wanted.length > 0) await noteMirror(context, this.#id, { begun: wanted.map(({ id }) => id) });
     if (!(await this.#copier.catchUp(target))) return false;
     await this.#recheck(target);
-    // The objects may have taken long, and a cover changes what a restore gives.
+    // Check the owner again: copying the objects may have taken long, and a new cover changes what a restore gives.
     await openOwnedMirror(context, this.#id, context.tuning.probeEveryMs);
     if (this.#found.mirror.doubtedAt !== this.#doubtedAt) return false;
     const copied: string[] = [];
     let damage: Error | undefined;
-    // A restored catalog lists points that its predecessor has thinned. They must not hold up the older ones.
+    // A point that is damaged or gone on the backup must not hold up the others, so its error is thrown at the end. For
+    // example, a restored catalog lists points that the earlier cluster has deleted since.
     const skipDamaged = (error: unknown): false => {
       if (!isBackupDamage(error)) throw error;
       damage = error;

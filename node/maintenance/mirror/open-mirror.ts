@@ -1,4 +1,7 @@
-/** Opens a mirror, and makes this cluster its owner. From then on, `../remote-ownership.ts` treats it like any store. */
+/**
+ * Opens a mirror, and makes this cluster its owner. From then on, `../remote-ownership.ts` guards the mirror as it
+ * guards a remote.
+ */
 
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import type { CommandOf } from "../../catalog/commands/command-types.ts";
@@ -33,7 +36,7 @@ export function noteMirror(context: RemoteContext, mirrorId: MirrorId, note: Mir
   return context.propose({ type: "note-mirror", mirrorId, ...note });
 }
 
-/** Why this cluster writes on none of the backup's mirrors, if there is a reason. */
+/** Why this cluster may not write to the backup's mirrors, or undefined if it may. */
 export function whyNoCopying(view: CatalogView, backup: RemoteRecord): string | undefined {
   if (!hasFeature(readLevel(view), "oneKindOfStore"))
     return "mirrors wait for the end of the upgrade: run deposito node raise-level";
@@ -49,7 +52,12 @@ export async function openOwnedMirror(context: RemoteContext, id: MirrorId, maxA
   return await openOwned(context.options, id, context.signal, maxAgeMs);
 }
 
-/** Makes an added store or a former backup a mirror. Adding a store is an operator's word. @throws like `openOwnedMirror` */
+/**
+ * Claims a mirror that is still unclaimed: a store that was just added, or a former backup. The operator has chosen the
+ * store, so no take-over is needed. But a store is refused if it has an unrelated owner, or is the backup or another
+ * mirror.
+ * @throws like `openOwnedMirror`
+ */
 export async function claimIfNew(context: RemoteContext, id: MirrorId): Promise<void> {
   const { options, signal } = context;
   const { mirror } = requireCopied(context, id);
@@ -87,7 +95,10 @@ function requireCopied(context: RemoteContext, id: MirrorId): FoundMirror {
   return found;
 }
 
-/** Undefined if `owner` is absent or damaged. @throws {DepositoError} `remote-foreign` if it has other keys */
+/**
+ * Reads the store's `owner` object. Undefined if that is absent or damaged.
+ * @throws {DepositoError} `remote-foreign` if `owner` was written with other keys than this cluster's
+ */
 async function findOwner({ signal }: RemoteContext, remote: OpenRemote): Promise<Owner | undefined> {
   try {
     const owner = await relatedOwner(remote.store, remote.keys, signal);
@@ -99,7 +110,7 @@ async function findOwner({ signal }: RemoteContext, remote: OpenRemote): Promise
   throw remote.noteForeign(otherStore());
 }
 
-/** Whether the mirror's address leads to another of its mirrors, or to the backup itself. */
+/** Whether the mirror's address leads to another mirror of the same backup, or to the backup itself. */
 async function isOtherStore(
   context: RemoteContext,
   id: MirrorId,
@@ -116,12 +127,13 @@ async function isOtherStore(
     return objects.some(({ key }) => keys.includes(key));
   };
   if (!(await hasBackupsMark(["name", "previous"]))) return false;
-  // Only a new mark tells the backup from a copy that somebody has made by hand.
+  // The store has the backup's mark, but so would a copy that somebody has made by hand. So write a new mark on the
+  // backup, and see whether it appears in this store.
   await context.openForDeleting();
   return await hasBackupsMark(["name"]);
 }
 
-/** Deletes what a former backup has, and a mirror does not need. */
+/** Deletes the objects that only a backup needs, in case the store was one, and records the claim. */
 async function finishClaim(context: RemoteContext, id: MirrorId, { store }: OpenRemote): Promise<void> {
   await store.delete([newestPointKey], context.signal);
   await freeReserve(store, context.signal);

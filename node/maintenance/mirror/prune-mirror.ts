@@ -1,8 +1,9 @@
 /**
  * Deletes on a mirror what the backup's log has freed: first covers, then objects.
  *
- * The log frees an object only after every backup that it lists and that needs it. The mirror's other points say
- * themselves which objects they need. An object without a row that none of them needs is *surplus*.
+ * A *cover* is a point's own object. The catalog keeps an object's row while any point in the backup's list needs the
+ * object. The mirror may have other points too, and those are read to learn which objects they need. An object that has
+ * no row, and that none of those points needs, is *surplus*.
  */
 
 import { unthrottled } from "../../base/flow/background-throttle.ts";
@@ -27,7 +28,10 @@ import { requireUnshared, sharedUpTo } from "../remote-ownership.ts";
 import { noteMirror, openOwnedMirror, requireMirror } from "./open-mirror.ts";
 import { expiredIds, knownIds, MirrorSurveyor } from "./survey-mirror.ts";
 
-/** Whether the mirror has a whole point that the backup keeps, and an undamaged one likewise, or waits for none. */
+/**
+ * Whether the mirror has a *lasting* point: a whole one that the backup has not expired. If the mirror has undamaged
+ * whole points, one of those must be lasting. Also true if neither the mirror nor the backup has a whole point.
+ */
 export function hasLastingPoint(found: FoundMirror): boolean {
   const whole = found.mirror.backups.filter(isWhole);
   const expired = expiredIds(found);
@@ -36,7 +40,10 @@ export function hasLastingPoint(found: FoundMirror): boolean {
   return keepsOne(whole) && keepsOne(whole.filter(({ hasDamage }) => !hasDamage));
 }
 
-/** The mirror's newest undamaged point, while the backup has a later one. A restore must not fall back to an older one. */
+/**
+ * The id of the mirror's newest undamaged point, if the backup has a later one. Pruning spares this point, so that a
+ * restore from the mirror does not fall back to an older one.
+ */
 export function outdatedPointId({ backup, mirror }: FoundMirror): string | undefined {
   const newest = mirror.backups.findLast((each) => isWhole(each) && !each.hasDamage);
   return backup.backups.some((each) => isWhole(each) && each.index > (newest?.index ?? 0)) ? newest?.id : undefined;
@@ -48,7 +55,9 @@ export class MirrorPruner {
   readonly #surveyor: MirrorSurveyor;
   #needsCollection = true;
   #unknownBackups = 0;
-  /** The surplus that is confirmed and not yet deleted. A retry takes it, and so needs no new check of the catalog. */
+  /**
+   * The surplus that is confirmed and not yet deleted. A retry reuses this list, and does not check the catalog again.
+   */
   #surplus: readonly ObjectId[] = [];
 
   constructor(context: RemoteContext, id: MirrorId, surveyor: MirrorSurveyor) {
@@ -63,7 +72,10 @@ export class MirrorPruner {
     return (this.#isCollectionDue || hasFreed) && hasLastingPoint(found) && this.#isUnshared;
   }
 
-  /** The objects of pruned points must not wait for the next day. */
+  /**
+   * Whether the objects must be listed to find the surplus. That also becomes due when the number of unknown covers
+   * falls, as after `remote prune`, so that their objects do not wait for the daily listing.
+   */
   get #isCollectionDue(): boolean {
     const { unknownBackups = 0 } = requireMirror(this.#context, this.#id).mirror;
     this.#needsCollection ||= unknownBackups < this.#unknownBackups;
@@ -82,7 +94,8 @@ export class MirrorPruner {
   }
 
   /**
-   * A full mirror does not wait for a lasting point. It keeps the point that a restore takes, and frees the rest.
+   * Deletes the expired covers and the surplus objects, if that is due. Normally that waits for a lasting point. With
+   * `isFull` it does not wait: the point that a restore takes is kept, and the other expired ones are deleted.
    * @throws the errors of `RemoteStore` and of `propose`
    */
   async prune({ isFull }: { readonly isFull: boolean }): Promise<void> {
@@ -96,7 +109,7 @@ export class MirrorPruner {
       if (await needed.add(remote, (await this.#divide(remote, isFull)).kept, signal))
         this.#surplus = await findSurplus(context, remote.store, needed.ids);
     }
-    // Both again, because the listing may have taken long.
+    // Check the owner and divide the covers again, because listing the objects may have taken long.
     const remote = await openOwnedMirror(context, this.#id);
     const { freedIds, kept, hasOneLeft } = await this.#divide(remote, isFull);
     const knowsNeeds = (this.#surplus.length > 0 || hasOneLeft) && (await needed.add(remote, kept, signal));
@@ -112,7 +125,10 @@ export class MirrorPruner {
     this.#surplus = [];
   }
 
-  /** Divides the covers that the backup does not list. */
+  /**
+   * Divides the covers that the backup does not list into those to delete (`freedIds`) and those that stay (`kept`).
+   * `hasOneLeft` means that the mirror is full and has no lasting point, so a restore may depend on a point in `kept`.
+   */
   async #divide(
     remote: OpenRemote,
     isFull: boolean,
@@ -138,7 +154,10 @@ export class MirrorPruner {
   }
 }
 
-/** Lists the first objects that have no row and are not `needed`, and confirms that. */
+/**
+ * Lists objects that have no row and are not `needed`, and stops at the page that reaches `maxSuspects`. Returns those
+ * whose row a verified snapshot of the catalog lacks too.
+ */
 async function findSurplus(
   context: RemoteContext,
   store: RemoteStore,

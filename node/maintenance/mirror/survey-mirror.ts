@@ -1,4 +1,7 @@
-/** Compares the covers on a mirror with its row, and records what the row lacks. */
+/**
+ * Compares the covers on a mirror (each backup's own object) with the mirror's row in the catalog, and records what the
+ * row lacks.
+ */
 
 import type { MirrorId } from "../../catalog/model/remote-types.ts";
 import type { FoundMirror } from "../../catalog/remotes/mirrors.ts";
@@ -36,7 +39,10 @@ export interface Survey {
   readonly absentIds: readonly string[];
 }
 
-/** Only the mirror's owner may use it. It reads each cover once, and none while all are known. */
+/**
+ * Surveys one mirror, which this cluster must own. A survey reads covers only if it finds an unknown one, and does not
+ * read a cover again that it has read before.
+ */
 export class MirrorSurveyor {
   readonly #context: RemoteContext;
   readonly #id: MirrorId;
@@ -47,7 +53,11 @@ export class MirrorSurveyor {
     this.#id = id;
   }
 
-  /** @throws the errors of `RemoteStore` and of `propose` */
+  /**
+   * Lists the mirror's covers, and updates its row. If a restore would take an unknown point, also raises the rank of
+   * the next point (`outrank`).
+   * @throws the errors of `RemoteStore` and of `propose`
+   */
   async survey(remote: OpenRemote): Promise<Survey> {
     const context = this.#context;
     const { backups: expected } = requireMirror(context, this.#id).mirror;
@@ -59,7 +69,8 @@ export class MirrorSurveyor {
     const unknownPoints = points.filter(({ id }) => unknown.some((each) => each.id === id));
     const restored = defaultPoint(points);
     const isOutranked = restored !== undefined && unknownPoints.includes(restored);
-    // A restored catalog does not know of the last rounds, and the backup may expire those covers before they are sent again.
+    // Covers that the backup lists and the mirror's row lacks become pending. A restored catalog lacks those of the
+    // last rounds, and they would turn unknown if the backup expired them before they are copied again.
     const begun = stored
       .filter((each) => !unknown.includes(each) && !knownIds(found).includes(each.id))
       .map((each) => each.id);
@@ -72,7 +83,7 @@ export class MirrorSurveyor {
     return { stored, unknown, unknownPoints, absentIds: absent.map((each) => each.id) };
   }
 
-  /** From the newest to the oldest. @throws the errors of `RemoteStore` */
+  /** Reads the covers in `stored`, and returns the readable ones, newest first. @throws the errors of `RemoteStore` */
   async points(remote: OpenRemote, stored: readonly StoredBackup[]): Promise<readonly StoredPoint[]> {
     const { options, signal } = this.#context;
     const ownerId = readMeta(options.replication.catalog).clusterId;

@@ -1,4 +1,7 @@
-/** The leader's regular look at one mirror. It runs beside the copying, because a round may take days. */
+/**
+ * The leader's regular check of one mirror: who owns it, and whether its promotion has taken too long. The check is a
+ * job apart from the copying, because a round of copying may take days.
+ */
 
 import { hasCode } from "../../base/errors.ts";
 import type { MirrorId } from "../../catalog/model/remote-types.ts";
@@ -9,9 +12,11 @@ import { claimIfNew, noteMirror, requireMirror, whyNoCopying } from "./open-mirr
 
 /** How many polls pass between two looks for a mirror that is away. */
 export const pollsWhileAway = 10;
-/** The backup pauses for a promotion for this many times the longest wait for a retry, so an hour. */
+/**
+ * The longest pause of the backup for a promotion, as a multiple of `tuning.maxRetryMs`. By default that is an hour.
+ */
 export const maxPauseRetries = 60;
-/** Nobody expects the backup to change places weeks after the request, when a disk returns. */
+/** A promotion is cancelled after this long. Nobody expects it to happen weeks later, when a disk returns. */
 const maxPromotionMs = 86_400_000;
 
 /** Returns the step of the job, which checks the mirror's owner. */
@@ -22,10 +27,11 @@ export function probeStep(context: RemoteContext, id: MirrorId): () => Promise<n
   return async () => {
     await limitPromotion();
     const { backup, mirror } = requireMirror(context, id);
-    // A check would claim a mirror that has just been emptied.
+    // A mirror that is being emptied is not checked, because the check would claim it again.
     const isEmptying = mirror.state === "emptying" && sharedUpTo(options, id) === undefined;
     const isCopying = whyNoCopying(options.replication.catalog, backup) === undefined;
-    // A running original guards its mirrors even after a clone has got its backup.
+    // A cluster that has proved in this term that it owns the mirror goes on checking it, even after a clone of the
+    // cluster has got the backup. That guards the mirror against the clone.
     if (isEmptying || (!isCopying && lacksProof(options, id))) return tuning.pollMs;
     try {
       if (isCopying) await claimIfNew(context, id);

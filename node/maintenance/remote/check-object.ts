@@ -27,7 +27,9 @@ export interface NeededBlobs {
   readonly live: readonly LiveBlob[];
 }
 
-/** Where an object is read, and what follows from the result. */
+/**
+ * How a store's objects are read, and how their damage is repaired and recorded. Remotes and mirrors differ in this.
+ */
 export interface ObjectCheck {
   readonly reader: ObjectReader;
   /** Repairs the blobs in `found`, and records the check. Returns what `recordCheck` does. */
@@ -40,9 +42,9 @@ export interface ObjectCheck {
 }
 
 export type CheckedObject =
-  /** `slice` is the first that was not read, and `slices` were intact before it. */
+  /** `mayRead` has stopped the check. `slice` is the first unread slice, and `slices` counts the intact ones. */
   | { readonly type: "paused"; readonly slice: Slice; readonly slices: number }
-  /** It was deleted for a good reason. */
+  /** The object was deleted on purpose, so its absence is no damage. */
   | { readonly type: "gone" }
   /** `found` includes the damaged blobs that were repaired. */
   | {
@@ -57,7 +59,10 @@ interface CheckOptions {
   readonly store?: ObjectCheck;
   /** How many slices an earlier call has found intact. */
   readonly first?: number;
-  /** Asked before each slice. The second read of a damaged one is free, so that no pause comes between the two. */
+  /**
+   * Asked before each slice; false pauses the check. It is not asked again before the second read of a damaged slice,
+   * so that no pause comes between the two reads.
+   */
   readonly mayRead?: (slice: Slice, slices: number) => Promise<boolean> | boolean;
 }
 
@@ -130,7 +135,7 @@ export async function checkObject(
   return losses === undefined ? { type: "gone" } : { type: "checked", blobs, found, losses };
 }
 
-/** The check of the backup or of cold storage, which repairs what a mirror has. */
+/** The check of a remote: the backup or cold storage. Damaged blobs are repaired from a mirror, if one has them. */
 export function remoteCheck(context: RemoteContext): ObjectCheck {
   return {
     reader: context,

@@ -9,12 +9,12 @@ import { type HistoryCache, HistoryReader, type PointStore } from "./history-rea
 import { isNeeded } from "./inventory.ts";
 
 export interface CheckedStore extends PointStore, ObjectCheck {
-  /** Of the remote whose rows name the objects. For a mirror, that is the backup. */
+  /** The context of the remote whose rows name the objects. For a mirror, that remote is the backup. */
   readonly context: RemoteContext;
-  /** Writes `owner` again if it is gone or damaged. */
+  /** Opens the store for writing, and writes its `owner` object again if that is gone or damaged. */
   openOwned(): Promise<OpenRemote>;
   history(cache?: HistoryCache): HistoryReader;
-  /** Yields the objects that a file or a point needs there, by id. Includes `first`. */
+  /** Yields the objects that a file or a point needs in this store, by id, from `first` on. */
   objectsFrom(history: HistoryReader, first: ObjectId | undefined): AsyncGenerator<RemoteObject, void>;
   /** Like `checkRun` in `check-backup.ts`. */
   checkRun(history: HistoryReader, run: RemoteObject): Promise<boolean>;

@@ -1,4 +1,4 @@
-/** Walks a store's listing and the object rows together, which have the same order. */
+/** Compares a store's listing with the catalog's object rows. Both are sorted by id, so one pass is enough. */
 
 import type { RemoteObject } from "../../catalog/model/remote-types.ts";
 import { dataKey, dataPrefix, listObjects } from "../../remote/layout.ts";
@@ -6,12 +6,16 @@ import type { ObjectPage, RemoteStore } from "../../remote/types.ts";
 import type { RemoteContext } from "./context.ts";
 
 export type Difference =
-  /** `absent`: the store lacks it, or has it in another size. `archived`: the store has it in an archive class. */
+  /** `absent`: the store lacks the object, or has it in another size. `archived`: it is in an archive storage class. */
   | { readonly type: "absent" | "archived"; readonly object: RemoteObject }
   /** A page of the listing, which may have objects without a row. */
   | { readonly type: "page"; readonly listed: ObjectPage["objects"]; readonly after: string | undefined };
 
-/** A row that is written meanwhile may be missed, or seem absent. @throws the errors of `listObjects` */
+/**
+ * Yields each page of the store's listing, and each object with a row that is absent or archived there. A row that is
+ * written meanwhile may be missed, or its object may seem absent.
+ * @throws the errors of `listObjects`
+ */
 export async function* differences(context: RemoteContext, store: RemoteStore): AsyncGenerator<Difference, void> {
   const rows = context.objectsFrom(undefined);
   let row = await rows.next();
@@ -29,7 +33,7 @@ export async function* differences(context: RemoteContext, store: RemoteStore): 
   for (; !row.done; row = await rows.next()) yield { type: "absent", object: row.value };
 }
 
-/** Whether `differences` would find this one object. @throws the errors of `RemoteStore` */
+/** Whether the store lists this object, in the size that its row gives. @throws the errors of `RemoteStore` */
 export async function hasObject(context: RemoteContext, store: RemoteStore, object: RemoteObject): Promise<boolean> {
   const { objects } = await store.list(dataKey(object.objectId), undefined, context.signal);
   return objects.some((listed) => matches(listed, object));

@@ -49,7 +49,7 @@ interface Cover {
   /** The last log entry in the backup. */
   readonly index: number;
   readonly runs: readonly Run[];
-  /** The objects and entries of its late uploads. */
+  /** The rows of the objects and entries that were uploaded for the backup after its snapshot. */
   readonly late: RunPage;
   readonly sizeBytes: number;
 }
@@ -90,7 +90,7 @@ export function backupsNeeding(
 export class HistoryReader {
   /** The other remotes with backups that could not be read. */
   readonly skippedRemotes: Set<string> = new Set();
-  /** The backups in its own store that it has found damaged. */
+  /** The backups in the checked store that this reader has found damaged. */
   readonly damagedIds: Set<string> = new Set();
   readonly cache: HistoryCache;
   readonly #context: RemoteContext;
@@ -100,7 +100,7 @@ export class HistoryReader {
   readonly #unread = new Set<string | RemoteId>();
   #traffic = { requests: 0, bytes: 0 };
 
-  /** It reads the backups of all remotes or, given a mirror, only those there. */
+  /** Reads the backups on all remotes. If `mirror` is given, reads only the backups on that mirror. */
   constructor(context: RemoteContext, cache: HistoryCache = new HistoryCache(), mirror?: PointStore) {
     this.#mirror = mirror;
     this.#store = mirror ?? { record: () => context.record(), checkCover: (...read) => checkBackup(context, ...read) };
@@ -119,7 +119,7 @@ export class HistoryReader {
     return this.#unread.has(id) || this.#unread.has(remote.id);
   }
 
-  /** The finished backups in its own store, oldest first. */
+  /** The finished backups in the checked store, which is the mirror or else the context's remote. Oldest first. */
   points(): readonly PlacedBackup[] {
     const remote = this.#store.record();
     return remote.backups.filter(isFinished).map((backup) => ({ ...backup, remote }));
@@ -138,7 +138,10 @@ export class HistoryReader {
     return points;
   }
 
-  /** The first objects from `first` on that the backup needs, by id. None if it cannot be read. @throws like `allEntries` */
+  /**
+   * Up to `limit` of the objects that the backup needs, by id, from `first` on. None if the backup cannot be read.
+   * @throws like `allEntries`
+   */
   async objectsIn(backup: PlacedBackup, first: ObjectId | undefined, limit: number): Promise<readonly RemoteObject[]> {
     const { id } = this.#context;
     const range = { ...objectRange(id), ...(first && { from: objectKey(id, first) }) };

@@ -111,7 +111,10 @@ export class RemoteScrub {
     this.#progress = undefined;
   }
 
-  /** Another owner's deletions would look like damage. Without a budget, even the selection must read nothing. */
+  /**
+   * Whether the scrub may read the mirror now. It may not if the mirror is unreachable, or has another owner, whose
+   * deletions would look like damage. Nor may it with a budget of 0, because even selecting objects reads the mirror.
+   */
   #mayReadMirror(): boolean {
     const { id, isForeign, settings } = this.#store.record();
     const { failure } = this.#context.options.remotes.states().find((each) => each.id === id) ?? {};
@@ -125,7 +128,7 @@ export class RemoteScrub {
     const [store, context] = [this.#store, this.#context];
     const row = context.object(queued.objectId);
     if (!this.#isMirror && (row === undefined || !this.#isDue(row))) return undefined;
-    // A mirror's point may outlive the row.
+    // A point on a mirror may still need an object whose row is gone. The queued record then stands in for the row.
     const object = row?.state === "stored" ? row : queued;
     if (isRun(object)) {
       const whole = { ...object, entries: [], range: { offset: 0, length: object.sizeBytes } };
@@ -189,7 +192,7 @@ export class RemoteScrub {
 
   async #select(history: HistoryReader): Promise<RemoteObject[]> {
     if (!this.#isMirror) return await this.#selectDue();
-    // So no object is read twice in one stretch.
+    // A new pass over the mirror starts without credit, so that no object is read twice in one stretch.
     if (this.#next === undefined) this.#creditMs = 0;
     const objects: RemoteObject[] = [];
     for await (const object of this.#store.objectsFrom(history, this.#next))

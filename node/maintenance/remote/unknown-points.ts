@@ -1,6 +1,8 @@
 /**
- * Handles the points on a store that the catalog does not list: those of a predecessor, of a copy, or of this cluster's
- * future before a rollback. New points must outrank them, and they age out with the history (decision 80).
+ * Handles the *unknown* points on a store: those that the catalog does not list. They were written by the cluster from
+ * which this one was restored, by a copy of this cluster, or by this cluster before it was rolled back. New points must
+ * outrank them (`rankOf`), so that a restore takes a new point. Unknown points are deleted once they have aged out of
+ * the history (decision 80).
  */
 
 import { hasCode } from "../../base/errors.ts";
@@ -18,12 +20,15 @@ import { sharedUpTo } from "../remote-ownership.ts";
 import type { RemoteContext } from "./context.ts";
 import { currentHolds, isUnknownKey, unknownBackups } from "./unknown.ts";
 
-/** The objects that some points need, as those points say themselves. */
+/** Collects the ids of the objects that some points need, by reading those points instead of the catalog. */
 export class NeededObjects {
   readonly ids: Set<ObjectId> = new Set();
   readonly #read = new Set<string>();
 
-  /** Returns false if a point cannot be read, and so may need any object. @throws the errors of `RemoteStore` */
+  /**
+   * Adds the objects of these points to `ids`. Returns false if a point cannot be read, and so may need any object.
+   * @throws the errors of `RemoteStore`
+   */
   async add(
     { store, keys }: OpenRemote,
     points: readonly Pick<StoredBackup, "id">[],
@@ -40,7 +45,10 @@ export class NeededObjects {
   }
 }
 
-/** `since` is the log entry at which the cluster got their store. */
+/**
+ * The unknown points that are old enough to delete (`hasAgedOut`). `since` is the log entry at which the cluster got
+ * the store that holds them.
+ */
 export function agedOut(
   context: RemoteContext,
   unknown: readonly StoredPoint[],
@@ -53,12 +61,16 @@ export function agedOut(
 export async function outrank(context: RemoteContext, { cover }: StoredPoint): Promise<void> {
   const { catalog } = context.options.replication;
   const minRank = (cover.mark ?? 0) + 1;
-  // The owner's points come before another cluster's anyway.
+  // Only a point with this cluster's id needs outranking: a restore prefers the owner's points to another cluster's.
   const isNeeded = cover.clusterId === readMeta(catalog).clusterId && minRank > (context.record().minRank ?? 0);
   if (isNeeded) await context.propose({ type: "note-backup", remoteId: context.id, minRank });
 }
 
-/** Does both for a remote, and returns how many unknown covers are left. @throws the errors of `RemoteStore` and of `propose` */
+/**
+ * Outranks a remote's unknown points, and deletes those that have aged out. Returns how many unknown points are left,
+ * including unreadable ones.
+ * @throws the errors of `RemoteStore` and of `propose`
+ */
 export async function ageUnknownPoints(context: RemoteContext): Promise<number> {
   const { options, id, signal } = context;
   const remote = await context.open();
@@ -87,7 +99,10 @@ export async function ageUnknownPoints(context: RemoteContext): Promise<number> 
   }
 }
 
-/** Also deletes the unknown objects that only they need. Those of no point stay, for `remote prune`. */
+/**
+ * Deletes `points`, and the unknown objects that they need and `kept` does not. Unknown objects that belong to no point
+ * stay, for `remote prune`.
+ */
 async function deletePoints(
   context: RemoteContext,
   points: readonly StoredBackup[],
@@ -103,7 +118,7 @@ async function deletePoints(
   await freed.add(remote, points, signal);
   const isKnown = await needed.add(remote, kept, signal);
   await remove(points.map(({ key }) => key));
-  // The unknown points of another remote may need cold files here.
+  // No object is deleted while another remote has unknown points, because those may need cold files on this remote.
   const isHeld = (await currentHolds(context)).some(({ name }) => name !== context.record().name);
   const keys = [...freed.ids.difference(needed.ids)].map(dataKey);
   if (isKnown && !isHeld) await remove(keys.filter((key) => isUnknownKey(options.replication.catalog, id, key)));

@@ -66,7 +66,10 @@ const maxNamedFiles = 100;
 /** What a node's last page has read of the backups, until the next page takes it. */
 const caches = new WeakMap<MaintenanceOptions, HistoryCache>();
 
-/** An object, how many of its slices have been found intact, and the last log entry before the first page. */
+/**
+ * Where the next page starts: an object, and how many of its slices have been found intact. `since` is the last log
+ * entry before the first page.
+ */
 interface Cursor {
   readonly objectId: ObjectId;
   readonly slices: number;
@@ -116,18 +119,22 @@ class Page {
     this.#reportedIds = this.#unreadableIds();
   }
 
-  /** Reads what a restore reads before any file: `owner`, the covers, and all rows of the point that it takes. */
+  /**
+   * Reads what a restore reads before any file: `owner`, each point's own object (its cover), and all rows of the point
+   * that a restore takes.
+   */
   async checkPoints(): Promise<Pick<VerifiedPage, "backups" | "otherPoint">> {
     const store = this.#store;
     const { context } = store;
     const record = store.record();
-    // A mirror's points stay until the leader deletes them there, whatever their age.
+    // All of a mirror's points are checked, whatever their age, because they stay until the leader deletes them there.
     const isMirror = record.id !== context.id;
     const kept = isMirror ? record.backups.filter(isFinished) : keptBackups(record, context.clock.wallMs());
     const chosen = isMirror ? defaultBackup(kept) : defaultBackupOf(record);
     const backups = kept.length + this.#reportedIds.size;
     this.#reportedIds = new Set();
-    // A mirror gets its `owner` with its first round, whose transfers the check need not queue behind.
+    // `owner` is not checked on a mirror without points. The first round of copying writes it, and this check should
+    // not queue behind that round's transfers.
     if ((!isMirror || kept.length > 0) && !(await checkOwner(store))) this.#noteDamaged(kept);
     if (!isMirror) await retryUnreadable(context, this.#endMs);
     for (const backup of kept)
@@ -135,7 +142,7 @@ class Page {
     return { backups, otherPoint: await findOtherPoint(store) };
   }
 
-  /** Returns the cursor of the next page. */
+  /** Checks objects from `cursor` on, until the page's time is up. Returns the next page's cursor, if any are left. */
   async checkObjects(cursor: Cursor | undefined): Promise<string | undefined> {
     const [store, history] = [this.#store, this.#history];
     let reads = 0;
@@ -171,7 +178,10 @@ class Page {
     };
   }
 
-  /** A repair or a repack puts a file in a second object. The file counts in only one of them. */
+  /**
+   * Adds a checked object to the page's counts. An intact object that was stored after the first page began is left
+   * out: a repair or a repack may have moved files into it, and they would be counted twice.
+   */
   #count({ storedAtIndex }: RemoteObject, { blobs: { all, live }, found }: Checked): void {
     const counts = this.#counts;
     const { catalog } = this.#store.context.options.replication;
@@ -202,7 +212,10 @@ class Page {
     for (const { id } of backups) this.#damagedIds.add(id);
   }
 
-  /** One whose loss an operator has acknowledged is no longer a point, and must not hide new damage for weeks. */
+  /**
+   * The backups that the catalog lists as unreadable, without those whose loss an operator has acknowledged. Reporting
+   * an acknowledged loss for weeks would hide new damage.
+   */
   #unreadableIds(): ReadonlySet<string> {
     const { backups } = this.#store.record();
     return new Set(backups.flatMap((each) => (isUnreadable(each) && !each.isAcknowledged ? each.id : [])));
@@ -215,7 +228,11 @@ function bytesOf(blobs: readonly PackedBlob[]): number {
   return blobs.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
 }
 
-/** Returns false if the store's points lacked an intact `owner`. @throws {DepositoError} if that cannot be repaired */
+/**
+ * Checks the store's `owner` object. If it is damaged, or is gone although the store has finished backups, writes it
+ * again and returns false.
+ * @throws {DepositoError} if `owner` cannot be repaired
+ */
 async function checkOwner(store: CheckedStore): Promise<boolean> {
   try {
     const owner = await (await store.reader.open()).findOwner(store.context.signal);
@@ -228,7 +245,10 @@ async function checkOwner(store: CheckedStore): Promise<boolean> {
   return false;
 }
 
-/** The point that a restore takes, unless the catalog knows it. A rehearsal expects the owner's later points. */
+/**
+ * The point that a restore from this store would take, if the catalog does not know that point. A cluster that was
+ * restored to rehearse reports none, because the store's real owner goes on adding points.
+ */
 async function findOtherPoint(store: CheckedStore): Promise<VerifiedPage["otherPoint"]> {
   const { context } = store;
   const remote = await store.reader.open();

@@ -38,9 +38,9 @@ const maxSharedBytes = 64 * 1024;
  * per call.
  */
 const maxStreams = 16;
-/** A call ends at its first blob that fails, and the next call names the rest again. So a call names only this many. */
+/** The most blobs in one call. A call ends at its first blob that fails, and the next call must name the rest again. */
 const maxBlobsPerCall = 128;
-/** How many of them the peer reads from its disk at a time. */
+/** How many blobs of a call the peer reads from its disk at a time. */
 const readConcurrency = 8;
 /** The peer starts no further blob after this time, because the whole call has the deadline of a single read. */
 const maxReadingMs = 1000;
@@ -154,8 +154,8 @@ function blobsOfCall(blobs: readonly BlobInfo[], start: number): readonly BlobIn
 }
 
 /**
- * Returns the result for the first blob, and the bytes of as many following ones as the peer has sent. It stops before
- * a blob that it cannot read or has no time for, and a peer of 0.10.0 stops after the first.
+ * Returns the result for the first blob, and the bytes of as many following ones as the peer has sent. The peer stops
+ * before a blob that it cannot read or has no time for. A peer of 0.10.0 sends only the first blob.
  */
 async function readLeading(pool: ConnectionPool, blobs: readonly BlobInfo[]): Promise<readonly BlobRead[]> {
   const [first, ...following] = blobs as readonly [BlobInfo, ...BlobInfo[]];
@@ -250,8 +250,8 @@ function decodeFollowing(extra: unknown): readonly WholeBlob[] {
 }
 
 /**
- * Returns the chunks of each blob before the first that fails or was not started. The caller's next call starts with
- * that one, and gets its error if it has one.
+ * Reads the blobs, and returns the chunks of each, up to the first blob that fails or was not started. The requesting
+ * node starts its next call with that blob, and then gets the blob's error, if there is one.
  */
 async function readWhile(
   holder: LocalHolder,

@@ -195,7 +195,7 @@ const status = z.object({
   catalogReplacedAtMs: lenient(nonNegativeInt).optional(),
   /** Set while the sender's restore pauses the folder rules. */
   rulesResumeAtMs: lenient(nonNegativeInt).optional(),
-  /** Omitted until the encryption job has rewritten a file. */
+  /** See `backup-coverage.ts`. Omitted until the encryption job has replaced a blob, or a backup has been saved. */
   coverage: lenient(coverageSchema).optional(),
   freeBytes: nonNegativeInt,
   /** What `bytes` was when `freeBytes` was measured. Omitted until the replicas are counted. */
@@ -214,7 +214,9 @@ const status = z.object({
   totalBytes: lenient(nonNegativeInt).optional(),
   /** See `DiskSpace.inodesPercent`. */
   inodesPercent: lenient(nonNegativeInt).optional(),
-  /** Omitted if there are none. */
+  /**
+   * Damaged replicas, evictions and refused deposits on the sender (`storage/incidents.ts`). Omitted if there are none.
+   */
   incidents: lenient(incidentsSchema).optional(),
   /** What the data directory holds besides replicas. Omitted until it is measured. */
   overhead: lenient(
