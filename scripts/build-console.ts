@@ -1,6 +1,6 @@
 /**
- * Builds the web console with Vite, from console/ into the static files in console/page/. Every node serves these files
- * (node/startup/console-page.ts).
+ * Builds the web console with Vite, from console/ into the static files in console/page/. The manual's pages go there
+ * too. Every node serves these files (node/startup/console-page.ts).
  */
 
 import { createHash } from "node:crypto";
@@ -8,6 +8,7 @@ import { existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSyn
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { InlineConfig, Plugin } from "vite";
+import { manualPages, manualSources } from "./manual-pages.ts";
 
 const root = fileURLToPath(new URL("..", import.meta.url));
 const folder = join(root, "console");
@@ -53,7 +54,7 @@ export const viteConfig: InlineConfig = {
     // Never inline assets: the content security policy forbids data: URLs.
     assetsInlineLimit: 0,
     // In kB. The console is one script, because the content security policy names each script by its hash.
-    chunkSizeWarningLimit: 750,
+    chunkSizeWarningLimit: 800,
     modulePreload: { polyfill: false },
     // The oldest browsers that index.html admits. The target lowers syntax and styles; polyfills.ts adds functions.
     target: ["safari16.4", "chrome121", "firefox121"],
@@ -72,6 +73,7 @@ export async function buildConsole(): Promise<boolean> {
   const tempDir = `${page}.${process.pid}`;
   try {
     await build({ ...viteConfig, build: { ...viteConfig.build, outDir: tempDir, emptyOutDir: true } });
+    for (const [name, html] of manualPages(root)) writeFileSync(join(tempDir, name), html);
     writeFileSync(join(tempDir, stampName), sources);
     // Swap the whole folder, so that a running node finds the old page, none or the new one, but never a mix.
     rmSync(page, { recursive: true, force: true });
@@ -88,7 +90,10 @@ function digestOfSources(): string {
     .flatMap((name) => readdirSync(join(root, name), { recursive: true, withFileTypes: true }))
     .filter((each) => each.isFile() && !each.parentPath.startsWith(page))
     .map((each) => join(each.parentPath, each.name));
-  for (const file of [...files.sort(), join(root, "package-lock.json"), import.meta.filename])
+  const others = [...manualSources(root), "package-lock.json", "scripts/manual-pages.ts"].map((path) =>
+    join(root, path),
+  );
+  for (const file of [...files.sort(), ...others, import.meta.filename])
     digest
       .update(`${file.slice(root.length)}\0`)
       .update(readFileSync(file))

@@ -75,7 +75,7 @@ export const suitesByPath: Readonly<Record<string, readonly string[]>> = {
   "console/**": ["console/**"],
   "bench/**": ["bench/**", "scripts.*"],
   "{container/**,cluster-config/**,Dockerfile,.dockerignore}": [...deployments, "cluster/{npm-start,nginx}.*"],
-  "{docs/**,README.md}": [...examples, "console/docs-pages.*"],
+  "{docs/**,README.md}": [...examples, "console/{docs-pages,manual-links}.*"],
   "docs/how-to/three-machines.md": ["cluster/webdav/failover.*"],
   "test/support/{fixed-seed,spread-guard}.ts": ["**"], // every test process loads these
   "{.ci,.github}/**": ["ci-*"],

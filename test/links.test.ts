@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { existsSync, globSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { test } from "node:test";
+import { anchorOf } from "../console/state/manual-links.ts";
 import { documents } from "../scripts/documents.ts";
 
 const root = join(import.meta.dirname, "..");
@@ -12,12 +13,7 @@ function proseOf(file: string): string {
 
 /** The anchors that GitHub gives a page's headings. */
 function anchorsOf(file: string): readonly string[] {
-  return [...proseOf(file).matchAll(/^#+ (.*)$/gm)].map(([, heading = ""]) =>
-    heading
-      .toLowerCase()
-      .replaceAll(/[^\p{L}\p{N} _-]/gu, "")
-      .replaceAll(" ", "-"),
-  );
+  return [...proseOf(file).matchAll(/^#+ (.*)$/gm)].map(([, heading = ""]) => anchorOf(heading));
 }
 
 test("Documents: every relative link leads to a file, and to a heading that exists", () => {

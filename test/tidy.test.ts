@@ -60,7 +60,8 @@ test("Tidy: no folder of the product holds more than 30 files", () => {
     .flatMap((folder) => readdirSync(join(root, folder), { recursive: true, withFileTypes: true }))
     .filter((entry) => entry.isFile());
   const crowded = [...Map.groupBy(files, ({ parentPath }) => relative(root, parentPath))]
-    .filter(([, entries]) => entries.length > 30)
+    // console/page is the build's output.
+    .filter(([folder, entries]) => folder !== "console/page" && entries.length > 30)
     .map(([folder, entries]) => `${folder}: ${entries.length} files`);
   assert.deepEqual(crowded, []);
 });

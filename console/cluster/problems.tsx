@@ -9,6 +9,7 @@ import { ShellCommands } from "../access/shell-commands.tsx";
 import { useAction } from "../components/async-hooks.ts";
 import { Button } from "../components/button.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
+import { LinkedMessage } from "../components/manual-link.tsx";
 import { Time } from "../components/time.tsx";
 import { refreshCluster } from "../state/cluster.ts";
 import { language } from "../state/preferences.ts";
@@ -44,19 +45,23 @@ function Problem({ problem }: { readonly problem: HealthProblemJson }) {
         <code>{code}</code>
       </p>
       <div class="problem-body">
-        <h2>{escapeUnprintable(problemText(problem, language.value))}</h2>
+        <h2>
+          <LinkedMessage message={problemText(problem, language.value)} />
+        </h2>
         {steps.length > 1 && <p class="dim">{labels.options}</p>}
         {steps.map((step) => (
           <div key={`${step.message} ${step.command}`}>
             <p>
-              {escapeUnprintable(stepText(step, language.value))}{" "}
+              <LinkedMessage message={stepText(step, language.value)} />{" "}
               {!step.reversible && <strong>{labels.irreversible}</strong>}
             </p>
             {step.command !== undefined && <ShellCommands commands={step.command} label={step.command} />}
           </div>
         ))}
         {code === "remote-history-lost" && <AcknowledgeLoss remote={problem.subject} />}
-        <p class="dim">{labels.manual(code)}</p>
+        <p class="dim">
+          <LinkedMessage message={labels.manual(code)} />
+        </p>
       </div>
     </li>
   );

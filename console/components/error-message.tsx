@@ -3,9 +3,9 @@
 import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
 import { isUnexpected } from "../../client/errors.ts";
 import { ConsentRequired, DepositoProblem } from "../../client/index.ts";
-import { baseUrl } from "../state/base-url.ts";
-import { type Explanation, explainError } from "../state/explain-error.ts";
+import { type Explanation, explainError, manualPageOf } from "../state/explain-error.ts";
 import { text } from "../text/text.ts";
+import { HelpLink, LinkedMessage, ManualLink } from "./manual-link.tsx";
 
 interface ErrorMessageProps {
   readonly error: unknown;
@@ -37,7 +37,9 @@ export function ErrorDetail({ detail, isDetailPlain = false }: Explanation) {
   return (
     <details open={isDetailPlain}>
       <summary>{text.value.problems.technical}</summary>
-      <p lang="en">{escapeUnprintable(detail)}</p>
+      <p lang="en">
+        <LinkedMessage message={detail} />
+      </p>
     </details>
   );
 }
@@ -45,12 +47,14 @@ export function ErrorDetail({ detail, isDetailPlain = false }: Explanation) {
 function Reference({ problem }: { readonly problem: DepositoProblem }) {
   const { requestId, helpLink } = text.value;
   if (isUnexpected(problem as Error)) return null;
+  const page = manualPageOf(problem);
   return (
     <p class="dim">
-      {/* Opens in a new tab, so that this page keeps its state. */}
-      <a href={`${baseUrl}/problems/${encodeURIComponent(problem.slug)}`} target="_blank" rel="noreferrer">
-        {helpLink}
-      </a>
+      {page === undefined ? (
+        <HelpLink path={`problems/${encodeURIComponent(problem.slug)}`}>{helpLink}</HelpLink>
+      ) : (
+        <ManualLink reference={page}>{helpLink}</ManualLink>
+      )}
       {problem.requestId !== undefined && (
         <>
           {" · "}

@@ -7,6 +7,7 @@ import type { ProblemsText } from "../text/problems/problems-en.ts";
 import { text } from "../text/text.ts";
 import { PartialFolder } from "./files/partial-folder.ts";
 import { guestLink } from "./guest/credentials.ts";
+import { causePages } from "./manual-links.ts";
 import { language } from "./preferences.ts";
 
 /** An error whose message comes from the console's own texts. */
@@ -21,11 +22,13 @@ export interface Explanation {
   readonly isDetailPlain?: boolean;
 }
 
+type Cause = keyof ProblemsText["causes"];
+
 /**
  * Recognises the refusals that need more specific advice than their error code gives. Each key names a text of the
  * console, and its value is a phrase to look for in the node's `detail`.
  */
-export const causePhrases: Readonly<Record<keyof ProblemsText["causes"], string>> = {
+export const causePhrases: Readonly<Record<Cause, string>> = {
   locked: "this version is locked",
   held: "under legal hold",
   needsToken: "needs the admin token",
@@ -96,13 +99,23 @@ function ownMessage(error: unknown): string | undefined {
   return error instanceof DOMException && error.name === "QuotaExceededError" ? problems.browserFull : undefined;
 }
 
+/** The section of the manual that says more than the page of the problem's code, if there is one. */
+export function manualPageOf(problem: DepositoProblem): string | undefined {
+  const cause = causeOf(problem);
+  return cause === undefined ? undefined : causePages[cause];
+}
+
+function causeOf({ detail }: DepositoProblem): Cause | undefined {
+  return (Object.keys(causePhrases) as Cause[]).find((cause) => detail.includes(causePhrases[cause]));
+}
+
 function problemMessage(problem: DepositoProblem): string {
   const { guest, overQuota, causes, codes, unexpected } = text.value.problems;
   const forGuest = guestLink === undefined ? undefined : guestMessages[problem.slug];
   if (forGuest !== undefined) return guest[forGuest];
   if (isOverQuota(problem)) return overQuota;
-  for (const [cause, phrase] of Object.entries(causePhrases))
-    if (problem.detail.includes(phrase)) return causes[cause as keyof typeof causes];
+  const cause = causeOf(problem);
+  if (cause !== undefined) return causes[cause];
   // A node of a later release may know more codes.
   return Object.hasOwn(codes, problem.slug) ? codes[problem.slug as keyof typeof codes] : unexpected;
 }

@@ -102,6 +102,13 @@ test("Console: a page opened after two failures shows a banner, and ranks the pr
   const problems = page.getByRole("list", { name: "Problems" }).getByRole("listitem");
   await problems.getByRole("heading", { name: /n3.* is down/ }).waitFor();
   assert.match(await problems.first().innerText(), /^Critical\s+since .*Writes fail.*problems\.md#writes-fail/s);
+  const opened = page.context().waitForEvent("page");
+  await problems.getByRole("link", { name: "docs/problems.md#writes-fail" }).click();
+  const manual = await opened;
+  assert.equal(await manual.locator(":target").innerText(), "writes-fail");
+  await manual.locator(":target + p").getByRole("link").click();
+  await manual.locator("h2:target", { hasText: "Durability and availability" }).waitFor();
+  await manual.close();
   await problems.getByRole("button", { name: /^Copy/ }).first().click();
   await problems.getByRole("button", { name: /^Copied/ }).waitFor();
   const command = await problems.locator("pre").first().innerText();

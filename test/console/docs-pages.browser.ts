@@ -1,4 +1,4 @@
-/** Browser test of the documentation pages that a node serves at `/docs` and `/problems`. */
+/** Browser test of the documentation pages that a node serves at `/docs` and `/problems`, and of its manual. */
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -17,12 +17,13 @@ test("Documentation pages: they load without errors, fit narrow screens, and are
         { colorScheme, viewport: { width, height: 800 } },
         "/docs",
       );
-      for (const path of ["/docs", "/problems", "/problems/no-quorum"]) {
+      for (const path of ["/docs", "/problems", "/problems/no-quorum", "/console/manual.how-to.backup.html"]) {
         await visitor.page.goto(`${origin}${path}`);
         const contentWidth = await visitor.page.evaluate(() => document.documentElement.scrollWidth);
         assert.equal(contentWidth, width, `${path} overflows horizontally`);
         await visitor.assertAccessible();
       }
+      await visitor.screenshot(`manual-${colorScheme}-${width}`);
       visitor.assertNoErrors();
       await visitor.page.context().close();
     }

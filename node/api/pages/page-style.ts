@@ -1,6 +1,6 @@
 /**
- * The stylesheet of the server-rendered pages (`/docs`, `/problems`, public folders). It uses the colours of the
- * console (`console/style/base.css`).
+ * The stylesheet of the server-rendered pages (`/docs`, `/problems`, the manual, public folders). It uses the colours
+ * of the console (`console/style/base.css`).
  */
 export const pageStyle = `
 :root {
@@ -51,6 +51,16 @@ thead th { padding-block: 2px; border-color: var(--line-strong); color: var(--di
 .folder tr > :not(:first-child) { color: var(--dim); font-size: 13px; font-variant-numeric: tabular-nums; text-align: right; white-space: nowrap; }
 .folder tr > :last-child { padding-right: 0; }
 .folder nav { display: flex; gap: 24px; margin-top: 20px; }
+
+.manual { overflow-wrap: break-word; }
+.manual nav { margin-bottom: 16px; color: var(--dim); font-size: 13px; }
+.manual h2 { margin-top: 48px; font-size: 20px; font-weight: 500; line-height: 28px; }
+.manual h3 { margin-top: 32px; font-size: 16px; font-weight: 600; }
+.manual h3 code { font: 600 15px / 24px var(--mono); }
+.manual :target { color: var(--accent); }
+.manual ol { margin-top: 12px; padding-left: 24px; }
+.manual .wide { overflow-x: auto; }
+.manual td code { overflow-wrap: normal; }
 
 .docs { display: grid; grid-template-columns: 264px minmax(0, 760px); justify-content: center; gap: 56px; padding: 0 24px; }
 .contents { position: sticky; top: 0; max-height: 100dvh; padding: 40px 0; overflow-y: auto; font-size: 13px; line-height: 20px; }

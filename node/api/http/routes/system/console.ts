@@ -1,6 +1,6 @@
 /**
- * HTTP routes that serve the web console: its HTML page, its static assets and the redirects to it. The page's
- * content security policy limits its API requests to the nodes of this cluster.
+ * HTTP routes that serve the web console: its HTML page, its static assets, the manual and the redirects to it.
+ * The page's content security policy limits its API requests to the nodes of this cluster.
  */
 
 import type { OutgoingHttpHeaders } from "node:http";
@@ -8,7 +8,7 @@ import { z } from "zod";
 import { DepositoError } from "../../../../base/errors.ts";
 import type { Exchange } from "../../../exchange.ts";
 import type { PageFile, PageOptions } from "../../../pages/page-files.ts";
-import { plainPage, sendPlainPage } from "../../../pages/plain-page.ts";
+import { pageLayout, plainPage, sendPlainPage } from "../../../pages/plain-page.ts";
 import { send, sendEmpty, varyBy } from "../../../response.ts";
 import { type ClusterEndpoints, clusterOrigins } from "../../cluster-origins.ts";
 import { openRoute } from "../../declare-route.ts";
@@ -64,13 +64,14 @@ export function consoleRoutes(options: PageOptions & ClusterEndpoints & S3UrlOpt
       .parameter(assetParameter)
       .respond(
         {
-          200: { description: "A script, a style sheet or an image" },
+          200: { description: "A script, a style sheet, an image or a page of the manual" },
           304: { description: "The browser's copy is current" },
         },
         async ({ exchange, name }) => {
           // Serve `index.html` only at `/console`, where it gets its security policy and is not cached indefinitely.
           const file = name === "index.html" ? undefined : (await consolePage())?.get(name);
           if (file === undefined) throw new DepositoError("no-such-route", "the console has no such file");
+          if (name.endsWith(".html")) return sendPlainPage(exchange, 200, manualPage(file), "no-cache");
           // The file name contains a hash of the content, so the file can be cached indefinitely.
           sendPageFile(exchange, file, { "Cache-Control": "public, max-age=31536000, immutable" });
         },
@@ -90,6 +91,12 @@ const missingPage = plainPage(
   "The console has not been built yet",
   "<p>This node was started from source, and the console has not been built. <code>npm start</code> builds it within a few seconds while the nodes start; you can also run <code>npm run build</code>. Then reload this page.</p>",
 );
+
+/** The build has only the text of the manual's pages (scripts/manual-pages.ts). */
+function manualPage({ bytes }: PageFile): string {
+  const contents = '<nav aria-label="Manual"><a href="manual.README.html">All pages of the manual</a></nav>';
+  return pageLayout("Manual", `<main class="words manual">${contents}${Buffer.from(bytes).toString()}</main>`);
+}
 
 function sendPageFile(exchange: Exchange, file: PageFile, headers: OutgoingHttpHeaders): void {
   const { request, response } = exchange;
