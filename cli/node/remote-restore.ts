@@ -1,4 +1,11 @@
-/** `deposito restore --from-remote`: reads the address, the credentials and the recovery key, and describes the backup. */
+/**
+ * The command line's part of `deposito restore --from-remote`: reads the address, the credentials and the recovery key,
+ * and describes the restored backup. An export and a standby's take-over use parts of it too.
+ *
+ * `--from-remote` names a bucket, a folder, or a *lent* directory. `deposito lend` offers such a directory to another
+ * server as an S3 bucket, which the code calls a *loan*. A lent directory is read through that bucket, and has the
+ * bucket's credentials itself.
+ */
 
 import { readProviderAddress } from "../../client/base/provider-address.ts";
 import { formatRemoteAddress, isFolderAddress, parseRemoteAddress } from "../../client/base/remote-address.ts";
@@ -42,7 +49,10 @@ export function remoteWarnings(output: Output): Pick<RemoteSource, "onDamaged" |
   };
 }
 
-/** @throws {DepositoError} with advice; {CommandError} `usage` */
+/**
+ * Turns the flags and variables into all that a restore needs to read the remote. May prompt for the recovery key.
+ * @throws {DepositoError} with advice; {CommandError} `usage`
+ */
 export async function readRemoteSource(
   flags: RemoteRestoreFlags,
   variables: NodeJS.ProcessEnv,
@@ -96,7 +106,7 @@ export async function readRecoveryKey(file: string | undefined, variables: NodeJ
   return await password({ message: "Recovery key", mask: true }, { signal, output: process.stderr });
 }
 
-/** `newer` begins with the newest. */
+/** Describes the backups that are newer than the restored one. `newer` has their ids, newest first. */
 function describeNewer(newer: readonly string[], { backup, asOf }: RemoteRestoreFlags): string {
   if (newer.length === 0) return "If you expected a later time, the remote may be hiding newer backups";
   const named = newer.slice(0, 3);
@@ -115,7 +125,10 @@ export function describeLostFiles(lost: RemoteBackup["lost"]): readonly string[]
   ];
 }
 
-/** A restore writes only the metadata, so the server needs the lent disk for the files. */
+/**
+ * After a restore from a lent directory, says that `deposito lend` must run there: a restore writes only the metadata,
+ * so the new cluster reads the files from that disk. Returns no lines for a bucket or an ordinary folder.
+ */
 export function describeLoan({ fromRemote }: RemoteRestoreFlags, { address, stoppedLoan }: RemoteSource): string[] {
   if (!isFolderAddress(fromRemote) || isFolderAddress(formatRemoteAddress(address))) return [];
   const command = `deposito lend ${shellQuote(fromRemote)} --address ${new URL(address.url).host}`;

@@ -1,4 +1,7 @@
-/** Adds up the previews of replica count changes, and says what the changes would do and what they could not. */
+/**
+ * Adds up the previews of replica count changes for many files. The total says what would be copied and freed, and what
+ * stands in the way: a node to wait for, a file without a source, or too little space.
+ */
 
 import { sizeText } from "../../client/display/sizes.ts";
 import type { EditPlanJson } from "../../client/index.ts";
@@ -61,7 +64,8 @@ function addTo(changes: Map<string, NodeChange>, nodes: PlannedNodes, totalBytes
   const bytes = totalBytes / nodes.length;
   for (const { node, roomAfter } of nodes) {
     const before = changes.get(node);
-    // Each preview gives an estimate of the node's free space. The server rounds down, so keep the highest estimate.
+    // `roomAfter + bytes` estimates the node's free space before this file's change. The server rounds `roomAfter`
+    // down, so keep the highest estimate.
     const freeBytes = roomAfter === null ? before?.freeBytes : Math.max(before?.freeBytes ?? 0, roomAfter + bytes);
     changes.set(node, { bytes: (before?.bytes ?? 0) + bytes, freeBytes });
   }

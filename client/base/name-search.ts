@@ -1,9 +1,13 @@
 /** Decides which names a search finds, for the node's listing and for the console's trash. */
 
 /**
- * Returns a test of whether a name matches all `texts`, ignoring case and accents. A text matches a name that contains
- * it. One with `*` is also a pattern for the whole name of the file or of a folder around it, or, if it has a `/`, for
- * the end of the path. Nothing backtracks: each text costs one pass over the name.
+ * Returns a test of whether a name matches all `texts`, ignoring case and accents. For the name `trips/rome/a.jpg`:
+ *
+ * - A text matches if the name contains it, as `rom` does.
+ * - A text with `*` also matches as a pattern for one whole segment of the name, as `*.jpg` and `r*e` do.
+ * - A text with `*` and `/` is a pattern for the end of the name instead, such as `rome/*.jpg`.
+ *
+ * Nothing backtracks: each text costs one pass over the name.
  */
 export function nameMatcher(texts: readonly string[]): (name: string) => boolean {
   const tests = texts.map(normalize).map(textMatcher);

@@ -124,6 +124,7 @@ export class BatchChanges<File extends FileToRemove, Result extends object> {
 
   /** Splits `files` into batches and yields the results in input order. */
   run(files: Many<File>): AsyncGenerator<Result | FailedFile, void, undefined> {
+    // Only an estimate of the size in UTF-8, where a character can take several bytes.
     const bytesOf = (file: File) => 2 * JSON.stringify(this.#options.jsonOf(file)).length;
     const namesOf = (file: File) => {
       const { name, edit } = this.#options.jsonOf(file);

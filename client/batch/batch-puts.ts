@@ -56,6 +56,7 @@ export class BatchPuts {
 
   /** Splits `files` into batches and yields the results in input order. */
   run(files: Many<FileToPut>): AsyncGenerator<PutResult, void, undefined> {
+    // An unbatched file counts as an eighth of a batch, so at most eight of them share one.
     const bytesOf = (file: SmallFile | UnbatchedFile) =>
       "alone" in file ? batchLimits.maxBytes / 8 : file.bytes.length;
     const namesOf = ({ name }: SmallFile | UnbatchedFile) => [name];
@@ -73,6 +74,7 @@ export class BatchPuts {
     }
   }
 
+  /** Uploads the unbatched files one by one while the small ones go as a batch. Returns the results in input order. */
   async #putMixed(files: readonly (SmallFile | UnbatchedFile)[]): Promise<readonly PutResult[]> {
     const small = files.filter((file) => "bytes" in file);
     const batched = this.putBatch(small);
@@ -144,7 +146,8 @@ export class BatchPuts {
     }
     const half = Math.ceil(files.length / 2);
     const first = await this.#send(files.slice(0, half), key);
-    if (first.results.length < half) return first; // the node has stopped early
+    // The node has stopped at a file of the first half. `retryBatch` sends the files without a result again.
+    if (first.results.length < half) return first;
     const rest = files.slice(half);
     try {
       const { endpoint, results } = await this.#send(rest, key);

@@ -51,9 +51,10 @@ export interface ConnectionOptions {
   readonly bodyLimit?: BodyLimit | undefined;
   readonly retry?: RetryOptions | undefined;
   /**
-   * Called with the consequences of a call that would destroy, open or give up more than it names. Return `true` to
-   * accept the listed ones; the function is called again if the list has grown meanwhile. Return `"all"` to accept any
-   * further ones too. After any other answer, and without this option, the call throws `ConsentRequired`.
+   * Called with the consequences of a call that does more harm than it names, such as a move that replaces files.
+   * Return `true` to accept the listed ones; the function is called again if the list has grown meanwhile. Return
+   * `"all"` to accept any further ones too. After any other answer, and without this option, the call throws
+   * `ConsentRequired`.
    */
   readonly confirm?: Confirm | undefined;
 }
@@ -99,7 +100,10 @@ export interface RequestOptions {
   readonly mayRetry?: (mayHaveHappened: boolean) => boolean;
 }
 
-/** Responses below this size are read in one call, without resetting the idle timer. */
+/**
+ * A response below this size is read in one call, without resetting the idle timer. A request below this size is never
+ * suspected of being cut off by a proxy's size limit (`isCutOff`).
+ */
 const largeBytes = 64 * 1024;
 /** A healthy node responds to a probe within this time. */
 const probeTimeoutMs = 1000;
@@ -324,7 +328,7 @@ export class Connection {
     }
   }
 
-  /** Unlike `#probe`, is not satisfied with an error from a proxy whose node is down. */
+  /** Whether the node itself answers. `#probe` accepts any response, even the error of a proxy whose node is down. */
   async #isLive(endpoint: string): Promise<boolean> {
     return (await this.#statusOfLivez(endpoint)) === 200;
   }
@@ -402,8 +406,6 @@ async function awaitBody<T extends OutgoingRequest["body"]>(opening: Promise<T>,
     throw error;
   }
 }
-
-// In a browser, distinguishes a node that rejects the page's origin (CORS) from a node that is down.
 
 /**
  * Returns an error if the server is up but does not allow this page's origin, and undefined otherwise. A browser

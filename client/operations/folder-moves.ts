@@ -51,7 +51,10 @@ export class Folders {
     return (await this.#connection.requestJson<StartedMove>(request, { consequences: "list" })).consequences ?? [];
   }
 
-  /** What copying the folder's files would destroy or open: the same as a move, except that the source stays as it is. */
+  /**
+   * Returns the consequences of copying the folder's files, such as files that are replaced. They are the consequences
+   * of a move, without those for the source, which a copy leaves as it is.
+   */
   async copyConsequences(from: string, to: string, options: FolderMoveOptions = {}): Promise<readonly Consequence[]> {
     const ofSource = ["publication-stays", "links-ended", "deleted-earlier"];
     return (await this.consequences(from, to, options)).filter(({ code }) => !ofSource.includes(code));

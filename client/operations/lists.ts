@@ -1,6 +1,10 @@
 /**
  * Reads the lists of users, keys, groups, policies, buckets, rules and public folders in one way, for the command line
  * and the console.
+ *
+ * A client can have very many folders with rules or a publication. So these two lists can also be read only *around*
+ * some names, which means for the names' top-level folders. Around `photos/2026/a.jpg` lie `photos/`, every folder in
+ * it, and the root.
  */
 
 import type { Abortable } from "../connection/connection.ts";
@@ -34,7 +38,7 @@ export async function readAll<Entry>(
   return pages.flatMap(({ entries }) => entries);
 }
 
-/** The entries of `list` that pass a test which the node does not offer. It reads on past pages that have none. */
+/** Filters `list` by a test that the node does not offer. Pages on which no entry passes are skipped. */
 export function only<Entry>(list: List<Entry>, isKept: (entry: Entry) => boolean): List<Entry> {
   return async (request) => {
     for await (const { entries, next } of pagesOf((after) => list({ ...request, after }), request.after))
@@ -43,7 +47,7 @@ export function only<Entry>(list: List<Entry>, isKept: (entry: Entry) => boolean
   };
 }
 
-/** With `group`, only its members. */
+/** Lists the users, or with `group` only the members of that group. */
 export function userList(client: DepositoClient, group?: string): List<User> {
   return (request) => client.usersPage({ ...request, group }).then(({ users, next }) => pageOf(users, next));
 }
@@ -88,11 +92,15 @@ export function hasText(texts: readonly (string | null | undefined)[], search = 
 /** Like `space.read`, for one top-level folder, or for all if `folder` is empty. */
 export async function spaceOf(client: DepositoClient, folder: string, options: Abortable = {}): Promise<SpaceReport> {
   if (folder === "") return await client.space.read(options);
+  // The range after `photos` up to `photos/` also has folders such as `photos-old/`, so filter the result.
   const space = await client.space.readRange({ after: folder.slice(0, -1), last: folder }, options);
   return { ...space, folders: space.folders.filter((each) => each.folder === folder) };
 }
 
-/** Like `rules.overview`, but it may leave out the folders that neither contain one of `names` nor lie in one. */
+/**
+ * Like `rules.overview`, but reads only around `names`. The result has at least every folder that contains one of the
+ * names or lies in one.
+ */
 export function rulesAround(
   client: DepositoClient,
   names: Iterable<string>,
@@ -101,7 +109,7 @@ export function rulesAround(
   return readAround(names, (folder) => client.rules.overview({ folder, signal }));
 }
 
-/** Like `publicFolders`, with the omissions of `rulesAround`. */
+/** Like `publicFolders`, but reads only around `names`, as `rulesAround` does. */
 export async function publicationsAround(
   client: DepositoClient,
   names: Iterable<string>,
@@ -124,12 +132,15 @@ async function readAround<Answer extends { readonly folders: readonly { readonly
   return { ...answers[0], folders: mergeFolders(answers.flatMap(({ folders }) => folders)) };
 }
 
-/** Cuts each name after its first `/`. */
+/** The top-level folders of `names`: `photos/` for `photos/2026/a.jpg`. A name without a `/` stays as it is. */
 export function topsOf(names: Iterable<string>): ReadonlySet<string> {
   return new Set(Array.from(names, (name) => /^[^/]*\/?/.exec(name)?.[0] ?? ""));
 }
 
-/** Replaces the entries of `known` that reach `names` with those that were `read` around the names. */
+/**
+ * Updates the cached list `known` with `read`, which was just read around `names`. A cached entry around these names is
+ * dropped if `read` no longer has it. Entries of other top-level folders stay.
+ */
 export function refreshed<Entry extends { readonly folder: string }>(
   known: readonly Entry[] | undefined,
   names: readonly string[],

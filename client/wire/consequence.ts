@@ -1,4 +1,7 @@
-/** The JSON of a consequence: harm that a request does beyond what it names, and that its sender must accept. */
+/**
+ * The JSON of a consequence: harm that a request does beyond what it names, and that its sender must accept. For
+ * example, a request that shortens a backup's history also deletes recovery points.
+ */
 
 import { z } from "zod";
 
@@ -15,7 +18,7 @@ export const consequence = z
   .meta({ id: "Consequence" });
 export type Consequence = z.infer<typeof consequence>;
 
-/** The field of a dry run's response. */
+/** The field `consequences`, which the responses to dry runs share. */
 export const consequences = z
   .array(consequence)
   .optional()

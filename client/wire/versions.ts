@@ -1,6 +1,9 @@
 /**
- * JSON schemas of the HTTP API for version history: listing versions, restoring (reverting) files and folders, and
- * permanently deleting (purging) noncurrent versions.
+ * JSON schemas of the HTTP API for the past of files:
+ *
+ * - The version history: listing versions, listing a folder at a past time, restoring (reverting) files and folders,
+ *   and permanently deleting (purging) noncurrent versions.
+ * - The backup's recovery points: listing them, searching them for files, and reverting to one.
  */
 
 import { z } from "zod";

@@ -33,13 +33,14 @@ export interface CredentialGuard {
 export type Requester =
   | {
       readonly client: ClientId;
-      /** For a temporary key, its parent. */
+      /** The public id of the key. For a temporary key, this is the key that it was issued for. */
       readonly key?: string | undefined;
       /** The display name, if `key` is the id of a person from the identity provider. */
       readonly person?: string;
       readonly temporaryKey?: string | undefined;
-      /** The temporary key that the request was given, and the name that it chose for it. */
+      /** Set if the request has obtained a new temporary key from STS: that key's id. */
       readonly issuedKey?: string;
+      /** The session name that the sender chose for `issuedKey`. */
       readonly sessionName?: string | undefined;
     }
   | { readonly operator: true; readonly key?: string };
@@ -82,7 +83,7 @@ export interface Failure {
   readonly name?: string;
 }
 
-/** A request's part of a `RequestQueue`. */
+/** The capacity that a request holds in a `RequestQueue`: `size` of the queue's `pool`, counted against `owner`. */
 interface HeldSlot {
   readonly queue: {
     tryAcquire(owner: Owner, response: ApiResponse, size: number): boolean;
@@ -106,15 +107,19 @@ export interface ResponseLocals {
   isGuest?: true;
   /** Set if the request comes from a link to a file. See `link-caching.ts`. */
   isShareLink?: true;
-  /** The request slots that it holds. */
+  /** The slots that the request holds in the queues of `admission/request-queue.ts`. */
   slots?: HeldSlot[];
-  /** Whether it waits in a queue for a slot. */
+  /** Whether the request is waiting in a queue for a slot. */
   isWaiting?: boolean;
   /** Set by whatever reports an error to the sender, also inside a response with status 200. */
   failure?: Failure;
   /** The client of the admitted sender, or of the public folder. */
   client?: ClientId;
-  /** The key that a genuine token was issued for, even if the request then fails to authenticate. */
+  /**
+   * For an S3 request with a temporary key: the key that the temporary one was issued for. Set once the session token
+   * has been opened, so that the request's record names that key even if the signature is wrong or the token has
+   * expired.
+   */
   tokenParent?: string;
   /** The value of the `Vary` header, as accumulated by `varyBy`. */
   vary?: string;

@@ -1,6 +1,15 @@
 /**
  * The startup step that connects a node to its cluster on every start. Wires up the replicated catalog (Raft), the peer
- * streams, status gossip and the leader's jobs, and detects a stale data directory.
+ * streams, status gossip and the leader's jobs. It also sets up five watchers:
+ *
+ * - `copies` detects that this node, or its leader, runs on an older copy of its data directory.
+ * - `twins` detects two processes with one node's identity.
+ * - `rosters` learns of membership changes that this node has missed, including its own removal.
+ * - `meetings` decides what happens when another store answers at a member's address.
+ * - `listed` asks the machines in the configured list of peers on which no member is known to run.
+ *
+ * The components need each other, so many callbacks name a constant that is declared further down. Components that were
+ * built before this step get theirs through `context.late`.
  */
 
 import { repeatEvery } from "../base/clock.ts";
@@ -38,7 +47,10 @@ import { type LocalDisk, type NodeContext, type StoresWithCatalog, secretsOf } f
 import { StoreMeetings } from "./store-meetings.ts";
 
 const statusEveryMs = 1000;
-/** Bounds the rate of early statuses, and is longer than `GossipTable` caches one. */
+/**
+ * The delay of `sendStatusSoon`, which bounds the rate of extra statuses. It is longer than `GossipTable` caches this
+ * node's status, so the status that is sent has the news.
+ */
 const earlyStatusMs = 50;
 
 /** The components through which this node takes part in the cluster. */
@@ -53,10 +65,12 @@ export interface ClusterParticipation {
   readonly conversion: Conversion;
   /** Not started yet, because its jobs need a converted catalog. */
   readonly supervisor: Supervisor;
+  /** Sends this node's status to all peers without waiting for the next regular one. */
   readonly sendStatusSoon: () => void;
   /**
-   * False for a moment after the start of a sole voter. It needs no other node to serve, but those that are running
-   * must first have a chance to show that it runs on an older copy.
+   * False if this node is the only voter, until each other member has sent a status or counts as silent or lost. A sole
+   * voter could serve at once, but a running member must first get the chance to show that the voter's directory is an
+   * older copy.
    */
   readonly mayLead: () => boolean;
 }
@@ -211,7 +225,8 @@ export async function joinCluster(
       frame: (from, frame) => {
         if (frame.type === "status") return receiveStatus(from, frame.status);
         gossip.markSeen(from);
-        // Neither side may vote or acknowledge before it knows that it does not run on an older copy.
+        // Neither this node nor the peer may vote or acknowledge before it has checked, with the other's status, that
+        // its own directory is not an older copy.
         if (!gossip.isChecked(from) || late.isDirectoryForeign) return;
         if (frame.type === "raft" && copies.isForeignTerm(frame.message.term)) return;
         if (frame.type === "raft" && frame.message.type === "read-index-request") clientTraffic.noteRemoteActivity();
@@ -228,7 +243,8 @@ export async function joinCluster(
         replicated.peerRefused(peer);
       },
       stranger: (peer, address) => {
-        // Its successor is known to be of this store, and each meeting would cost both a read barrier.
+        // Something that does not accept this node answers at the peer's address. If that is the member that has
+        // replaced the peer, it belongs to this store, and a meeting would only cost both nodes a read barrier.
         if (!isReplaced(peer)) meetings.call(peer, address);
       },
     },
@@ -250,7 +266,8 @@ export async function joinCluster(
     gossip.markSeen(from, status);
     if (status.coverage !== undefined) disk.coverage.raise(status.coverage);
     if (isFirst) sendStatus(currentStatus(), from);
-    // Digests also differ after a fork, and that must not cost either side its catalog.
+    // Compare the catalogs' digests only at the same applied term. After the history has forked, the digests differ
+    // although neither catalog is damaged, and neither node must discard its own.
     const { term } = replicated.meta.applied;
     if ((status.appliedTerm ?? term) === term) replicated.compareCheckpoint(from, status.checkpoint);
   };

@@ -58,7 +58,9 @@ export interface DataDirectory {
   open(): Promise<OpenedStores>;
   /** Counts this start durably. Call it before reporting the start number to the cluster. */
   countStart(): Promise<void>;
-  /** Durably sets `outdated`. Only a restore clears it, or an operator who keeps a second store. */
+  /**
+   * Durably sets `outdated`. Only a restore clears it, or `--separate` if the reason is a conflict with another store.
+   */
   markOutdated(reason: Outdated | undefined): Promise<void>;
   /** Records that the replicas on this disk have been reconciled with the backup's catalog. */
   markReplicasCompared(): Promise<void>;
@@ -89,7 +91,8 @@ export interface OpenedStores {
   /** Durably marks the current catalog as damaged, so that the next `open` returns no catalog. */
   markCatalogDamaged(): Promise<void>;
   /**
-   * For stores without a catalog: opens the one that seemed damaged, and clears its mark if `verify` resolves.
+   * Use it when `catalog` is undefined. Opens the catalog that was marked as damaged, and clears that mark if `verify`
+   * resolves.
    * @throws {DepositoError} `catalog-damaged`; any error from `verify`
    */
   recheckCatalog(verify: (catalog: CatalogStore) => Promise<void>): Promise<void>;
@@ -138,7 +141,9 @@ export interface LogStore {
      */
     readonly promised: LogPosition;
   };
-  /** Whether the log reaches the acknowledged position, as far as the hard-state file still shows that. */
+  /**
+   * Whether the log reaches the acknowledged position that the hard-state file has now. False if the disk lost entries.
+   */
   readonly hasAckedEntries: boolean;
   /** The current size, excluding trimmed entries. */
   readonly size: LogSize;
@@ -288,9 +293,9 @@ export interface BlobStore {
    */
   readUnverified(blobId: BlobId, start: number, length: number): Promise<Uint8Array>;
   /**
-   * If the blob is visible, resolves once it would also survive a power cut and override any earlier record of it.
-   * Visibility alone does not guarantee this: a blob becomes visible just before it is durable, and a removed blob can
-   * reappear.
+   * If the blob is visible, resolves once it would also survive a power cut. Visibility alone does not guarantee this.
+   * A blob becomes visible just before it is durable. A removed blob can also reappear, while its segment still has the
+   * record of that removal.
    * @throws {DepositoError} the errors of `open`; `not-enough-space`, `storage-failed`
    */
   ensureDurable(blobId: BlobId): Promise<void>;
@@ -311,16 +316,16 @@ export interface BlobStore {
    */
   headerOf(blobId: BlobId): Promise<StoredBlob>;
   /**
-   * Returns a staging number that no existing blob exceeds and every later one does, even if the record of the issued
-   * numbers is lost or older than the blobs. Call it before any blob is written.
+   * Returns a write sequence number that no existing blob exceeds and every later one does, even if the record of the
+   * issued numbers is lost or older than the blobs. Call it before any blob is written.
    * @throws {DepositoError} `storage-unreadable`, `not-enough-space`, `storage-failed`
    */
   separateEarlierBlobs(): Promise<WriteSequence>;
-  /** The highest staging number issued so far. No visible blob has a higher one. */
+  /** The highest write sequence number issued so far. No visible blob has a higher one. */
   readonly lastWriteSequence: WriteSequence;
   /**
-   * Removes each of the given blobs whose staging number is at most `maxWriteSequence`; durable when it resolves. The check
-   * and the removal are atomic for each blob, so a newer blob that has just replaced it is kept.
+   * Removes each of the given blobs whose write sequence number is at most `maxWriteSequence`; durable when it
+   * resolves. The check and the removal are atomic for each blob, so a newer blob that has just replaced it is kept.
    */
   collect(blobIds: readonly BlobId[], maxWriteSequence: WriteSequence): Promise<CollectResult>;
   /** Compacts segments in the background, more aggressively than usual, until `freeBytes` of the disk are free. */
@@ -351,7 +356,7 @@ export interface CollectResult {
   readonly files: number;
   /** The content size of the removed blobs. */
   readonly bytes: number;
-  /** The lowest staging number among the blobs that were kept; undefined if none was kept. */
+  /** The lowest write sequence number among the blobs that were kept; undefined if none was kept. */
   readonly lowestRemaining: WriteSequence | undefined;
 }
 
@@ -371,7 +376,10 @@ export interface ScrubProgress {
 export interface ScrubProgressStore {
   /** The progress that the previous process saved last. */
   readonly saved: ScrubProgress | undefined;
-  /** When the last completed check of the catalog was due, counted from `roundStartedAt`. Saved with the progress. */
+  /**
+   * The time at which the last completed check of the catalog was due: `roundStartedAt` plus a whole number of the
+   * intervals between checks. Saved with the progress.
+   */
   catalogCheckedInRound?: WallMs | undefined;
   /** The age of the round, which a wall clock that was set back cannot tell. Saved with the progress. */
   elapsedMs?: number | undefined;

@@ -229,7 +229,10 @@ function parseName(text: string): string {
   throw new InvalidArgumentError(`It ${remoteNameRule}.`);
 }
 
-/** Not a parser of Commander's, whose error would print an address that may hold a password. */
+/**
+ * Checks the address here and not in a Commander parser. Commander's error would print the address, which may hold a
+ * password.
+ */
 function checkAddress(text: string): string {
   const address = parseRemoteAddress(text);
   if ("problem" in address) throw new CommandError("usage", `the address ${address.problem}`);
@@ -279,6 +282,7 @@ async function addOne(session: Session, name: string, address: string, options: 
   noteLevel(session, await operator.cluster({ signal }));
 }
 
+/** Prints a new remote with its recovery key and the next steps. For a backup, then shows the uploads' progress. */
 async function introduce(session: Session, added: AddedRemote, restore: string[], options: AddOptions): Promise<void> {
   const { output } = session;
   const { remotes: texts } = output.texts;
@@ -312,7 +316,8 @@ async function change(session: Session, name: string, options: SetOptions): Prom
   const set = (credentials = edit.credentials) =>
     session.operator().remotes.set(name, { ...edit, credentials }, { signal: session.signal });
   const changed = await (folder === undefined ? set() : withFolder(session, folder, set));
-  // A new recovery key must be printed although the status may fail.
+  // Only a mirror is printed with the cluster's status. A remote may have a new recovery key, and a failure to read the
+  // status must not keep that key from being printed.
   await print(session, [changed], changed.mirrorOf !== undefined);
   if ((edit.protect ?? edit.historySeconds ?? edit.keepBackups) !== undefined) noteProtection(session, changed);
   if (changed.keptBackups) session.output.note(texts.keptBackups(changed.name, changed.keptBackups));

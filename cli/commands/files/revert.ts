@@ -1,5 +1,6 @@
 /**
- * `deposito revert` has two modes besides `--from-backup`:
+ * `deposito revert`. With `--from-backup`, it reads a recovery point (`revert-from-backup.ts`). Otherwise it uses the
+ * version history, in one of two modes:
  *
  * - `revertToVersion` gives one file the content of an earlier version: the previous one, or the one that `--to` names.
  * - `revertToTime` (`--as-of`) returns a file or a folder to its state at a point in time. That can delete files, so
@@ -36,7 +37,10 @@ import { isMissing, suggestBackup } from "./search-backup.ts";
 
 interface RevertOptions extends CommonOptions, FromBackupOptions {
   readonly to?: number;
-  /** `end` is the end of the given day, minute or second, so that the listed time of a recovery point selects it. */
+  /**
+   * The day, minute or second that the user typed. A day always means its end. A minute or second means its start in
+   * the version history, but its end in the backup, so that the listed time of a recovery point selects that point.
+   */
   readonly asOf?: TimeSpan;
   readonly fromBackup?: boolean;
 }

@@ -43,9 +43,9 @@ export class DepositBatcher {
   readonly #options: BatchOptions;
   readonly #coalescer: Coalescer;
   #queue: Write[] = [];
-  /** Those of the most recently started batches that have not stored their copies yet. */
+  /** The batches of the latest flush that are still storing their copies. */
   #storing = new Set<readonly Write[]>();
-  /** Set while the queue waits for them. */
+  /** Set while the queue waits for the batches in `#storing`. Cancels the timer of `maxHoldMs`. */
   #cancelHold: (() => void) | undefined;
 
   constructor(options: BatchOptions) {
@@ -82,7 +82,10 @@ export class DepositBatcher {
     for (const batch of batches) void this.#run(batch);
   }
 
-  /** Splits the batch if need be: a file with two replicas must not wait for a late node that one with three needs. */
+  /**
+   * Chooses the nodes, and splits the batch by how late each file's slowest node is. For example, if the third node is
+   * late, files with two replicas do not need it, and must not wait with the files that have three.
+   */
   #place(batch: readonly Write[]): readonly (readonly PlacedWrite[])[] {
     try {
       return [...Map.groupBy(placeBatch(this.#options, batch), ({ plan }) => latenessOf(this.#options, plan)).values()];

@@ -48,9 +48,12 @@ export interface WhatIfRequest {
 
 /** The predicted state of the cluster without the given nodes. */
 export interface WhatIf extends Forecast {
-  /** Undefined if they may stop. */
+  /** The worst harm that stopping the nodes would do. Undefined if the nodes may stop. */
   readonly harm: Harm | undefined;
-  /** The names of the remotes that lie on the nodes' disks or machines. An operator also learns of such mirrors. */
+  /**
+   * The names of the remotes that would go off with the nodes, because they lie on the nodes' disks or machines. For an
+   * operator, the list includes mirrors.
+   */
   readonly hostedRemotes: readonly string[];
   readonly files: FilesAtRisk;
   /** The affected files of a client by top-level folder (the name up to the first `/`). Empty for operators. */
@@ -86,6 +89,7 @@ export async function whatIf(
       : await clientFiles(options, off, grant, isAborted);
   // Counting can take minutes, in which another node may fail.
   const facts = { quorums: currentQuorums(options) };
+  // `unreadable` includes the lost files, which no running node makes readable. Only the others speak against a stop.
   const areReadable = affected.files.unreadable === affected.files.lost;
   return {
     ...forecast(facts, nodes),
@@ -120,6 +124,7 @@ async function clientFiles(
     for (const file of page) {
       const key = keys.find(({ id }) => id === clusterKeyIdOf(file.blob));
       const counted = riskByCondition[fileConditionOf(file, (node) => reach.get(node) ?? "gone", nodes.members, key)];
+      // `short` counts every file that is not safe, so this skips the healthy ones.
       if (counted.short === 0) continue;
       const { name } = file;
       files = addRisk(files, counted, 1);

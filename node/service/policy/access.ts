@@ -2,8 +2,8 @@
  * Answers "may this request do X to this name?" from the caller's statements (`Principal`), the S3 actions that the
  * request has declared, and the facts that conditions test, such as the source address.
  *
- * A request runs only as long as the rights that it has used last. For example, a download ends when its user loses
- * `get` on the file, but goes on when the user loses a right elsewhere:
+ * A running request ends when its caller loses a right that the request has used. For example, a download ends when its
+ * user loses `get` on the file, but goes on when the user loses a right elsewhere:
  *
  * - `relyOn` runs a check, and remembers the check if it passes.
  * - `peek` runs a check without remembering it.
@@ -44,7 +44,10 @@ export interface Details {
   readonly attributes?: FileAttributes | undefined;
 }
 
-/** A policy cannot name an exception, so it must allow the S3 actions of this right instead. */
+/**
+ * An `Exception` is a permission outside the eight rights, and has no S3 action of its own. So a policy is asked for
+ * the actions of a related right: for `lock-uploads`, those of `lock`.
+ */
 const rightOfException: Readonly<Partial<Record<RightName, Action>>> = {
   "lock-uploads": "lock",
   "others-uploads": "add",
@@ -103,7 +106,10 @@ export class Access {
   #sources: FactSources;
   #declared: readonly S3Action[] = [];
 
-  /** `readCurrent` gives the caller's present rights. They decide where `principal` cannot (`isStaleAt`). */
+  /**
+   * `readCurrent` returns the caller's present rights. They decide about a name for which `principal` is stale, because
+   * the policy of the name's bucket may have changed since `principal` was built (`PrincipalParts.isStaleAt`).
+   */
   constructor(principal: Principal, sources: Omit<FactSources, "userName">, readCurrent = () => principal) {
     this.#principal = principal;
     this.#readCurrent = readCurrent;
@@ -269,7 +275,10 @@ export class Access {
     return this.decide(right, name, details).allows;
   }
 
-  /** The first `Deny` that may apply to the action, whatever is allowed. By default, `name` is no prefix. */
+  /**
+   * Returns the first `Deny` that may apply to the action, and ignores every `Allow`. If there is none, the request
+   * relies on that. `name` stands for one name unless `details.isPrefix` is set.
+   */
   denial(action: S3Action, name: string, details?: Details): Statement | undefined {
     const asked = { isPrefix: false, ...details, action };
     const find = () => {
@@ -282,9 +291,13 @@ export class Access {
   }
 
   /**
-   * Whether the prefix lies in a subfolder in which a `Deny` forbids reading, and nothing can be written, deleted or
-   * listed either. Such a `Deny` does not match the bucket, so it leaves the caller's actions on the bucket in force.
-   * Those must not count as rights in the subfolder. That includes listing, if the `Deny` names it.
+   * Whether the prefix lies in a *closed* subfolder of a bucket: a `Deny` forbids reading there, and the caller cannot
+   * write, delete or list there either.
+   *
+   * For example, a policy allows everything on the bucket `shop`, and denies everything on `shop/payroll/*`. That
+   * `Deny` does not match the bucket itself, so the caller keeps its actions on the bucket, such as changing its rules.
+   * Those actions must not count as rights in `shop/payroll/`. Listing is an action on the bucket too, and counts as
+   * denied if the `Deny` names it.
    */
   isClosed(prefix: string): boolean {
     if (bucketOf(prefix) === "") return false;
@@ -316,7 +329,10 @@ export class Access {
     return this.#principalAt(prefix).hasRightIn(prefix);
   }
 
-  /** See `PrincipalParts.isOutdated`. After the answer false, the request ends if its session becomes outdated. */
+  /**
+   * See `PrincipalParts.isOutdated`. If this returns false, the request relies on that, and ends when its session
+   * becomes outdated.
+   */
   isOutdated(): boolean {
     return !this.relyOn(() => this.#principal.parts.isOutdated?.() !== true);
   }

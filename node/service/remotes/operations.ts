@@ -13,7 +13,7 @@ export function remoteOperations(options: ServiceOptions & BackupOptions): Remot
   const operationsOn = (scope: StoreContext): Pick<RemoteOperations, "list" | "set" | "remove" | "cancel"> => ({
     async list() {
       await replication.barrier();
-      // A program that lists the remotes expects no mirrors.
+      // The routes for mirrors list only mirrors. The routes for remotes list none, because programs expect none there.
       const stores = listStores(replication.catalog, scope).filter(({ mirror }) => scope.onlyMirrors ?? !mirror);
       return stores.map((store) => summaryOf(replication.catalog, store));
     },

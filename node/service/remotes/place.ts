@@ -1,4 +1,4 @@
-/** Keeps two stores out of one place. */
+/** Refuses an address for a remote or a mirror if another remote or mirror of this cluster already uses that place. */
 
 import { DepositoError } from "../../base/errors.ts";
 import type { RemoteRecord } from "../../catalog/model/remote-types.ts";
@@ -8,7 +8,11 @@ import { listStores } from "./find-remote.ts";
 import { inStep } from "./try-store.ts";
 import type { RemotePlace } from "./types.ts";
 
-/** One store's prefix would list the objects of the other as its own. */
+/**
+ * In a bucket, the prefixes must not overlap: a store at `a/` would take the objects of a store at `a/b/` for its own.
+ * `self` is the store whose address is being changed, if any.
+ * @throws {DepositoError} `remote-unusable` for an overlapping prefix; `name-taken` for a folder that is in use
+ */
 export async function refuseTakenPlace(
   { replication, remotes }: ServiceOptions,
   place: RemotePlace,
@@ -29,7 +33,9 @@ export async function refuseTakenPlace(
       `this prefix overlaps that of the remote ${other.name}: choose another one`,
     );
   }
-  // Disks may take turns at one path, so only the marker shows that somebody has forgotten to swap them.
+  // Two folders may have the same path, because an operator may mount several disks there in turn. So compare their
+  // markers: the random id that identifies a folder, and serves as its secret key (`storage/system/folder-marker.ts`).
+  // An equal marker means the same disk, as when somebody has forgotten to swap it, or a copy of that disk.
   const secrets = await remotes.secrets();
   const markerOf = ({ sealedCredentials }: RemoteRecord) => secrets.openCredentials(sealedCredentials).secretAccessKey;
   const same = await inStep("open the backup", async () =>

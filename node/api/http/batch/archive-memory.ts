@@ -1,5 +1,5 @@
 /**
- * Reserves the memory of an archive download, which its client may hold for hours. While the caller's share of the
+ * Reserves the memory for an archive download, which a slow reader may keep for hours. While the caller's share of the
  * memory has room, a download reads many files ahead, which makes small files fast. Further downloads read only a few
  * ahead, so that many of them fit.
  */
@@ -18,8 +18,8 @@ const minReadAhead = 2;
 const readsFarAhead = new WeakSet<ApiResponse>();
 
 /**
- * Admits the request as a long transfer, and reserves its memory. `maxBodyBytes` is the limit of the request's body, if
- * that has a list of names.
+ * Admits the request as a long transfer, and reserves its memory. A request that sends a list of names also reserves
+ * memory for that body, whose limit is `maxBodyBytes`.
  * @throws {DepositoError} as `continueAsLong`
  */
 export async function reserveArchiveMemory(

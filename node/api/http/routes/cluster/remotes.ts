@@ -1,4 +1,7 @@
-/** HTTP routes with which operators add, list, change, verify and remove remotes, and clients list their names. */
+/**
+ * HTTP routes with which operators add, list, change, verify and remove remotes, and clients list their names.
+ * `mirrors.ts` shares the exported helpers, in whose names a *store* is a remote or a mirror.
+ */
 
 import { X509Certificate } from "node:crypto";
 import { z } from "zod";
@@ -326,6 +329,7 @@ export async function cancelChange(
   return remoteJson(store);
 }
 
+/** Reports a change to the audit log. Call it after the change has succeeded: it is reported as certain. */
 export function audit({ response }: Exchange, change: AuditChange["change"], name: string): void {
   response.locals.audit?.onChange({ change, name }, true);
 }

@@ -18,7 +18,10 @@ import type { Route, RouteDoc, RouteOptions } from "../../route.ts";
 
 const mediaTypes = { tar: "application/x-tar", zip: "application/zip" } as const;
 
-/** The page of names that a download holds shrinks with its memory. */
+/**
+ * A download lists its names in pages of this many for each file that it may read ahead. So a download with little
+ * memory also holds a small page: 62 names instead of 992.
+ */
 const namesPerReadAhead = 31;
 const maxSelectionBytes = 2 * 1024 * 1024;
 
@@ -75,6 +78,8 @@ export function retrieveArchiveRoutes(options: RouteOptions): readonly Route[] {
         const { format, checked } = query;
         const { names: texts, folder } = body;
         const names = texts.map(parseFileName);
+        // With `checked`, the archive skips unreadable files. Otherwise a missing or forbidden name must fail the
+        // request now, before the response starts.
         if (!checked)
           for (const name of names) {
             await grant.pacer?.next();
