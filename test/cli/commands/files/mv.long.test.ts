@@ -108,7 +108,7 @@ test("Command line: mv says which files become public, which stop being public, 
   assert.partialDeepStrictEqual(JSON.parse(stderr), { warning: "becomesPublic", name: "other", to: "site/other" });
   assert.match(
     (await run(["mv", "site/", "web/", "--force"])).stderr,
-    /site\/ stays published.*unpublish site\/\n.*web\/other is no longer public\n.*web\/secret is no longer public\n$/,
+    /site\/ stays published.*first make the folder private \(unpublish it\)\.\n.*web\/other is no longer public\n.*web\/secret is no longer public\n$/,
   );
   assert.deepEqual(
     (await client.publicFolders()).map(({ folder }) => folder),
