@@ -127,14 +127,19 @@ class S3Protocol implements Protocol {
   }
 
   serve(exchange: Exchange): void {
-    this.#serve(exchange).catch((failure: unknown) =>
-      this.#countAuthFailure(failure, exchange)
+    const onFailure = (failure: unknown): void =>
+      void this.#countAuthFailure(failure, exchange)
         .catch(async (error: unknown) => {
           await setCorsOfEarlyError(this.#options, exchange);
           throw error;
         })
-        .catch((error: unknown) => this.refuse(error, exchange)),
-    );
+        .catch((error: unknown) => this.refuse(error, exchange));
+    // The methods that only choose a kind of request are not `async`, which would cost every request two promises.
+    try {
+      this.#serve(exchange)?.catch(onFailure);
+    } catch (failure) {
+      onFailure(failure);
+    }
   }
 
   refuse(error: unknown, exchange: Exchange): void {
@@ -157,23 +162,24 @@ class S3Protocol implements Protocol {
   }
 
   /** Takes the requests whose path is not parsed as a bucket and a key. */
-  async #serve(exchange: Exchange): Promise<void> {
+  #serve(exchange: Exchange): Promise<void> | undefined {
     const { request, response } = exchange;
     if (isPreflight(request))
-      return await servePreflight(this.#options, exchange, (name) => this.#publicHandler.findPublic(name, exchange));
+      return servePreflight(this.#options, exchange, (name) => this.#publicHandler.findPublic(name, exchange));
     if (request.method === "OPTIONS")
       throw new S3Error("BadRequest", "a preflight request needs the headers Origin and Access-Control-Request-Method");
     if (isHealthProbe(exchange)) {
       response.locals.route = "s3 GET /minio/health";
       return handleHealthProbe(this.#options, exchange);
     }
-    if (this.#scrapeApi.isScrape(exchange)) return await this.#scrapeApi.serve(exchange);
-    if (this.#adminApi.isCall(exchange) && (await this.#serveAdminCall(exchange))) return;
-    return await this.#serveAddressed(exchange);
+    if (this.#scrapeApi.isScrape(exchange)) return this.#scrapeApi.serve(exchange);
+    if (this.#adminApi.isCall(exchange))
+      return this.#serveAdminCall(exchange).then((isCall) => (isCall ? undefined : this.#serveAddressed(exchange)));
+    return this.#serveAddressed(exchange);
   }
 
   /** Parses the bucket and the key, and takes the requests that are about no file. */
-  #serveAddressed(exchange: Exchange): Promise<void> | void {
+  #serveAddressed(exchange: Exchange): Promise<void> | undefined {
     const { request, response, target } = exchange;
     // A public page's query may hold anything, so a listener would otherwise get a page or a listing.
     if (/(?:^|&)events=s3(?::|%3A)/i.test(target.query) && isUnsigned(exchange)) throw unsignedListener();
@@ -187,7 +193,7 @@ class S3Protocol implements Protocol {
     if (bucket === "" && isStsCall(exchange)) return this.#serveStsCall(exchange, address);
     if (bucket === "" && key === "" && isPublic && isPageRequest(request)) {
       response.locals.route = "s3 public GET /";
-      return redirectToConsole(this.#options, exchange);
+      return void redirectToConsole(this.#options, exchange);
     }
     return this.#serveFiles(exchange, address, isPublic);
   }
