@@ -278,6 +278,7 @@ async function compare({ peer, starts, memory = "resident" }: Comparison): Promi
     for (const system of systems) {
       const measurement = await workload.prepare(system, folder);
       if (measurement !== undefined) row.push({ title: workload.title, system, rounds: [], measurement });
+      else if (system === systems[0]) break; // the other systems would have nothing to be compared with
     }
     byWorkload.push(row);
   }
