@@ -25,6 +25,7 @@ import {
   readName,
   requestKinds,
 } from "./overload-requests.ts";
+import { limitEnvironment } from "./systems/memory-limit.ts";
 
 const { values } = parseArgs({
   options: {
@@ -55,7 +56,7 @@ async function runOnFreshCluster(phase: readonly RequestKind[]): Promise<void> {
     nodes: s3Ports.length,
     mapNodes: (nodes) => nodes.map((node, at) => ({ ...node, s3: { host: "127.0.0.1", port: s3Ports[at] ?? 0 } })),
     config: { raft: {}, limits: {}, repair: {} },
-    environment: { DEPOSITO_LOG_LEVEL: "error", ...(limit !== undefined && { DEPOSITO_MEMORY_LIMIT: limit }) },
+    environment: { DEPOSITO_LOG_LEVEL: "error", ...(limit !== undefined && limitEnvironment(limit)) },
   });
   try {
     const lister = newOwner();

@@ -13,10 +13,16 @@ export const processors = { amd64: "x64", arm64: "arm64" } as const;
 type Architecture = keyof typeof processors;
 export const architectures = Object.keys(processors) as readonly Architecture[];
 
-/** The start script. It finds its own folder even when run through a symlink or without a PATH. */
+/**
+ * The start script. It finds its own folder even when run through a symlink or without a PATH.
+ *
+ * glibc gives the threads up to eight arenas for each core, and what one arena has freed is of no use to the others.
+ * That takes a busy server past a limit of 256 MiB. glibc reads the variable at the start, so Node cannot set it.
+ */
 export const launcher = `#!/bin/sh
 self=$(command -p readlink -f "$0")
 here=\${self%/*}
+export MALLOC_ARENA_MAX="\${MALLOC_ARENA_MAX:-1}"
 exec "$here/node/bin/node" "$here/dist/node/main.js" "$@"
 `;
 

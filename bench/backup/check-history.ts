@@ -8,6 +8,7 @@ import { DepositoClient, OperatorClient } from "../../client/index.ts";
 import { markFolder } from "../../node/storage/system/folder-marker.ts";
 import { freePorts } from "../../test/support/free-ports.ts";
 import { bundled } from "../../test/support/node-bundle.ts";
+import { limitEnvironment } from "../systems/memory-limit.ts";
 import { fetchWhenReady } from "../systems/system.ts";
 import { measureUsage } from "../usage.ts";
 import { fileBytes, fill, nameOf } from "./files.ts";
@@ -60,7 +61,7 @@ export async function measureHistoryCheck(workDir: string, files: number, points
       process.stderr.write(`point ${point + 1} of ${points}\n`);
     }
   }
-  await using server = serve({ DEPOSITO_MEMORY_LIMIT: "256MiB" });
+  await using server = serve(limitEnvironment("256MiB"));
   await untilReady();
   const stopMeasuring = measureUsage([server.pid], "anonymous");
   const startMs = performance.now();

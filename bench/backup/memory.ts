@@ -8,6 +8,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { DepositoClient, OperatorClient } from "../../client/index.ts";
 import { freePorts } from "../../test/support/free-ports.ts";
 import { bundled } from "../../test/support/node-bundle.ts";
+import { limitEnvironment } from "../systems/memory-limit.ts";
 import { fetchWhenReady } from "../systems/system.ts";
 import { measureUsage } from "../usage.ts";
 import { contentOf, fill, nameOf } from "./files.ts";
@@ -24,7 +25,7 @@ interface State {
 }
 
 const [clientId, remote] = ["bench", "offsite"];
-const limit = { DEPOSITO_MEMORY_LIMIT: "256MiB" };
+const limit = limitEnvironment("256MiB");
 const checkedFiles = 1000;
 const maxWaitMs = 3_600_000;
 

@@ -9,6 +9,7 @@ import { DepositoClient, OperatorClient } from "../../client/index.ts";
 import { freePorts } from "../../test/support/free-ports.ts";
 import { metricValue } from "../../test/support/metric-value.ts";
 import { bundled } from "../../test/support/node-bundle.ts";
+import { limitEnvironment } from "../systems/memory-limit.ts";
 import { fetchWhenReady } from "../systems/system.ts";
 import { measureUsage } from "../usage.ts";
 import { fileBytes, fill, nameOf } from "./files.ts";
@@ -55,7 +56,7 @@ export async function* measureMirror(workDir: string, files: number): AsyncGener
     MINIO_CI_CD: "1", // otherwise MinIO refuses drives on the root file system
   });
   await fetchWhenReady(`http://${store}/minio/health/cluster`, {}, maxWaitMs);
-  await using server = await serve({ DEPOSITO_MEMORY_LIMIT: "256MiB" });
+  await using server = await serve(limitEnvironment("256MiB"));
 
   const place = (name: string) => ({
     name,

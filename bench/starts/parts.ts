@@ -12,6 +12,7 @@ import { encodeCheckedJson } from "../../node/storage/disk/checked-json-file.ts"
 import { layoutOf } from "../../node/storage/disk/layout.ts";
 import { anonymousMemoryBytes } from "../../test/support/process-stats.ts";
 import { builtCommand } from "../systems/build.ts";
+import { limitEnvironment } from "../systems/memory-limit.ts";
 import { isInstalled } from "../systems/processes.ts";
 import { measureIdleUsage, measureUsage } from "../usage.ts";
 import type { Server } from "./server.ts";
@@ -26,7 +27,7 @@ export const writers = 4;
 const filesPerFolder = 1000;
 const filesPerRound = 1_000_000;
 const filesBeforeKill = 20_000;
-const limited = { DEPOSITO_MEMORY_LIMIT: "256MiB" };
+const limited = limitEnvironment("256MiB");
 
 const mebibytes = (bytes: number) => `${Math.round(bytes / 2 ** 20).toLocaleString("en-US")} MiB`;
 const seconds = (value: number) => `${value.toFixed(1)} s`;

@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { freePorts } from "../../test/support/free-ports.ts";
 import { builtCommand } from "./build.ts";
+import { limitEnvironment } from "./memory-limit.ts";
 import type { Processes } from "./processes.ts";
 import { retrieveAsUser, type S3Access, s3Requests } from "./s3.ts";
 import { fetchWhenReady, keyEnvironment, pageLimit, requestOf, type ServerSettings, type System } from "./system.ts";
@@ -116,7 +117,7 @@ export async function startServerProcess(
     DEPOSITO_ROOT_USER: clientId,
     DEPOSITO_ROOT_PASSWORD: secret,
     ...keyEnvironment(settings),
-    ...(memoryLimit !== undefined && { DEPOSITO_MEMORY_LIMIT: memoryLimit }),
+    ...(memoryLimit !== undefined && limitEnvironment(memoryLimit)),
   };
   processes.start(process.execPath, [...nodeFlags, ...command, ...flags], {}, environment);
   await fetchWhenReady(`${url}/minio/health/cluster`);
