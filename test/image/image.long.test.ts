@@ -22,7 +22,8 @@ test("Image: by default it serves /data without root, stops on SIGTERM, and a ne
   const first = await startContainer(t, image, { environment: { ...environment, DEPOSITO_BUCKETS: "letters" } });
   await first.healthy();
   assert.match((await first.exec("cat", "/proc/1/status")).output, /^Uid:\t1000\t1000\t/m);
-  assert.ok((await first.exec("cat", "/proc/1/environ")).output.split("\0").includes("MALLOC_ARENA_MAX=1"));
+  const variables = await first.exec("setpriv", "--reuid=1000", "cat", "/proc/1/environ");
+  assert.match(variables.output, /\bMALLOC_ARENA_MAX=1\0/);
   for (const port of image.ports)
     assert.equal((await first.exec("bash", "-c", `: >/dev/tcp/minio/${port}`)).code, 0, `port ${port} is open`);
   assert.equal((await first.exec("curl", "--fail", "http://minio:9001/readyz")).code, 0);
