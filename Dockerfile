@@ -1,4 +1,4 @@
-# Builds the container image from the source: docker build --tag deposito --tag deposito:0.10.0 .
+# Builds the container image from the source: docker build --tag deposito --tag deposito:0.11.0 .
 # test/image/ reads this file and runs its commands without a container engine.
 
 # No `--platform` here: Docker's legacy builder and Debian 12's buildah do not set BUILDPLATFORM, and no fallback suits

@@ -9,7 +9,7 @@
 name: deposito-lend
 services:
   lend:
-    image: deposito:0.10.0
+    image: deposito:0.11.0
     # Without --quota, a disk that is not mounted is refused, and the start is repeated until it is.
     command: [lend, /data, --hide-key]
     ports: ["9700:9700"]

@@ -11,7 +11,7 @@
 name: deposito
 services:
   deposito:
-    image: deposito:0.10.0
+    image: deposito:0.11.0
     # With --existing, a disk that is not mounted is refused, and the start is repeated until it is.
     command: [server, /data, --existing]
     env_file: secrets.env

@@ -14,7 +14,7 @@ name: deposito-cluster
 
 # settings.json trusts proxies at private addresses, so publish no port of a node itself.
 x-node: &node
-  image: deposito:0.10.0
+  image: deposito:0.11.0
   # With --existing, the nodes wait if all their disks are empty, as when none is mounted.
   command: [server, --config, /etc/deposito/settings.json, "http://node{1...3}:9000/data", --existing]
   env_file: secrets.env

@@ -20,4 +20,4 @@ secretGenerator:
     envs: [secrets.env]
 images:
   - name: deposito
-    newTag: 0.10.0
+    newTag: 0.11.0
