@@ -13,7 +13,15 @@ import { depositBody } from "../routes/files/deposit.ts";
 import { sendRetrieval } from "../routes/files/retrieve.ts";
 import { checkConditions, depthOf } from "./conditions.ts";
 import { keepFolder, makeFolder, removeFolder, requireRemovable } from "./folders.ts";
-import { type DavCall, isAscii, pathOf, type Resource, requireExisting, requireParent, resolve } from "./resources.ts";
+import {
+  type DavCall,
+  mayRespell,
+  pathOf,
+  type Resource,
+  requireExisting,
+  requireParent,
+  resolve,
+} from "./resources.ts";
 
 type OptimisticCall = DavCall & Pick<OptimisticGrant, "confirm">;
 
@@ -35,7 +43,7 @@ export async function get(call: DavCall): Promise<void> {
  *
  * - The local catalog would refuse the request, or says that the target is a folder.
  * - The request has an `If` or `If-Unmodified-Since` header.
- * - The path is not ASCII, so `resolve` may have to find out which Unicode spelling of the name exists.
+ * - `resolve` may have to find out which Unicode spelling of the name exists.
  */
 async function checkedTarget(
   call: OptimisticCall,
@@ -49,7 +57,7 @@ async function checkedTarget(
     return target;
   };
   const { headers } = call.exchange.request;
-  if (isAscii(path) && (headers.if ?? headers["if-unmodified-since"]) === undefined) {
+  if (!mayRespell(call, path) && (headers.if ?? headers["if-unmodified-since"]) === undefined) {
     const found = await find().catch(asExpectedError);
     if (!(found instanceof DepositoError) && found.kind !== "folder") return found;
   }

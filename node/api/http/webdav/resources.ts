@@ -60,7 +60,8 @@ export async function resolve(call: DavCall, path: string): Promise<Resource> {
   if (given.includes("//") || given.endsWith("/"))
     throw new DepositoError("invalid-name", "the path has two slashes in a row");
   const found = await lookUp(call, given, hasSlash);
-  return found.kind !== "missing" || isAscii(given) ? found : await lookUp(call, await respell(call, given), hasSlash);
+  if (found.kind !== "missing" || !mayRespell(call, given)) return found;
+  return await lookUp(call, await respell(call, given), hasSlash);
 }
 
 async function lookUp({ options: { service }, grant }: DavCall, name: FileName, hasSlash: boolean): Promise<Resource> {
@@ -70,19 +71,24 @@ async function lookUp({ options: { service }, grant }: DavCall, name: FileName, 
   return record === undefined ? { kind: "missing", name, hasSlash } : { kind: "file", name, record, hasSlash };
 }
 
-export function isAscii(text: string): boolean {
-  return /^[\0-\x7f]*$/.test(text);
+/**
+ * Whether `path` may mean a name in another Unicode spelling. macOS asks for `é` as `e` and an accent (NFD), whatever a
+ * listing said, and nearly everything else stores one character (NFC).
+ *
+ * Other programs get this only for downloads, because they take two spellings for two files. When rclone renames a file
+ * from one to the other, it would find the destination already there, and delete the source.
+ */
+export function mayRespell({ exchange: { request } }: DavCall, path: string): boolean {
+  if (/^[\0-\x7f]*$/.test(path)) return false;
+  const isMacOs = /^WebDAV(FS|Lib)\//.test(request.headers["user-agent"] ?? "");
+  return isMacOs || request.method === "GET" || request.method === "HEAD";
 }
 
 /**
- * Gives each part of the path the Unicode spelling under which it is stored. macOS asks for `é` as `e` and an accent
- * (NFD), whatever a listing said, and nearly everything else stores one character (NFC).
- *
- * A part that does not exist yet gets NFC if the request comes from macOS, because others will look for that spelling.
- * From any other program it stays as it is, because a mount on Linux would not find its own file in a listing.
+ * Gives each part of the path the Unicode spelling under which it is stored. A part that does not exist yet gets NFC,
+ * because other programs will look for that spelling.
  */
 async function respell(call: DavCall, path: string): Promise<FileName> {
-  const isMacOs = /^WebDAV(FS|Lib)\//.test(call.exchange.request.headers["user-agent"] ?? "");
   let folder = "";
   for (const segment of path.split("/")) {
     const spellings = new Set([segment, segment.normalize("NFC"), segment.normalize("NFD")]);
@@ -90,7 +96,7 @@ async function respell(call: DavCall, path: string): Promise<FileName> {
     for (const spelling of spellings.size > 1 ? spellings : [])
       if (stored === undefined && (await lookUp(call, (folder + spelling) as FileName, true)).kind !== "missing")
         stored = spelling;
-    folder += `${stored ?? (isMacOs ? segment.normalize("NFC") : segment)}/`;
+    folder += `${stored ?? segment.normalize("NFC")}/`;
   }
   return parseFileName(folder.slice(0, -1));
 }

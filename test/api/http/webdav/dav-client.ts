@@ -58,8 +58,8 @@ export class DavClient {
   }
 
   /** The paths of a folder's entries, without the folder's own. */
-  async list(folder: string) {
-    const { text } = await this.ok("PROPFIND", folder, { depth: "1" });
+  async list(folder: string, headers: Headers = {}) {
+    const { text } = await this.ok("PROPFIND", folder, { depth: "1", ...headers });
     const paths = Array.from(text.matchAll(/<D:response><D:href>\/dav\/([^<]*)/g), ([, path = ""]) =>
       decodeURIComponent(path),
     );

@@ -179,19 +179,34 @@ test("WebDAV: a file that was renamed long ago, or into another folder, is delet
   assert.deepEqual(await trash(), ["docs/old-a 1", "docs/private/b 1"]);
 });
 
-test("WebDAV: each part of a path finds its name in either Unicode spelling, and only macOS's new names become NFC", async () => {
+const [nfc, nfd] = [(text: string) => text.normalize("NFC"), (text: string) => text.normalize("NFD")];
+const macOs = { "user-agent": "WebDAVFS/3.0.0 (03008000) Darwin/23.4.0 (arm64)" };
+
+test("WebDAV: for macOS, each part of a path finds its name in either Unicode spelling, and new names become NFC", async () => {
   const { dav, put, names } = await openDav();
-  const [nfc, nfd] = [(text: string) => text.normalize("NFC"), (text: string) => text.normalize("NFD")];
   const mixed = `docs/${nfc("café")}/${nfd("menú")}`;
   await put(mixed);
 
-  for (const spell of [nfc, nfd]) assert.equal(await dav.read(spell(mixed)), mixed);
-  await dav.put(nfd(mixed), "replaced");
-  await dav.put(nfd("docs/café/pão"), "new", { "user-agent": "WebDAVFS/3.0.0 (03008000) Darwin/23.4.0 (arm64)" });
-  await dav.put(nfd("docs/café/ré"), "new");
+  await dav.put(nfd(mixed), "replaced", macOs);
+  await dav.put(nfd("docs/café/pão"), "new", macOs);
 
-  const entries = [nfd("menú"), nfc("pão"), nfd("ré")];
-  const within = (folder: string) => entries.map((entry) => `${folder}/${entry}`);
+  const within = (folder: string) => [nfd("menú"), nfc("pão")].map((entry) => `${folder}/${entry}`);
   assert.deepEqual(await names(), within(nfc("docs/café")));
-  assert.deepEqual(await dav.list(nfd("docs/café")), within(nfd("docs/café")));
+  assert.deepEqual(await dav.list(nfd("docs/café"), macOs), within(nfd("docs/café")));
 });
+
+for (const [stored, other] of [
+  ["NFC", "NFD"],
+  ["NFD", "NFC"],
+] as const)
+  test(`WebDAV: other programs download a name in ${stored} by either spelling, and otherwise see two files`, async () => {
+    const { dav, put } = await openDav();
+    const [name, twin] = ["docs/café".normalize(stored), "docs/café".normalize(other)];
+    await put(name);
+
+    assert.equal(await dav.read(twin), name);
+    for (const method of ["PROPFIND", "DELETE"]) assert.equal(await dav.status(method, twin, { depth: "0" }), 404);
+    await dav.put(twin, "twin");
+
+    assert.deepEqual([await dav.read(name), await dav.read(twin)], [name, "twin"]);
+  });
