@@ -80,7 +80,7 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
     changelog: "an S3 listing of a folder above",
     matches: [
       /^sequences on [\w ]+: list(?:V1|V2|Delimited|Versions) by [\w ]+ \(refused\): 200 became 403 AccessDenied$/,
-      /^request s3 GET \/\{bucket\}(?:\?versions|(?:\?list-type)?(?: \(anonymous\))?), as folder: 200 became 403 AccessDenied$/,
+      /^request s3 GET \/\{bucket\}(?:\?versions|\?list-type)?(?: \((?:anonymous|next page)\))?, as folder: 200 became 403 AccessDenied$/,
     ],
   },
   {
