@@ -28,6 +28,9 @@ const transfer = (method: string, rule: Rule): Operation => ({
 const listsWhole: Rule = ({ may, mayWithin }, { folder }) =>
   folder === "" ? "open" : may("list", folder) ? "allowed" : mayWithin("list", folder) ? "open" : "refused";
 
+/** A bucket that a key's rights name already exists for that key, so its `MKCOL` gets 405. */
+const seesTopFolder: Rule = ({ may }) => verdictOf(may("list", ""));
+
 /** The checks know only the names of `markers.ts`, so a new folder stays empty. */
 const emptyFolder = ({ bucket }: Context) => `${bucket}/empty/`;
 const folderTransfer = (method: string, into: string, needed: Action): Operation => ({
@@ -89,6 +92,6 @@ export const davOperations = {
   },
   davMakeBucket: {
     request: ({ bucket }) => dav("MKCOL", `${bucket}/`),
-    rule: all(onBucket("bucket"), enough(onBucket("list", "configure"))),
+    rule: all(onBucket("bucket"), enough(onBucket("list", "configure"), seesTopFolder)),
   },
 } satisfies Record<string, Operation>;
