@@ -12,6 +12,7 @@ import { sizeOf } from "../../../node/catalog/model/seal.ts";
 import { type FileRecord, type SealKind, sealKinds } from "../../../node/catalog/model/types.ts";
 import { shownSha256 } from "../../../node/encryption/digests.ts";
 import { FileKey } from "../../../node/encryption/file-key.ts";
+import { maxBufferedBodyBytes } from "../../../node/service/deposit/body-reader.ts";
 import type { Grant } from "../../../node/service/request/grant.ts";
 import type { Service } from "../../../node/service/service.ts";
 import type { Retrieval } from "../../../node/service/types.ts";
@@ -30,6 +31,7 @@ const names = [ruledFolder, freeFolder].flatMap((folder) => ["a", "b"].map((name
 /** Every value that is never deposited plain starts with it. */
 const marker = "secret-value";
 const customerKey = new FileKey(Buffer.alloc(32, 7));
+const edgeSizes = [0, maxBufferedBodyBytes, maxBufferedBodyBytes + 1, 140_000];
 const never = new AbortController().signal;
 const pollIntervalMs = 200;
 const expectedErrors = [
@@ -153,7 +155,9 @@ export class EncryptingClient {
     const kind = random.happens(0.5) ? random.pick(sealKinds) : undefined;
     const expected = kind ?? (name.startsWith(ruledFolder) ? "s3" : undefined);
     const value = `${expected === undefined ? "plain-value" : marker}-${this.#contents.size}`;
-    const bytes = random.happens(0.15) ? Buffer.alloc(random.pick([0, 1 << 16, 140_000]), value) : bytesOf(value);
+    // A plain file is copied below, and holders copy only what is too large for a batch. So plain files are often large.
+    const hasEdgeSize = random.happens(expected === undefined ? 0.7 : 0.15);
+    const bytes = hasEdgeSize ? Buffer.alloc(random.pick(edgeSizes), value) : bytesOf(value);
     const sha256 = sha256Of(bytes);
     for (const shown of [sha256, customerKey.mask(sha256)]) this.#contents.set(shown, bytes);
     const send = () => {

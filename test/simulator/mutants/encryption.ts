@@ -9,6 +9,8 @@ export const encryptionMutants: readonly Mutant[] = [
     name: "encryption: holders copy a plain source into an encrypted file",
     ...defaults,
     foundBy: ["Oracle", "Contract"],
+    upgrades: false,
+    hasNoOtherFaults: true,
     edits: [
       {
         file: "service/deposit/pending-deposit.ts",
