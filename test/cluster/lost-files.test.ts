@@ -90,7 +90,7 @@ describe("A lost file", () => {
     const stat = await run(["stat", "large.bin"]);
     assert.match(stat.stdout, /state +lost: no node can read the data/);
     assert.doesNotMatch(stat.stdout, /being created/);
-    assert.match((await run(["ls"])).stdout, / lost {2}large\.bin\n/);
+    assert.match((await run(["ls"])).stdout, / lost\* large\.bin\n/);
     const get = await run(["get", "large.bin", "--output", "back"]);
     assert.equal(get.code, 8, get.stderr);
     assert.match(get.stderr, /every replica is damaged or gone.*\nhint: upload the file again/);
