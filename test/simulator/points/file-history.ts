@@ -45,6 +45,7 @@ export class FileHistory {
   #states = [this.#current];
   /** Every content so far, by its SHA-256. */
   readonly #contents = new Map<string, Buffer>();
+  readonly #moveTargets = new Set<string>();
 
   constructor(world: World, client: SimulatedClient, clock: WallClock, twin?: Twin) {
     this.#world = world;
@@ -102,6 +103,11 @@ export class FileHistory {
     return this.#current.files.get(name);
   }
 
+  /** Whether a file was ever moved to this name. A revert refuses to overwrite such a file until the backup has it. */
+  isMoveTarget(name: string): boolean {
+    return this.#moveTargets.has(name);
+  }
+
   /** Adds a file that every point of its time must name as lacking. */
   writeRefused(name: string, sizeBytes: number): Promise<void> {
     return this.#apply({ [name]: leftOut }, () => this.#deposit(name, Buffer.alloc(sizeBytes, "refused\n")));
@@ -148,6 +154,7 @@ export class FileHistory {
   }
 
   #move(from: string, to: string): Promise<void> {
+    this.#moveTargets.add(to);
     const move = { name: parseFileName(from), newName: parseFileName(to), preconditions: noPreconditions };
     return this.#apply({ [from]: undefined, [to]: this.#current.files.get(from) }, () =>
       this.#client.call((service, grant) => service.edit({ grant, metadata: {}, ...move })),

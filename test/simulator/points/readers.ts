@@ -6,7 +6,8 @@ import { assertCheck } from "../checkers/violation.ts";
 import type { Run } from "./point-checks.ts";
 
 /** Yields after each request of a dry run over all files. Ends early if the point is gone before or long after a read. */
-export async function* listPoint({ world, points, reads, random }: Run, pointId: string): AsyncGenerator<void, void> {
+export async function* listPoint(run: Run, pointId: string): AsyncGenerator<void, void> {
+  const { world, points, reads, history, random } = run;
   const names = [...points.filesOf(pointId).keys()].sort();
   for (let from = 0; from < names.length; yield) {
     const [previous, wanted] = [names[from - 1], names.slice(from, from + 5 + random.int(12))];
@@ -14,8 +15,8 @@ export async function* listPoint({ world, points, reads, random }: Run, pointId:
     const response = await reads.revert({ pointId, folder: "", after, through: wanted.at(-1), isDryRun: true });
     if (response === undefined) return;
     if (response.type !== "done") continue;
-    const { reverted, unchanged, lost, next } = response.value;
-    const found = [...reverted, ...unchanged, ...lost].sort();
+    const { reverted, unchanged, lost, refused, next } = response.value;
+    const found = [...reverted, ...unchanged, ...lost, ...refused.filter((name) => history.isMoveTarget(name))].sort();
     const expected = wanted.filter((name) => next === undefined || name <= next);
     assertCheck("PointsExact", isDeepStrictEqual(found, expected), () => {
       return `a page of point ${pointId} should have ${expected.join()}, but is ${JSON.stringify(response.value)}`;
@@ -50,8 +51,8 @@ export async function revertFile({ world, points, reads, history, random }: Reve
   await history.revert(name, sha256, async () => {
     const response = await reads.revert({ ...request, confirmed, isDryRun: false });
     if (response?.type !== "done") return response;
-    const { reverted, unchanged, lost } = response.value;
-    if (lost.length > 0) return undefined;
+    const { reverted, unchanged, lost, refused } = response.value;
+    if (lost.length > 0 || (refused.length > 0 && history.isMoveTarget(name))) return undefined;
     return reverted.length + unchanged.length > 0 ? response : { type: "lost" };
   });
   const file = world.checks.remotes.files().find((each) => each.name === name);
