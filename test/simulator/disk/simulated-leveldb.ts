@@ -196,8 +196,10 @@ export class SimulatedLevelDb {
       return;
     }
     const isCut = ({ file, number }: WalBatch) => file === first.file && number >= first.number;
-    // A process writes on at its old offset, which leaves a hole. Otherwise nothing shows that the file was longer.
-    if (this.isOpen) for (const batch of this.#batches.filter(isCut)) batch.state = "lost";
+    // A process writes on at its old offset, which leaves a hole, and the sequence numbers in a newer file show a gap.
+    // Otherwise nothing shows that the file was longer.
+    const isNoticed = this.isOpen || this.#batches.some(({ file }) => file > first.file);
+    if (isNoticed) for (const batch of this.#batches.filter(isCut)) batch.state = "lost";
     else this.#batches = this.#batches.filter((batch) => !isCut(batch));
   }
 
