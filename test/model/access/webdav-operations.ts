@@ -92,6 +92,7 @@ export const davOperations = {
   },
   davMakeBucket: {
     request: ({ bucket }) => dav("MKCOL", `${bucket}/`),
-    rule: all(onBucket("bucket"), enough(onBucket("list", "configure"), seesTopFolder)),
+    // As in the other APIs, a key that may add files anywhere in a bucket may create it too.
+    rule: enough(onBucket("bucket", "list", "configure"), seesTopFolder),
   },
 } satisfies Record<string, Operation>;
