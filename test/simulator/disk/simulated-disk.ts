@@ -194,8 +194,8 @@ export class SimulatedDisk {
   }
 
   /** The path of a file or LevelDB that contains `bytes`, if there is one. */
-  find(bytes: Buffer): string | undefined {
-    const entries = this.#machine.tree.contents();
+  find(bytes: Buffer, isExempt: (path: string) => boolean = () => false): string | undefined {
+    const entries = this.#machine.tree.contents().filter(({ path }) => !isExempt(path));
     return entries.find(({ inode }) => (inode.type === "file" ? inode.bytes : inode).includes(bytes))?.path;
   }
 

@@ -69,8 +69,8 @@ export class Erasure {
 
   async #check({ id, disk, process }: SimulatedNode): Promise<boolean> {
     const world = this.#world;
-    const [plaintext, wraps, searched] = [this.#plaintext, this.#wraps, this.#searched];
-    if (process === undefined || plaintext.length + wraps.length === 0) return false;
+    const [secrets, searched] = [[...this.#plaintext, ...this.#wraps], this.#searched];
+    if (process === undefined || secrets.length === 0) return false;
     if (searched.has(process)) return true;
     await callNode(world, id, async (service) => {
       // A node that lags speaks of the time before the job or the rotation. This read waits until it has caught up.
@@ -80,8 +80,9 @@ export class Erasure {
       const setAside = nodes.find(({ member }) => member.id === id)?.status?.setAside;
       if (setAside === undefined) return; // The node is still counting them.
       // Erasing leaves what a restore has set aside, as the manual says. That can be a surplus copy of a plain file.
-      for (const { what, bytes } of setAside.blobs > 0 ? wraps : [...plaintext, ...wraps]) {
-        const path = disk.find(bytes);
+      const isExempt = (path: string) => setAside.blobs > 0 && /\/(blobs\/|segments\/|segment-index$)/.test(path);
+      for (const { what, bytes } of secrets) {
+        const path = disk.find(bytes, isExempt);
         assertCheck("ErasedIsGone", path === undefined, () => `${id} has finished erasing, but ${path} has ${what}`);
       }
       searched.add(process);
