@@ -21,7 +21,7 @@ import { dataKey } from "../../remote/layout.ts";
 import { uploadLimits } from "../../remote/types.ts";
 import { listUploads } from "../../remote/upload-stream.ts";
 import { maxSuspects } from "../confirm-unused.ts";
-import { sharedUpTo } from "../remote-ownership.ts";
+import { openOwned, sharedUpTo } from "../remote-ownership.ts";
 import type { RemoteContext } from "./context.ts";
 import { currentHolds, type Hold, isHeld, storedHolds } from "./unknown.ts";
 
@@ -193,7 +193,10 @@ export class ObjectCollector {
     const context = this.#context;
     const { signal } = context;
     const { store } = await (isEmptying ? context.openForEmptying() : context.openForDeleting());
-    const holds = [...(await currentHolds(context)), ...this.#holdsOfCopies()];
+    const holdsOfBackups = await currentHolds(context);
+    // Another remote can take minutes to list its backups. This one may have a new owner by then.
+    await openOwned(context.options, context.id, signal, context.tuning.probeEveryMs);
+    const holds = [...holdsOfBackups, ...this.#holdsOfCopies()];
     const objects = retired.filter((object) => !isHeld(holds, object));
     for (const { objectId, uploadId } of objects.filter(mayHaveParts)) {
       // If the response that started a multipart upload was lost, the row lacks that upload's id, so the remote is

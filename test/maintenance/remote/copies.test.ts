@@ -92,6 +92,30 @@ test("Copies: a new remote stays if only its proof times out, since the leader m
   assert.equal((await service.remotes.list()).at(-1)?.record.id, record.id);
 });
 
+test("Copies: nothing is deleted if a copy takes over while another remote is slow to list its backups", async (t) => {
+  const far = await startWithRemote(t, { nodes: 1, remoteTuning: { probeEveryMs: 2000, readerGraceMs: 0 } });
+  await far.service.remotes.add({ ...offsite, name: "other", bucket: "other", settings: { backupEveryMs: 0 } });
+  await far.put("far/file", 100);
+  await far.untilUploaded();
+  await far.pass(3000);
+  const answer = Promise.withResolvers<void>();
+  let isWaiting = false;
+  far.cluster.remote.beforeCall = async ({ method, key }) => {
+    if (method !== "list" || key !== "backups/") return;
+    isWaiting = true;
+    await answer.promise;
+  };
+  await far.remove("far/file");
+  await far.cluster.until(() => isWaiting, "the deletion waits for the other remote");
+
+  far.store.objects.set(`marks/${"9".repeat(15)}-${randomUUID()}`, Buffer.alloc(0));
+  await far.cluster.until(() => far.record()?.isForeign === true, "the new owner is found");
+  answer.resolve();
+  await far.pass(3000);
+
+  assert.equal(far.dataKeys().length, 1);
+});
+
 test("Copies: once the original has objected, only what was stored since is deleted, until a take-over", async (t) => {
   const far = await startCopy(t);
   const { remotes } = far.service;
