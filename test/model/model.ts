@@ -611,6 +611,7 @@ export class Model extends Store {
       return void this.addVersion(name, content, by === "adder");
     this.#renew(file, { isPublic: undefined, hasParts: undefined, checksum: undefined, ...content });
     file.modifiedAt = this.now;
+    file.isScratch = false;
   }
 
   /**
