@@ -97,6 +97,7 @@ async function takeOver(run: Run, label: string): Promise<void> {
 async function goOnWith(run: Run, server: Server, formerEnded: Promise<void>): Promise<void> {
   const { world, shared, random } = run;
   const former = shared.kept;
+  const inherited = server.backup.backups.map(({ id }) => id);
   shared.kept = server;
   shared.start(server);
   const work = Promise.all([workFor(run, server, random.between(0, 6000)), formerEnded, watchClosely(run)]);
@@ -108,7 +109,10 @@ async function goOnWith(run: Run, server: Server, formerEnded: Promise<void>): P
   );
   await server.history.change();
   const last = former.backup.backups.filter(isFinished).findLast(isPoint)?.id ?? "";
-  const holders = server.stores.filter((bucket) => shared.unknownIn(bucket).includes(last));
+  // A point that the server has inherited is its own, and expires like any other.
+  const holders = server.stores.filter(
+    (bucket) => !inherited.includes(last) && shared.unknownIn(bucket).includes(last),
+  );
   await catchUp(run);
   for (const bucket of holders)
     assertCheck("PointsKept", shared.unknownIn(bucket).length > 0, () => {
