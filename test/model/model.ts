@@ -422,6 +422,13 @@ export class Model extends Store {
     return entry;
   }
 
+  /** Earlier versions are only for those who may write. */
+  #readable(step: { name: Name; version?: number }, by: Actor): Version {
+    const version = this.#addressed(step);
+    refuseIf(by === "adder" && version !== this.current(step.name), "rights");
+    return version;
+  }
+
   /** What an S3 upload asks for, apart from its bytes. */
   #requested(step: Step<"s3Put" | "createUpload">, by: Actor): Omit<Content, "size"> {
     const { name, html = false, color, tag, replicas: requestedReplicas, retain, hold } = step;
@@ -483,7 +490,7 @@ export class Model extends Store {
   #s3Copy(step: Step<"s3Copy">, by: Actor): void {
     // As at Amazon, a copy does not get the storage class of its source.
     const { to, replicas: requestedReplicas } = step;
-    const source = this.#addressed(step);
+    const source = this.#readable(step, by);
     const { size, tag, checksum = step.checksum } = source;
     this.#existing(to, by);
     const isOntoItself = to === step.name && step.version === undefined;
