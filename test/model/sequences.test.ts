@@ -11,11 +11,25 @@ const [first = 1, last = first] = (process.env["DEPOSITO_MODEL_SEEDS"] ?? `1-${e
   .map(Number);
 const readAllEvery = Number(process.env["DEPOSITO_MODEL_READ_ALL_EVERY"] ?? 20);
 
+/** Even 200 random sequences may not renew or release a lock, or unpublish a folder of a public bucket. */
+const rareSteps = [
+  { operation: "put", name: "alpha/d/b", size: 1000 },
+  { operation: "davLock", path: "alpha/d/b", seconds: 3 },
+  { operation: "davRenew", path: "alpha/d/b", seconds: 60 },
+  { operation: "davList", folder: "alpha/d/" },
+  { operation: "davPut", name: "alpha/d/b", size: 2000, by: "folder" },
+  { operation: "davUnlock", path: "alpha/d/b" },
+  { operation: "davPut", name: "alpha/d/b", size: 2000, by: "folder" },
+  { operation: "publish", folder: "alpha/" },
+  { operation: "unpublish", folder: "alpha/d/" },
+] as const;
+
 test(`Model: a node agrees with the reference model on the sequences ${first} to ${last}`, async (t) => {
   const outcomes: Outcomes = new Map();
+  assert.equal(await run(startNodes, rareSteps, { outcomes }), undefined);
   // The test runner ends a file that reports nothing for long.
-  for (let from = first; from <= last; from += 200) {
-    const seeds = { first: from, last: Math.min(last, from + 199), operations, outcomes, readAllEvery };
+  for (let from = first; from <= last; from += 20) {
+    const seeds = { first: from, last: Math.min(last, from + 19), operations, outcomes, readAllEvery };
     await t.test(`from ${from}`, () => runSeeds(startNodes, seeds));
   }
   t.diagnostic(
