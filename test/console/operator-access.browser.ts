@@ -42,6 +42,8 @@ test("Console: an operator sets a quota and invites a machine, and a new key com
     await page.getByRole("link", { name: "Access" }).click();
     const edit = page.getByRole("button", { name: "Quota of laptop" });
     await edit.press("Enter");
+    // The dialog opens after a request. Until then, 1 is the shortcut of the first page.
+    await dialog.locator("input:focus").waitFor();
     await page.keyboard.type("1,5");
     await dialog.getByLabel("Unit").selectOption("KiB");
     await dialog.getByText("The client is 512 B over this quota.").waitFor();

@@ -23,6 +23,7 @@ test("Console: the owner manages users, who see only what they may use", async (
 
   await t.test("a user is added by keyboard, with a generated password and rights for two folders", async () => {
     await page.getByRole("button", { name: "Add user" }).press("Enter");
+    await dialog.locator("input:focus").waitFor();
     await page.keyboard.type("ana");
     await dialog.getByRole("button", { name: "Generate" }).press("Enter");
     await dialog.getByLabel("Folder 1").fill("photos/");
