@@ -12,6 +12,9 @@ import { buildCandidate, buildRelease, type Release } from "../builds.ts";
 import { assertAllAccepted, type Difference } from "../differences.ts";
 import { upgraded } from "./upgrade-steps.ts";
 
+/** These fields come and go with background work: the problems of a cluster that is still growing, and the scrub's. */
+const unsteadyField = /^\$\.(?:problems\[\]|placement\[\]\.verifiedAt)/;
+
 /** Fails unless each line succeeds with both builds, and the candidate prints every JSON field that the release does. */
 export async function compareCommands(
   t: TestContext,
@@ -40,7 +43,9 @@ export async function compareCommands(
     if (before === undefined || after === undefined) return [];
     if (after.code !== 0) return [{ summary: `manual: ${line}: exit 0, now ${after.code}`, detail: after.stderr }];
     const lost = fieldsOfOutput(before.stdout).difference(fieldsOfOutput(after.stdout));
-    return [...lost].map((field) => ({ summary: `manual: ${line}: no longer prints ${field}`, detail: after.stdout }));
+    return [...lost]
+      .filter((field) => !unsteadyField.test(field))
+      .map((field) => ({ summary: `manual: ${line}: no longer prints ${field}`, detail: after.stdout }));
   });
   if (now.code !== 0) differences.push({ summary: `manual: ${t.name}: a setup or a check fails`, detail: now.output });
   assertAllAccepted(release, differences);
