@@ -12,9 +12,6 @@ import { buildCandidate, buildRelease, type Release } from "../builds.ts";
 import { assertAllAccepted, type Difference } from "../differences.ts";
 import { upgraded } from "./upgrade-steps.ts";
 
-/** These fields come and go with background work: the problems of a cluster that is still growing, and the scrub's. */
-const unsteadyField = /^\$\.(?:problems\[\]|placement\[\]\.verifiedAt)/;
-
 /** Fails unless each line succeeds with both builds, and the candidate prints every JSON field that the release does. */
 export async function compareCommands(
   t: TestContext,
@@ -42,10 +39,8 @@ export async function compareCommands(
     const [before, after] = [readStep(old.home, index), readStep(now.home, index)];
     if (before === undefined || after === undefined) return [];
     if (after.code !== 0) return [{ summary: `manual: ${line}: exit 0, now ${after.code}`, detail: after.stderr }];
-    const lost = fieldsOfOutput(before.stdout).difference(fieldsOfOutput(after.stdout));
-    return [...lost]
-      .filter((field) => !unsteadyField.test(field))
-      .map((field) => ({ summary: `manual: ${line}: no longer prints ${field}`, detail: after.stdout }));
+    const lost = fieldsOfOutput(before.stdout, after.stdout).difference(fieldsOfOutput(after.stdout));
+    return [...lost].map((field) => ({ summary: `manual: ${line}: no longer prints ${field}`, detail: after.stdout }));
   });
   if (now.code !== 0) differences.push({ summary: `manual: ${t.name}: a setup or a check fails`, detail: now.output });
   assertAllAccepted(release, differences);
@@ -69,8 +64,17 @@ function readStep(home: string, index: number) {
   return { code: Number(read("code")), stdout: read("out"), stderr: read("log") };
 }
 
-function fieldsOfOutput(stdout: string): Set<string> {
-  return new Set((stdout.match(/^\{".*\}$/gm) ?? []).flatMap((line) => fieldsOf(JSON.parse(line), "$")));
+/**
+ * Leaves out what depends on the moment: a problem that `other` does not list, and whether the scrub has reached a
+ * replica.
+ */
+function fieldsOfOutput(stdout: string, other = stdout): Set<string> {
+  const isShared = ({ code }: { readonly code?: string }) => code === undefined || other.includes(`"code":"${code}"`);
+  const steady = (key: string, value: unknown) => {
+    if (key === "verifiedAt") return undefined;
+    return key === "problems" && Array.isArray(value) ? value.filter(isShared) : value;
+  };
+  return new Set((stdout.match(/^\{".*\}$/gm) ?? []).flatMap((line) => fieldsOf(JSON.parse(line, steady), "$")));
 }
 
 /** Such as `$.nodes[].id` and `$.nodes[].id as string`. A field that is null has no type to keep. */
