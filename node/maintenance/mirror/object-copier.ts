@@ -23,7 +23,7 @@ import { HistoryReader } from "../remote/history-reader.ts";
 import { confirmDamage, type ObjectReader } from "../remote/read-object.ts";
 import { mirrorReaders, repairBlobs } from "../remote/repair-from-mirrors.ts";
 import { findArchive, noteArchive } from "./archive.ts";
-import { noteMirror, requireMirror } from "./open-mirror.ts";
+import { noteMirror, openOwnedMirror, requireMirror } from "./open-mirror.ts";
 
 /** Bounds the memory while the mirror is away. With more, the next round compares instead. */
 const maxWaiting = 32_768;
@@ -171,6 +171,8 @@ export class ObjectCopier {
   async #copy(target: OpenRemote, history: HistoryReader, object: RemoteObject): Promise<boolean> {
     const context = this.#context;
     const { objectId } = object;
+    // A round may take days. While the regular check of the owner succeeds, this sends no request.
+    await openOwnedMirror(context, this.#id, 2 * context.tuning.probeEveryMs);
     if (isRun(object)) return await this.#copyRun(target, object);
     const blobs = await neededBlobsOf(context, history, object);
     const others = [context, ...mirrorReaders(context, this.#id)];

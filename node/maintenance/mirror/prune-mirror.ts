@@ -9,7 +9,7 @@
 import { unthrottled } from "../../base/flow/background-throttle.ts";
 import type { MirrorId, ObjectId } from "../../catalog/model/remote-types.ts";
 import { isWhole } from "../../catalog/remotes/backups.ts";
-import { type FoundMirror, readMirror } from "../../catalog/remotes/mirrors.ts";
+import type { FoundMirror } from "../../catalog/remotes/mirrors.ts";
 import { readObject } from "../../catalog/remotes/read-remotes.ts";
 import { backupKey, type StoredBackup } from "../../remote/backups/backup-object.ts";
 import { defaultPoint } from "../../remote/backups/stored-points.ts";
@@ -113,6 +113,8 @@ export class MirrorPruner {
     const remote = await openOwnedMirror(context, this.#id);
     const { freedIds, kept, hasOneLeft } = await this.#divide(remote, isFull);
     const knowsNeeds = (this.#surplus.length > 0 || hasOneLeft) && (await needed.add(remote, kept, signal));
+    // Reading the points may have taken long too. If it has not, this sends no request.
+    await openOwnedMirror(context, this.#id, context.tuning.probeEveryMs);
     if (!this.#isUnshared || (hasOneLeft && !knowsNeeds)) return;
     if (freedIds.length > 0) {
       await remote.store.delete(freedIds.map(backupKey), signal);
@@ -183,17 +185,20 @@ async function abortAbandoned(context: RemoteContext, store: RemoteStore): Promi
 /** Deletes all that this cluster has put there, for `remote remove --delete`. Unknown backups stay, with all objects. */
 export async function emptyMirror(context: RemoteContext, id: MirrorId): Promise<void> {
   const { signal } = context;
-  const remote = await openOwnedMirror(context, id);
+  const remote = await openUnshared(context, id);
   const { store } = remote;
-  requireUnshared(context.options, id);
   const { unknown } = await new MirrorSurveyor(context, id).survey(remote);
-  const isEmptying = () => readMirror(context.options.replication.catalog, id)?.mirror.state === "emptying";
-  if (!isEmptying()) return;
+  // Emptying may take hours. Meanwhile, another cluster can take the mirror over, or an operator can cancel the removal.
+  const mayGoOn = async () => {
+    await openUnshared(context, id);
+    return requireMirror(context, id).mirror.state === "emptying";
+  };
+  if (!(await mayGoOn())) return;
   const ids = knownIds(requireMirror(context, id));
   await noteMirror(context, id, { hasLoss: true });
   await store.delete(ids.map(backupKey), signal);
   for await (const objects of unknown.length === 0 ? listObjects(store, dataPrefix, signal) : []) {
-    if (!isEmptying()) return;
+    if (!(await mayGoOn())) return;
     await store.delete(
       objects.flatMap(({ key }) => (idInKey(dataPrefix, key) === undefined ? [] : key)),
       signal,
@@ -217,11 +222,18 @@ export async function pruneMirror(
   const surveyor = new MirrorSurveyor(context, id);
   const { unknown, unknownPoints } = await surveyor.survey(remote);
   if (!isDryRun && unknown.length > 0) {
-    requireUnshared(options, id);
     const keys = unknown.map(({ key }) => key);
     const confirmed = await context.confirmUnused(keys, (view, key) => isUnknownKey(view, id, key), unthrottled);
-    await remote.store.delete(confirmed, signal);
+    // That has read the whole catalog, so the first check of the owner may be long ago.
+    await (await openUnshared(context, id)).store.delete(confirmed, signal);
     await surveyor.survey(remote);
   }
   return { backups: datedBackups(unknown, unknownPoints), objects: 0, bytes: 0, keptFor: [], next: undefined };
+}
+
+/** @throws {DepositoError} like `openOwnedMirror` and `requireUnshared` */
+async function openUnshared(context: RemoteContext, id: MirrorId): Promise<OpenRemote> {
+  const remote = await openOwnedMirror(context, id);
+  requireUnshared(context.options, id);
+  return remote;
 }

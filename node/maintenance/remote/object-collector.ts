@@ -192,10 +192,11 @@ export class ObjectCollector {
   async #delete(retired: readonly RemoteObject[], isEmptying: boolean): Promise<readonly RemoteObject[]> {
     const context = this.#context;
     const { signal } = context;
-    const { store } = await (isEmptying ? context.openForEmptying() : context.openForDeleting());
+    await (isEmptying ? context.openForEmptying() : context.openForDeleting());
     const holdsOfBackups = await currentHolds(context);
-    // Another remote can take minutes to list its backups. This one may have a new owner by then.
-    await openOwned(context.options, context.id, signal, context.tuning.probeEveryMs);
+    // Another remote can take minutes to list its backups, and this one may have a new owner by then. After a quick
+    // listing, the check above still counts.
+    const { store } = await openOwned(context.options, context.id, signal, context.tuning.probeEveryMs);
     const holds = [...holdsOfBackups, ...this.#holdsOfCopies()];
     const objects = retired.filter((object) => !isHeld(holds, object));
     for (const { objectId, uploadId } of objects.filter(mayHaveParts)) {

@@ -59,7 +59,7 @@ export function storedHolds({ options }: RemoteContext): readonly Hold[] {
 }
 
 /**
- * Lists every remote's backups, as the last step before a deletion.
+ * Lists every remote's backups anew, as each deletion must.
  * @throws {DepositoError} if a remote does not answer, with its name
  */
 export async function currentHolds({ options, signal }: RemoteContext): Promise<readonly Hold[]> {

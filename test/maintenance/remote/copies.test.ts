@@ -92,7 +92,7 @@ test("Copies: a new remote stays if only its proof times out, since the leader m
   assert.equal((await service.remotes.list()).at(-1)?.record.id, record.id);
 });
 
-test("Copies: nothing is deleted if a copy takes over while another remote is slow to list its backups", async (t) => {
+test("Copies: nothing is deleted if a take-over is found while another remote is slow to list its backups", async (t) => {
   const far = await startWithRemote(t, { nodes: 1, remoteTuning: { probeEveryMs: 2000, readerGraceMs: 0 } });
   await far.service.remotes.add({ ...offsite, name: "other", bucket: "other", settings: { backupEveryMs: 0 } });
   await far.put("far/file", 100);
