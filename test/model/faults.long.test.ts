@@ -251,3 +251,12 @@ test("Model: a deposit of the bytes that a cold S3 version has makes a new versi
   );
   assert.equal(failure && describe(failure), undefined);
 });
+
+test("Model: an add-only key makes a bucket through WebDAV, which gets no trash", async () => {
+  const failure = await run(startNodes, [
+    { operation: "davMakeFolder", folder: "beta/", by: "adder" },
+    { operation: "put", name: "beta/a", size: 1000 },
+    { operation: "davDelete", name: "beta/a" },
+  ]);
+  assert.equal(failure && describe(failure), undefined);
+});

@@ -248,10 +248,10 @@ export class DavRequest {
       this.#requireWritable(folder);
       return this.#addEmpty(folder);
     }
-    refuseIf(this.#by === "adder" || !canAccess(this.#by, folder), "rights");
+    refuseIf(!canAccess(this.#by, folder), "rights");
     const bucket = bucketOf(folder);
     this.#hooks.change({ operation: "createBucket", bucket });
-    if (ruleFor(this.#store.state, folder, "keepVersionsDays") === undefined)
+    if (this.#by === "owner" && ruleFor(this.#store.state, folder, "keepVersionsDays") === undefined)
       this.#hooks.change({ operation: "trash", bucket, days: defaultTrashDays });
   }
 
