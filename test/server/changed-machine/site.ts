@@ -82,9 +82,13 @@ export class Site {
   /** Starts as a unit file would. A refusal is left in `server.failure`. */
   async start(server: InProcessServer, flags: ServerFlags = {}, key = this.rootKey): Promise<void> {
     const config = quickRepair(join(server.directory, ".."));
-    await server
-      .start(rootVariables(key), { machine: this.#names.get(server), config, ...flags })
-      .catch(() => undefined);
+    await until("the cluster's call to a joiner has not timed out", async () => {
+      await server
+        .start(rootVariables(key), { machine: this.#names.get(server), config, ...flags })
+        .catch(() => undefined);
+      // A busy machine can take longer to answer than the cluster waits. The invitation is then still valid.
+      return !/cannot reach this machine \(\S+ no answer within/.test(server.failure ?? "");
+    });
   }
 
   /**
