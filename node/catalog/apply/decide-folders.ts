@@ -12,7 +12,15 @@ import { withHistorySince } from "../folders/history-completeness.ts";
 import { type KeptPeriod, readKeptPeriods } from "../folders/kept-periods.ts";
 import { guardPeriods, type PeriodRequest, requestOfChange, requestOfReplacement } from "../folders/periods.ts";
 import { exposes, withSubfolderEpoch } from "../folders/public-access.ts";
-import { foldersAround, foldersIn, readFolder, readFolderRow, rulesIn, rulesOf } from "../folders/read-folders.ts";
+import {
+  foldersAround,
+  foldersIn,
+  readFolder,
+  readFolderRow,
+  readPrefixes,
+  rulesIn,
+  rulesOf,
+} from "../folders/read-folders.ts";
 import { isLowering } from "../folders/version-counts.ts";
 import { cancelBucketDeletion, putFolders, putKeptPeriods } from "../folders/write-folders.ts";
 import { hasFeature } from "../model/level.ts";
@@ -65,7 +73,6 @@ export function decideFolders(draft: Draft, index: LogIndex, command: FolderComm
   const dated = isDated ? withHistorySince(before, decision, command.at) : decision;
   const isReturning = command.type === "create-bucket" && command.rules !== undefined;
   const rows = isReturning ? withUnbrokenHistory(dated, readDeletedBucket(draft, clientId, folder)) : dated;
-  if (rows.length > 0) forgetBucket(draft, clientId, bucketOf(folder));
   if (kept !== undefined)
     putKeptPeriods(
       draft,
@@ -74,7 +81,11 @@ export function decideFolders(draft: Draft, index: LogIndex, command: FolderComm
     );
   migrateBucket(draft, index, clientId, bucketOf(folder));
   putFolders(draft, index, clientId, withOptOuts(draft, command, rows));
-  if (command.type !== "delete-bucket") cancelBucketDeletion(draft, index, clientId, folder);
+  // A command that leaves a deleted bucket without any row, such as the removal of a rule, has not created it again.
+  if (readPrefixes(draft, clientId, bucketOf(folder)).length > 0) {
+    forgetBucket(draft, clientId, bucketOf(folder));
+    if (command.type !== "delete-bucket") cancelBucketDeletion(draft, index, clientId, folder);
+  }
   // Earlier releases represented a bucket by an empty marker file, which is deleted with the bucket.
   const marker = command.type === "delete-bucket" && command.emptyAt !== undefined && markerFile(draft, command);
   if (marker) draft.changeFile(marker, undefined);
@@ -291,8 +302,10 @@ function createBucket(draft: Draft, index: LogIndex, command: CommandOf<"create-
  */
 function deleteBucket(draft: Draft, index: LogIndex, bucket: Folder, command: CommandOf<"delete-bucket">): Decision {
   const { clientId, folder, emptyAt } = command;
-  if (emptyAt === undefined) return [{ ...bucket, unchangedSince: bucket.unchangedSince ?? index }];
   const rows = foldersIn(draft, clientId, folder);
+  // Another request has deleted it. A mark would count as a new bucket, and the old settings would be forgotten.
+  if (rows.length === 0 && readDeletedBucket(draft, clientId, folder).length > 0) return [];
+  if (emptyAt === undefined) return [{ ...bucket, unchangedSince: bucket.unchangedSince ?? index }];
   const marker = markerFile(draft, command);
   if (rows.length === 0 && marker === undefined) return [];
   if ((bucket.unchangedSince ?? Number.POSITIVE_INFINITY) > emptyAt) return refuseNonEmptyBucket();

@@ -57,6 +57,27 @@ test("Deleted buckets: the settings return with a single file, but do not pass t
   assert.deepEqual(settings(), [undefined, undefined]);
 });
 
+type Deleted = Awaited<ReturnType<typeof withDeletedBucket>>;
+const idleRequests: Record<string, (deleted: Deleted) => Promise<unknown>> = {
+  "removing one of its rules": ({ client }) => client.rules.set({ folder: "studio/raw/", deleteAfterDays: null }),
+  "unpublishing it": ({ cluster, replication }) =>
+    replication.propose({ type: "set-publication", clientId: cluster.client, folder: "studio/", name: null }),
+  // Both requests saw the bucket, and this one was slower.
+  "a second deletion": async ({ cluster, replication }) => {
+    const at = cluster.clock.wallMs();
+    const command = { type: "delete-bucket", clientId: cluster.client, folder: "studio/", at } as const;
+    await replication.propose(command);
+    await replication.propose({ ...command, emptyAt: replication.applied });
+  },
+};
+for (const [what, request] of Object.entries(idleRequests))
+  test(`Deleted buckets: ${what} does not create the bucket again, so the settings still return`, async (t) => {
+    const deleted = await withDeletedBucket(t);
+    await request(deleted);
+    await deleted.client.versions.revert("studio/scan", deleted.version);
+    assert.deepEqual(deleted.settings(), [1000, { replicas: 1 }]);
+  });
+
 test("Deleted buckets: the settings are forgotten with the last period of the trash", async (t) => {
   const { cluster, replication } = await withDeletedBucket(t, "");
   const { catalog } = replication;
