@@ -147,8 +147,8 @@ export class Model extends Store {
 
   /** A version that changes in place has an event, unless only its replica count or its ACL changes. */
   #noteEdits(before: readonly Entry[]): void {
-    const others = ({ tag, retention, hold, modifiedAt }: Version) =>
-      JSON.stringify([tag, retention, hold === true, modifiedAt]);
+    const others = ({ tag, retention, hold, modifiedAt, sourceModifiedAt }: Version) =>
+      JSON.stringify([tag, retention, hold === true, modifiedAt, sourceModifiedAt]);
     for (const version of this.versions()) {
       const old = before.find(({ serial }) => serial === version.serial);
       if (old?.kind === "version" && (!hasSameContent(old, version) || others(old) !== others(version)))
@@ -323,13 +323,14 @@ export class Model extends Store {
         );
       case "copy": {
         const file = this.#file(step.name);
-        const { size, html, color, tag, etag, hasParts, checksum } = file;
+        const { size, html, color, tag, sourceModifiedAt, etag, hasParts, checksum } = file;
         const requestedReplicas = this.countOfCopy(file, step.to);
         const content = {
           size,
           html,
           color,
           tag,
+          sourceModifiedAt,
           requestedReplicas,
           encryption: file.encryption ?? this.defaultEncryption(step.to),
           ...(etag && { etag }),
@@ -502,7 +503,10 @@ export class Model extends Store {
     const isAlike = encryption === source.encryption;
     const etag = isAlike ? source.etag : "md5";
     refuseIf(isOntoItself && isAlike && change === undefined, "copy onto itself");
-    const metadata = { html: step.color === undefined && source.html, color: step.color ?? source.color };
+    const metadata =
+      step.color === undefined
+        ? { html: source.html, color: source.color, sourceModifiedAt: source.sourceModifiedAt }
+        : { html: false, color: step.color, sourceModifiedAt: undefined };
     // Only an object that is copied onto itself with its metadata keeps its ACL, and only without a customer's key.
     const keepsAcl = isOntoItself && step.color === undefined && source.encryption !== "sse-c";
     const isPublic = consent ?? (keepsAcl ? source.isPublic : undefined);
@@ -616,7 +620,8 @@ export class Model extends Store {
     // A private version stays as it is, so that a revert can bring it back.
     if (!hasSameBytes(file, content) || this.#isS3Version(file) || (content.isPublic && !file.isPublic))
       return void this.addVersion(name, content, by === "adder");
-    this.#renew(file, { isPublic: undefined, hasParts: undefined, checksum: undefined, ...content });
+    const cleared = { isPublic: undefined, hasParts: undefined, checksum: undefined, sourceModifiedAt: undefined };
+    this.#renew(file, { ...cleared, ...content });
     file.modifiedAt = this.now;
     file.isScratch = false;
   }
@@ -671,6 +676,7 @@ export class Model extends Store {
     const content = { ...file, isPublic, retention: undefined, hold: undefined };
     const version = this.addVersion(to, content, false, this.countAfterMove(file, to));
     version.movedFrom = { name: file.name, serial: file.serial };
+    version.sourceModifiedAt ??= file.modifiedAt;
     version.isScratch = file.isScratch && canBeScratch(to, file.size);
     if (pointer !== undefined) pointer.to = version.serial;
   }

@@ -90,6 +90,7 @@ function applyChanges(store: Store, changes: readonly Change[], isInside: (name:
     // What is not moved is copied, and a copy is a new file.
     const encryption = source.encryption ?? (moves ? undefined : store.defaultEncryption(name));
     const content = { ...source, requestedReplicas, encryption, isPublic, retention: undefined, hold: undefined };
+    if (moves && source.endedAt === undefined) content.sourceModifiedAt ??= source.modifiedAt;
     const movedFrom = moves && source.name !== name ? { name: source.name, serial: source.serial } : undefined;
     return { name, content, movedFrom, pointer: moves ? store.moveOut(source, name) : undefined };
   });

@@ -38,6 +38,8 @@ export interface Content {
   html: boolean | "unset";
   color?: string | undefined;
   tag?: string | undefined;
+  /** When a file that has moved was last modified before its first move. */
+  sourceModifiedAt?: number | undefined;
   /** What the ETag is made of, if the content was uploaded via S3. */
   etag?: "md5" | "parts" | undefined;
   /** S3 can read it by part number. */
@@ -456,6 +458,7 @@ export class Store {
       html,
       color,
       tag,
+      sourceModifiedAt: content.sourceModifiedAt,
       etag,
       hasParts,
       checksum,

@@ -77,3 +77,14 @@ test("Model: a revert does not delete a saved file whose earlier content has bee
   ];
   assert.deepEqual(await refusalsOf(steps), {});
 });
+
+test("Model: a copy that brings only the time from before a move has an event", async () => {
+  const steps: readonly Step[] = [
+    ...makeFolders,
+    put("alpha/d/b", 1000),
+    move("alpha/d/b", "alpha/d/c"),
+    put("alpha/d/b", 1000),
+    { operation: "davCopy", name: "alpha/d/c", to: "alpha/d/b" },
+  ];
+  assert.deepEqual(await refusalsOf(steps), {});
+});

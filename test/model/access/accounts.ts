@@ -139,6 +139,8 @@ export interface Abilities {
   mayWithin(action: Action, path: string): boolean;
   /** Each limit must allow `put` or `configure`, but a key's own limit and its user's need not allow the same one. */
   mayMakePrivate?(path: string): boolean;
+  /** The same for `bucket` and `configure`, which both allow some settings of a bucket. */
+  maySetBucket(folder: string): boolean;
   /** Whether a `Deny` has left no action on the files of a subfolder. Rights on the bucket's settings do not open it. */
   isClosed?(path: string): boolean;
   /** Whether a policy's document has a say, and not only rights on folders. */
@@ -151,7 +153,7 @@ export interface Abilities {
   readonly ofVersions?: Abilities;
 }
 
-export const noAbilities: Abilities = { may: () => false, mayWithin: () => false };
+export const noAbilities: Abilities = { may: () => false, mayWithin: () => false, maySetBucket: () => false };
 
 export class Accounts {
   readonly #accounts = new Map<Holder, Account>();
@@ -338,6 +340,8 @@ export class Accounts {
       mayWithin,
       mayMakePrivate: (path) =>
         limits.every((rights) => allows(rights, "put", path, false) || allows(rights, "configure", path, false)),
+      maySetBucket: (folder) =>
+        limits.every((rights) => allows(rights, "bucket", folder, true) || allows(rights, "configure", folder, true)),
       isClosed,
       hasDocument,
       hasPolicy,

@@ -102,7 +102,7 @@ function isAllowed(
   change: "adds" | "removes" | "changes",
   before: View,
   after: View,
-  { may, mayWithin, mayMakePrivate, locksUploads }: Abilities,
+  { may, mayWithin, mayMakePrivate, maySetBucket, locksUploads }: Abilities,
   { wasPublic }: Whereabouts,
 ): boolean {
   const has = (action: Action) => may(action, path);
@@ -148,7 +148,7 @@ function isAllowed(
       // A bucket that nobody has created exists as long as it has files or rules.
       return has("bucket") || mayWithin("configure", path) || mayWithin(change === "adds" ? "add" : "delete", path);
     case "bucket setting":
-      return has("bucket") || has("configure");
+      return maySetBucket(path);
     case "configuration":
       // A bucket's lifecycle shows the rules in it and above it, which are facts of their own.
       if (
@@ -157,7 +157,7 @@ function isAllowed(
       )
         return true;
       // Suspending the versioning of a bucket that never had it changes no period.
-      return has("configure") || (has("bucket") && change === "adds" && value.includes(">Suspended<"));
+      return has("configure") || (maySetBucket(path) && change === "adds" && value.includes(">Suspended<"));
     case "effective rights":
       // A bucket's policy goes with the bucket. Both are facts of their own.
       return [...before.facts.values()].some((fact) => fact.id === "policy" && !after.get("bucket", fact.path));

@@ -67,7 +67,8 @@ const usesAllFiles = ({ operation, allFiles }: FileStep) => allFiles === true &&
 
 function onlyReading(abilities: Abilities, name: Name): Abilities {
   const may: Abilities["may"] = (action, path) => action === "get" && path === name && abilities.may(action, path);
-  return { may, mayWithin: (action, path) => name.startsWith(path) && may(action, name), hasDocument: true };
+  const mayWithin: Abilities["mayWithin"] = (action, path) => name.startsWith(path) && may(action, name);
+  return { ...noAbilities, may, mayWithin, hasDocument: true };
 }
 
 class Sequence {

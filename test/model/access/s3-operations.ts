@@ -289,7 +289,7 @@ const onSetting = (
 const configures = onBucket("configure");
 /** These settings can make published files private, or the reverse. */
 const guardsPublic = all(
-  ({ may }, { bucket }) => verdictOf(may("bucket", `${bucket}/`) || may("configure", `${bucket}/`)),
+  ({ maySetBucket }, { bucket }) => verdictOf(maySetBucket(`${bucket}/`)),
   enough(onBucket("bucket", "configure")),
 );
 const policy = ({ bucket }: Context) => {
