@@ -36,7 +36,7 @@ async function start(t: TestContext) {
 
 const isListing = ({ method, key }: RemoteCall, prefix: string) => method === "list" && key === prefix;
 
-test("Mirror: emptying it stops at a take-over, and leaves the new owner's objects and marks", async (t) => {
+test("Mirror: emptying it stops at a take-over, and leaves the new owner's objects", async (t) => {
   const { remotes, settle, cloud, dataKeys, takeOverDuring } = await start(t);
   const before = dataKeys("cloud");
   const answerAfter = takeOverDuring((call) => isListing(call, "data/"));
