@@ -146,7 +146,9 @@ function isAllowed(
       );
     case "bucket":
       // A bucket that nobody has created exists as long as it has files or rules.
-      return has("bucket") || mayWithin("configure", path) || mayWithin(change === "adds" ? "add" : "delete", path);
+      return (
+        maySetBucket(path) || mayWithin("configure", path) || mayWithin(change === "adds" ? "add" : "delete", path)
+      );
     case "bucket setting":
       return maySetBucket(path);
     case "configuration":
