@@ -42,10 +42,13 @@ describe("Users", async () => {
 
     const { user, keyId, rights, fullAccess } = await ana.account();
     assert.deepEqual([user, keyId, rights, fullAccess], [name, name, readPhotos, false]);
-    const { lastUsedAt } = await ana.user(name);
-    assert.notEqual(lastUsedAt, null);
-    const used = { ...added, lastUsedAt };
-    assert.deepEqual([await ana.users(), await ana.user(name), await owner.keys()], [[used], used, []]);
+    for (const shown of [await ana.users(), [await ana.user(name)]]) {
+      // Each request is a use, so the time moves on whenever a minute begins between two of them.
+      const lastUsedAt = shown[0]?.lastUsedAt;
+      assert.ok(lastUsedAt && lastUsedAt >= added.createdAt);
+      assert.deepEqual(shown, [{ ...added, lastUsedAt }]);
+    }
+    assert.deepEqual(await owner.keys(), []);
     await assert.rejects(ana.user("other"), { slug: "forbidden" });
     await assert.rejects(ana.setUser(name, { policies: ["readwrite"] }), { slug: "forbidden" });
     await assert.rejects(owner.addUser({ name, password }), { slug: "name-taken" });
