@@ -106,6 +106,15 @@ describe("the status table", async () => {
     });
   }
 
+  for (const code of ["catalog-damaged", "storage-unreadable"] as const) {
+    test(`${code} returns 503, because a retry can succeed, and hides the path`, async () => {
+      service.failure = new DepositoError(code, "/srv/deposito/catalog-1 has a bad block");
+      const reply = await http.get("/v1/records/a").set(auth);
+      assert.doesNotMatch(assertProblem(reply, "no-quorum"), /srv/);
+      assert.equal(reply.headers["retry-after"], "1");
+    });
+  }
+
   const bugs: readonly (readonly [string, Error, boolean])[] = [
     ["an unexpected error", new TypeError("secret internals of /srv/deposito"), false],
     ["an internal error code", new DepositoError("peer-unreachable", "10.0.0.7 refused"), false],

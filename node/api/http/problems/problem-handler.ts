@@ -61,6 +61,10 @@ export class ProblemHandler {
       const known = problemOf(error.code);
       if (known !== undefined && known.code !== "internal-error") return { ...known, detail: error.message };
     }
+    // The node repairs its catalog by itself, and another node can serve meanwhile. The message may name a path.
+    if (hasCode(error, "catalog-damaged") || hasCode(error, "storage-unreadable")) {
+      return { code: "no-quorum", problem: problems["no-quorum"], detail: "this node cannot read its disk right now" };
+    }
     if (isRouterRefusal(error)) {
       return { code: "invalid-request", problem: problems["invalid-request"], detail: "the path is not valid" };
     }
