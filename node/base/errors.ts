@@ -65,7 +65,7 @@ export type ProblemCode =
   | "customer-key-needed"
   | "internal-error";
 
-/** Codes that clients never see: the API responds with `internal-error`, or the client has disconnected. */
+/** Codes that clients never see: the API responds with a general code, or the client has disconnected. */
 type InternalCode =
   | "blob-not-found" // no such blob in this store
   | "blob-damaged" // a stored checksum did not match

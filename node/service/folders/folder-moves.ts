@@ -58,7 +58,14 @@ const maxMovesPerClient = 100;
 const maxMovesPerUser = 20;
 const maxWatchedMoves = 10_000;
 /** Errors that may pass by themselves. They say nothing about a file, so the step fails and is taken again. */
-const passingCodes: readonly ErrorCode[] = ["no-quorum", "not-enough-nodes", "node-busy", "upload-aborted"];
+const passingCodes: readonly ErrorCode[] = [
+  "no-quorum",
+  "not-enough-nodes",
+  "node-busy",
+  "upload-aborted",
+  "storage-unreadable",
+  "catalog-damaged",
+];
 
 export class FolderMoves {
   readonly #options: FolderMoveOptions;

@@ -257,7 +257,7 @@ export const problems: Readonly<Record<ProblemCode, Problem>> = {
   "no-quorum": retryable(
     503,
     "The cluster cannot handle the request right now",
-    "The detail names the cause: too many nodes are down, a disk or link is too slow, the node is starting or stopping, the cluster is being upgraded, or the request is contending with a concurrent one. Retry in a moment, on this node or another. A deposit may or may not have happened; retrying it is always safe.",
+    "The detail names the cause: too many nodes are down, a disk or link is too slow, a disk cannot be read, the node is starting or stopping, the cluster is being upgraded, or the request is contending with a concurrent one. Retry in a moment, on this node or another. A deposit may or may not have happened; retrying it is always safe.",
     1,
   ),
   "not-enough-nodes": retryable(

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type ConsentRequired, DepositoClient, type DepositoProblem } from "../../../../../client/index.ts";
+import { DepositoError } from "../../../../../node/base/errors.ts";
 import { InProcessCluster } from "../../../../support/in-process-cluster.ts";
 import { HttpClient } from "../../../s3/support/http-client.ts";
 
@@ -19,6 +20,7 @@ async function setUp() {
     endpoints,
     audited,
     client,
+    service: cluster.node(0).service,
     consenting: new DepositoClient({ ...login, confirm: () => true }),
     put: (...names: string[]) => Array.fromAsync(client.putMany(names.map((name) => ({ name, source: name })))),
     names: async () => (await Array.fromAsync(client.list())).map(({ name }) => name),
@@ -55,6 +57,22 @@ test("Folder moves: the leader finishes a move whose caller has gone, with its r
   );
   assert.deepEqual(await Array.fromAsync(steps), [{ files: [], end: { hasFilesLeft: false } }]);
 });
+
+for (const code of ["storage-unreadable", "catalog-damaged"] as const)
+  test(`Folder moves: after ${code} the last step is taken again, so the rules still move`, async (t) => {
+    const { client, service, put, look } = await setUp();
+    await put("old/a");
+    await client.rules.set({ folder: "old/", keepVersionsDays: 90 });
+    await client.folders.move("old/", "new/");
+    t.mock.method(service.rules, "move", () => Promise.reject(new DepositoError(code, "a bad block")), { times: 1 });
+
+    for (const _ of [1, 2, 3]) await look();
+
+    assert.deepEqual(
+      (await client.rules.list()).map(({ folder }) => folder),
+      ["", "new/"],
+    );
+  });
 
 test("Folder moves: the audit log gets the files that the leader moves or leaves, under the move's key", async () => {
   const { client, endpoints, audited, put, look } = await setUp();
