@@ -15,8 +15,10 @@ test("Console: lost history needs attention until an operator acknowledges it", 
   await new DepositoClient(login).put("photos/cat", "a cat");
   await remotes.add({ name: "far", address: `http://127.0.0.1:${store.s3Port}/first`, credentials: key, backup: true });
   await remotes.completeBackup("far");
+  // A new remote makes a backup by itself, which may end before the requested one begins.
+  const made = await remotes.backups("far");
   for await (const { name } of lent.list({ prefix: "first/backups/" })) await lent.remove(name);
-  assert.equal((await remotes.verify("far")).damagedBackups, 1);
+  assert.equal((await remotes.verify("far")).damagedBackups, made.length);
   await remotes.completeBackup("far");
   const user = await ConsoleUser.open(await openBrowser(t), api, { reducedMotion: "reduce" });
   const problem = user.page.locator('[data-problem="remote-history-lost"]');
